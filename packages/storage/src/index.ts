@@ -20,7 +20,12 @@ export type * from './file-system.ts';
 export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
 export { HISTORY_LIMITS } from './history/limits.ts';
 export { LogHistory, type HistoryBase } from './history/log-history.ts';
-export { beginInitialSnapshot, markNewLog, type InitialSnapshot } from './initial-snapshot.ts';
+export {
+  beginInitialSnapshot,
+  markNewLog,
+  NEW_LOG,
+  type InitialSnapshot,
+} from './initial-snapshot.ts';
 export {
   CLUSTER_ID_BYTES_MAX,
   SEGMENT_BYTES_MAX,

@@ -19,7 +19,7 @@ import { makeDurableDirectory } from './make-directory.ts';
 import { missingSegmentError } from './errors.ts';
 import { reconcile, type RecoveredLog, recoverLog, type RepairedTail } from './recovery.ts';
 import { SegmentFiles } from './segment-files.ts';
-import type { SnapshotReader } from './snapshot-reader.ts';
+import { openNewestSnapshot, type SnapshotReader } from './snapshot-reader.ts';
 import { SnapshotStore } from './snapshot-store.ts';
 import type { SnapshotWriter } from './snapshot-writer.ts';
 import { TailCache } from './tail-cache.ts';
@@ -95,6 +95,8 @@ export class LogStore implements LogReader {
     const owner = { clusterId, nodeId };
     const files = new SegmentFiles(fileSystem, logDirectory, owner, limits.segmentBytes);
     this.#limits = limits;
+    // A segment would bind the directory to a wrong cluster id for good.
+    if (names.includes(NEW_LOG)) openNewestSnapshot(fileSystem, directory, clusterId)?.close();
     createFirstSegment(segments, names, files, logDirectory);
     forgetNewLog(fileSystem, directory, names);
     noteLogDirectory({ fileSystem, directory, logDirectory });

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { copyOwner, IDENTITY_FILE, PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
 import { STATE_FOLDER } from '../durable/state-directory.ts';
+import { REPLICA_FILE } from '../formation/replica-file.ts';
 import { checkIsEmpty, GROUPS_FOLDER, writeInitialDirectories } from './initial-directory.ts';
 import { newClusterFrom, type NewClusterOptions } from './new-cluster.ts';
 import { logPlaceOf, ORIGINALS_FOLDER } from './stopped-node.ts';
@@ -25,6 +26,7 @@ const NODE_NAMES = [
   GROUPS_FOLDER,
   STATE_FOLDER,
   IDENTITY_FILE,
+  REPLICA_FILE,
   'rollback-guard.snap',
   'discovered.json',
   'history',

@@ -9,14 +9,16 @@ import type { Address } from './announcement.ts';
 import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { lookUpDiscovery, parseDiscovery, sharesHost, type Discovery } from './discovery.ts';
-import type { FormationEnvironment, ManagedNode, NodePlan } from './environment.ts';
+import type { FormationEnvironment, ManagedNode, NodePlan, ReplicaRecord } from './environment.ts';
 import { Formation } from './formation.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { listenOnOwnAddress } from './own-address.ts';
 import {
+  checkNotRestored,
   directoryOfPort,
   portsByLastUse,
   readReplicaFile,
+  restoredClusterOf,
   writeReplicaFile,
 } from './replica-file.ts';
 
@@ -52,6 +54,8 @@ export interface DiscoveredNodeOptions {
   readonly onError: (error: ClusterError) => void;
 }
 
+const RESTORED_IDS_END = 2 ** 27;
+
 const ALONE: Address = { host: '127.0.0.1', port: 0 };
 
 /** Runs a `Formation` with the real network, clock and disk. */
@@ -64,6 +68,8 @@ export class DiscoveredNode {
   #formation: Formation | undefined;
   #dataDir: string | undefined;
   #hasRecord = false;
+  /** Set if the directory holds the data of a restore or a recovery, for this cluster. */
+  #restoredCluster: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #starting: Promise<void> | undefined;
   #failure: Error | undefined;
@@ -142,11 +148,7 @@ export class DiscoveredNode {
     const { name, options, dataDir, recoverAfterMs } = this.#options;
     const discovery = this.#discovery;
     const address = discovery === undefined ? ALONE : await this.#listen(discovery);
-    const isShared = discovery !== undefined && sharesHost(discovery) && dataDir !== undefined;
-    this.#dataDir = isShared ? directoryOfPort(dataDir, address.port) : dataDir;
-    const stored =
-      this.#dataDir === undefined ? undefined : await readReplicaFile(this.#dataDir, name);
-    this.#hasRecord = stored !== undefined;
+    const stored = dataDir === undefined ? undefined : await this.#openDirectory(dataDir, address);
     const listed = discovery?.kind === 'list' ? discovery.entries.length : 1;
     const settings = {
       name,
@@ -164,6 +166,18 @@ export class DiscoveredNode {
       return formation.onProbe(request);
     };
     this.#tick();
+  }
+
+  async #openDirectory(given: string, { port }: Address): Promise<ReplicaRecord | undefined> {
+    const { name } = this.#options;
+    const isShared = this.#discovery !== undefined && sharesHost(this.#discovery);
+    const dataDir = (this.#dataDir = isShared ? directoryOfPort(given, port) : given);
+    const stored = await readReplicaFile(dataDir, name);
+    this.#hasRecord = stored !== undefined;
+    if (stored !== undefined) return stored;
+    if (isShared) checkNotRestored(given, dataDir);
+    this.#restoredCluster = restoredClusterOf(dataDir, name);
+    return undefined;
   }
 
   async #listen(discovery: Discovery): Promise<Address> {
@@ -189,8 +203,12 @@ export class DiscoveredNode {
     const { onEvent, onError } = this.#options;
     return {
       nowMs: () => realTime.nowMs(),
-      newNodeId: () => randomInt(1, 2 ** 31),
-      newClusterId: () => randomBytes(8).toString('hex'),
+      // The replica with the lowest id bootstraps, and that must be one that has the data.
+      newNodeId: () =>
+        this.#restoredCluster === undefined
+          ? randomInt(RESTORED_IDS_END, 2 ** 31)
+          : randomInt(1, RESTORED_IDS_END),
+      newClusterId: () => this.#restoredCluster ?? randomBytes(8).toString('hex'),
       lookUp: (onDone) =>
         discovery ? void lookUpDiscovery(discovery).then(onDone) : onDone([ALONE]),
       probe: (address, request, onDone) => {
@@ -217,9 +235,16 @@ export class DiscoveredNode {
     const { name, startNode } = this.#options;
     const { id, cluster, members: peers, start } = plan;
     const dataDir = this.#dataDir;
+    if (cluster.id !== (this.#restoredCluster ?? cluster.id)) {
+      const message =
+        `${dataDir} holds restored data, but other replicas have formed cluster ${cluster.id} ` +
+        'without it. Stop them, empty their directories, and start this replica first';
+      throw new ClusterError('DATA_DIR_FAILED', message);
+    }
     if (dataDir !== undefined && !this.#hasRecord) {
       await writeReplicaFile(dataDir, name, plan, 'create');
     }
+    this.#restoredCluster = undefined;
     const clusterId = `${name}.${cluster.id}`;
     const node = await startNode({ id, clusterId, peers, start, dataDir });
     node.watchStatus(() => this.#tick());

@@ -1,7 +1,12 @@
 import { existsSync, renameSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
+import {
+  findDirectoryOwner,
+  NEW_LOG,
+  PRIVATE_DIRECTORY,
+  RealFileSystem,
+} from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
 import { isClusterName, isNodeId } from './announcement.ts';
 import type { ReplicaRecord } from './environment.ts';
@@ -10,7 +15,7 @@ import type { ReplicaRecord } from './environment.ts';
  * `replica.json` holds the id that a replica chose, and its cluster:
  * `{ "version": 1, "name", "id", "cluster": { "id", "replaces" }, "start" }`.
  */
-const FILE_NAME = 'replica.json';
+export const REPLICA_FILE = 'replica.json';
 const VERSION = 1;
 const NODE_FILE = /^(log|snapshot)-\w+\./;
 
@@ -50,20 +55,20 @@ export async function readReplicaFile(
   dataDir: string,
   name: string,
 ): Promise<ReplicaRecord | undefined> {
-  const path = join(dataDir, FILE_NAME);
+  const path = join(dataDir, REPLICA_FILE);
   let names: readonly string[];
   let text: string | undefined;
   try {
     await mkdir(dataDir, { recursive: true, ...PRIVATE_DIRECTORY });
     names = await readdir(dataDir);
-    text = names.includes(FILE_NAME) ? await readFile(path, 'utf8') : undefined;
+    text = names.includes(REPLICA_FILE) ? await readFile(path, 'utf8') : undefined;
   } catch (cause) {
     throw failure(`cannot use ${dataDir}: ${(cause as Error).message}`, cause);
   }
   if (text === undefined) {
-    if (!names.some((it) => NODE_FILE.test(it))) return undefined;
+    if (isRestored(names) || !names.some((it) => NODE_FILE.test(it))) return undefined;
     const cause = 'it was written by a node with a fixed id, or the file was deleted';
-    throw failure(`${dataDir} has a log but no ${FILE_NAME}: ${cause}. Use another directory`);
+    throw failure(`${dataDir} has a log but no ${REPLICA_FILE}: ${cause}. Use another directory`);
   }
   const { version, name: owner, id, cluster, start } = fieldsOf(text);
   if (typeof version === 'number' && version > VERSION) {
@@ -74,6 +79,32 @@ export async function readReplicaFile(
   }
   if (owner === name) return { id, cluster, start };
   throw failure(`${dataDir} belongs to ${JSON.stringify(owner)}, not to ${JSON.stringify(name)}`);
+}
+
+/** True for the output of a restore or a recovery, until a node has started on it. */
+const isRestored = (names: readonly string[]): boolean => names.includes(NEW_LOG);
+
+/**
+ * Returns the id of the cluster for which the directory was restored, unless it has been used since.
+ *
+ * @throws ClusterError DATA_DIR_FAILED if that cluster is not one of this application
+ */
+export function restoredClusterOf(dataDir: string, name: string): string | undefined {
+  const fileSystem = new RealFileSystem();
+  if (!isRestored(fileSystem.list(dataDir))) return undefined;
+  const clusterId = findDirectoryOwner(fileSystem, dataDir)?.clusterId ?? '';
+  const id = clusterId.slice(name.length + 1);
+  if (clusterId.startsWith(`${name}.`) && id !== '') return id;
+  const found = `${dataDir} was restored for the cluster ${JSON.stringify(clusterId)}`;
+  const remedy = `restore it again with the cluster id ${JSON.stringify(`${name}.restored`)}`;
+  throw failure(`${found}, which is not one of ${JSON.stringify(name)}: ${remedy}`);
+}
+
+/** A restore into the directory that processes share would be ignored. @throws ClusterError */
+export function checkNotRestored(dataDir: string, own: string): void {
+  if (!isRestored(new RealFileSystem().list(dataDir))) return;
+  const cause = 'replicas that share a host each use the folder of their port';
+  throw failure(`${dataDir} holds restored data, but ${cause}: move the files to ${own}`);
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
@@ -96,7 +127,7 @@ export async function writeReplicaFile(
   { id, cluster, start }: ReplicaRecord,
   mode: 'create' | 'replace',
 ): Promise<void> {
-  const path = join(dataDir, FILE_NAME);
+  const path = join(dataDir, REPLICA_FILE);
   const draft = `${path}.${id}.tmp`;
   try {
     const file = await open(draft, 'w', 0o600);

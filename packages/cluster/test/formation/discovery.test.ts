@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { Cluster, ClusterHost, type DiscoveryOptions } from '@bellwether/cluster';
+import { Cluster, ClusterHost, recoverCluster, type DiscoveryOptions } from '@bellwether/cluster';
 import { CertificateAuthority, findFreePortBlock, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { Accounts, deposit, type Bank } from '../embedding/accounts.ts';
@@ -61,6 +61,45 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     const second = await start('b', { ...options, tls });
     await first.stop();
     expect(await second.propose(deposit('ann'))).toBe(6);
+  });
+
+  it.for([1, 3])('a cluster is recovered into %d of three directories', async (count, test) => {
+    const root = temporaryDirectory(test.onTestFinished);
+    const discovery = await hosts(3);
+    const start = async (name: string, more: object = {}): Promise<Bank> => {
+      const options = { discovery, secret: SECRET, dataDir: join(root, name), ...more };
+      const cluster = await Cluster.start({ ...options, stateMachine: new Accounts() });
+      test.onTestFinished(() => cluster.stop());
+      return cluster;
+    };
+    const old = await start('old', { discovery: undefined });
+    await old.propose(deposit('ann', 5));
+    await old.stop();
+    const recover = (to: string[], clusterId?: string) =>
+      recoverCluster({ from: [join(root, 'old')], to, clusterId, stateMachine: new Accounts() });
+    await recover([join(root, 'fixed')], 'shop');
+    await expect(start('fixed', { discovery: undefined })).rejects.toThrow('"bellwether.restored"');
+    const local = { discovery: 'local', port: await findFreePortBlock(2) };
+    await expect(start('fixed', local)).rejects.toThrow(join(root, 'fixed', String(local.port)));
+
+    await recover(['a', 'b', 'c'].slice(0, count).map((name) => join(root, name)));
+    const nodes = [...(await Promise.all([start('a'), start('b')])), await start('c')];
+    expect(await Promise.all(nodes.map((it) => it.read({ account: 'ann' })))).toEqual([5, 5, 5]);
+    expect(await nodes[2]!.propose(deposit('ann'))).toBe(6);
+  });
+
+  it('a single replica is recovered in place', async (test) => {
+    const options = { discovery: undefined, dataDir: temporaryDirectory(test.onTestFinished) };
+    const old = await Cluster.start({ ...options, stateMachine: new Accounts() });
+    await old.propose(deposit('ann', 5));
+    await old.stop();
+    await recoverCluster({ from: [options.dataDir], inPlace: true, stateMachine: new Accounts() });
+    const peers = [{ id: 1, host: '127.0.0.1', port: 0 }];
+    const fixed = { id: 1, peers, dataDir: options.dataDir, stateMachine: new Accounts() };
+    await expect(Cluster.start(fixed)).rejects.toMatchObject({ code: 'wrongCluster' });
+    const cluster = await Cluster.start({ ...options, stateMachine: new Accounts() });
+    test.onTestFinished(() => cluster.stop());
+    expect(await cluster.propose(deposit('ann'))).toBe(6);
   });
 
   it('the groups of a ClusterHost move to the node that replaces it', async (test) => {
