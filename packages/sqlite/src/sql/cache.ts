@@ -4,10 +4,12 @@ import { SQL_LIMITS } from '../limits.ts';
 export class SqlCache<T> {
   readonly #values = new Map<string, T>();
   readonly #create: (sql: string) => T;
+  readonly #onDiscard: ((value: T) => void) | undefined;
   #chars = 0;
 
-  constructor(create: (sql: string) => T) {
+  constructor(create: (sql: string) => T, onDiscard?: (value: T) => void) {
     this.#create = create;
+    this.#onDiscard = onDiscard;
   }
 
   get(sql: string): T {
@@ -15,6 +17,7 @@ export class SqlCache<T> {
   }
 
   clear(): void {
+    for (const value of this.#values.values()) this.#onDiscard?.(value);
     this.#values.clear();
     this.#chars = 0;
   }

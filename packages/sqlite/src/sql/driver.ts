@@ -1,4 +1,5 @@
 /** Finds an SQLite binding, and hides the differences between the two that are supported. */
+import { constants } from 'node:buffer';
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { SqlError } from '../errors.ts';
@@ -34,6 +35,8 @@ export interface NativeStatement {
   get(...args: unknown[]): SqlValue[] | undefined;
   iterate(...args: unknown[]): IterableIterator<SqlValue[]>;
   columns(): { name: string }[];
+  /** Only in Node.js 24. Otherwise the garbage collector frees the statement. */
+  close?(): void;
 }
 
 export interface Prepared {
@@ -55,7 +58,11 @@ type BuiltInClass = new (
 ) => CommonDatabase<{
   setReadBigInts(on: boolean): void;
   setReturnArrays(on: boolean): void;
-}> & { readonly isTransaction: boolean; enableDefensive?(on: boolean): void };
+}> & {
+  readonly isTransaction: boolean;
+  readonly limits?: { length: number };
+  enableDefensive?(on: boolean): void;
+};
 
 type AddonClass = new (
   file: string,
@@ -89,7 +96,9 @@ function loadBuiltIn(): Driver | undefined {
 }
 
 function adaptBuiltIn(database: InstanceType<BuiltInClass>): NativeDatabase {
+  // better-sqlite3 always has these two settings; Node.js 22 offers neither.
   database.enableDefensive?.(true);
+  if (database.limits !== undefined) database.limits.length = constants.MAX_STRING_LENGTH;
   return {
     get inTransaction() {
       return database.isTransaction;

@@ -16,7 +16,7 @@ import {
 import { nativeArguments } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
-import { columnsOf, type ResultBudget } from './rows.ts';
+import { columnsOf, ResultBudget } from './rows.ts';
 import { Schema, type Table } from './schema.ts';
 import { fromInteger } from './values.ts';
 
@@ -43,7 +43,7 @@ export class Executor {
   readonly #connection: Connection;
   readonly #functions: DeterministicFunctions;
   readonly #recursion: RecursionLimit;
-  readonly #plans = new SqlCache((sql) => this.planFor(classify(sql)));
+  readonly #plans = new SqlCache((sql) => this.#planFor(classify(sql)), release);
   readonly #counters: NativeStatement;
   #schema: Schema | undefined;
   #isSchemaStale = true;
@@ -88,20 +88,32 @@ export class Executor {
     return this.#plans.get(sql);
   }
 
-  planFor(statement: Classified): Plan {
+  /** Executes a statement of a script, which is not worth a place in the cache. */
+  executeOnce(statement: Classified): ResultSet {
+    const plan = this.#planFor(statement);
+    try {
+      return this.execute(plan, [], new ResultBudget());
+    } finally {
+      release(plan);
+    }
+  }
+
+  #planFor(statement: Classified): Plan {
     checkInWrite(statement);
     const schema = this.currentSchema();
     const local = statement.localSources.find((name) => schema.find(name) === undefined);
     if (local !== undefined) throw refused(`${local} in a write`, USE_QUERY);
     const reach = reachOf(schema, statement);
     const created = statement.targets.filter((name) => schema.find(name) === undefined);
+    const tables = [...reach.map(({ name }) => name), ...created];
+    refuseShadowTables(schema, tables);
     const unguarded = isModification(statement)
       ? reach.flatMap((table) => unguardedTablesOf(schema, table))
       : [];
     return {
       statement,
       isGroupable: isGroupable(schema, statement, reach),
-      tables: [...reach.map(({ name }) => name), ...created],
+      tables,
       hasTriggers: reach.some((table) => table.hasTriggers),
       rowidChecks: unguarded.map((table) => rowidCheck(this.#connection, table)),
       prepared: undefined,
@@ -203,22 +215,30 @@ export class Executor {
   }
 }
 
+function release(plan: Plan): void {
+  plan.prepared?.native.close?.();
+  plan.prepared = undefined;
+}
+
 const isModification = ({ kind }: Classified): boolean => kind === 'insert' || kind === 'modify';
 
 /** The existing tables that a statement can change. */
 function reachOf(schema: Schema, statement: Classified): Table[] {
   const { kind, targets } = statement;
-  const reach = targets.flatMap((name) => {
+  return targets.flatMap((name) => {
     const table = schema.find(name);
     if (table === undefined) return [];
     const onlyAdds = kind === 'insert' && !table.hasTriggers && !table.replacesOnConflict;
     const spreads = kind === 'dropTable' || (isModification(statement) && !onlyAdds);
     return spreads ? schema.reachOf(table) : [table];
   });
-  // Node.js 22 cannot put SQLite into the defensive mode that would prevent this.
-  const shadow = reach.find(({ type }) => type === 'shadow');
-  if (shadow === undefined) return reach;
-  throw refused(`changing ${shadow.name}`, 'it belongs to a virtual table; change that instead');
+}
+
+/** Node.js 22 cannot put SQLite into the defensive mode that would do this. */
+function refuseShadowTables(schema: Schema, names: readonly string[]): void {
+  const shadow = names.find((name) => schema.isShadow(name));
+  if (shadow === undefined) return;
+  throw refused(`changing ${shadow}`, 'the name belongs to a virtual table; change that instead');
 }
 
 /**

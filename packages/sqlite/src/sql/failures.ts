@@ -65,8 +65,6 @@ function codeOf(error: unknown): `SQLITE_${string}` | undefined {
     const extended = errcode >> 8 === 0 ? undefined : names[errcode >> 8];
     return extended === undefined ? `SQLITE_${names[0]}` : `SQLITE_${names[0]}_${extended}`;
   }
-  // better-sqlite3 lowers SQLite's length limit to V8's; node:sqlite fails when it reads the value.
-  if (code === 'ERR_STRING_TOO_LONG') return 'SQLITE_TOOBIG';
   const isNamed = typeof code === 'string' && code.startsWith('SQLITE_');
   return isNamed ? (code as `SQLITE_${string}`) : undefined;
 }

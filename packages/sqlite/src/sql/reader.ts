@@ -29,11 +29,10 @@ export class Reader {
     this.#recursion = new RecursionLimit(connection);
     this.#writer = writer;
     this.#schemaGeneration = writer.schemaGeneration;
-    this.#queries = new SqlCache((text) => {
-      const { executable, isQuery, placeholders } = classify(text);
-      assert(isQuery, 'a reader gets only queries');
-      return { native: connection.prepare(executable).native, placeholders, columns: undefined };
-    });
+    this.#queries = new SqlCache(
+      (sql) => prepareQuery(connection, sql),
+      ({ native }) => native.close?.(),
+    );
   }
 
   get(sql: string, params?: SqlParameters): Row | undefined {
@@ -73,6 +72,12 @@ export class Reader {
     this.#recursion.startStatement();
     return this.#queries.get(sql);
   }
+}
+
+function prepareQuery(connection: Connection, sql: string): Query {
+  const { executable, isQuery, placeholders } = classify(sql);
+  assert(isQuery, 'a reader gets only queries');
+  return { native: connection.prepare(executable).native, placeholders, columns: undefined };
 }
 
 const argumentsFor = ({ placeholders }: Query, params: SqlParameters | undefined): unknown[] =>

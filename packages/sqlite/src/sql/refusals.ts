@@ -49,7 +49,7 @@ export const CONTENT_PRAGMAS = new Set([
 ]);
 
 const LOCAL_TABLES =
-  /^(?:dbstat|bytecode|tables_used|sqlite_(?:dbpage|stmt|stat4|temp_\w+)|pragma_\w+)$/;
+  /^(?:dbstat|bytecode|tables_used|sqlite_(?:dbpage|stmt|stat4|temp_\w+)|pragma_\w+|temp\..*)$/;
 
 /** Throws for SQL that may not even be a query. */
 export function checkStatement(tokens: Tokens): void {

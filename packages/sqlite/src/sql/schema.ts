@@ -52,6 +52,8 @@ interface Entry {
   readonly facts: Facts;
 }
 
+const SHADOW_NAME =
+  /^(.*)_(?:config|content|data|docsize|idx|node|parent|rowid|segdir|segments|stat)$/is;
 const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
 
 export class Schema {
@@ -81,6 +83,14 @@ export class Schema {
 
   find(name: string): Table | undefined {
     return this.tables.get(fold(name));
+  }
+
+  /** Whether a virtual table uses or reserves this name for its data. */
+  isShadow(name: string): boolean {
+    const table = this.find(name);
+    if (table !== undefined) return table.type === 'shadow';
+    const owner = SHADOW_NAME.exec(name)?.[1];
+    return owner !== undefined && this.find(owner)?.type === 'virtual';
   }
 
   /** The tables that a write to `table` can change, including itself. */

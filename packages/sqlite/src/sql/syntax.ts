@@ -114,7 +114,10 @@ export function sourcesOf(tokens: Tokens): string[] {
   const inFrom = [false];
   let expectsTable = false;
   for (const [at, { key }] of tokens.entries()) {
-    if (expectsTable) sources.add(fold(qualifiedNameAt(tokens, at).name));
+    if (expectsTable) {
+      const { schema, name } = qualifiedNameAt(tokens, at);
+      sources.add(schema === 'temp' ? `temp.${fold(name)}` : fold(name));
+    }
     const isFrom = key === 'from' && keyAt(tokens, at - 1) !== 'distinct';
     if (key === '(') inFrom.push(expectsTable && keyAt(tokens, at - 1) !== 'in');
     else if (key === ')') inFrom.pop();

@@ -258,8 +258,7 @@ export class Writer {
     for (const [at, statement] of statements.entries()) {
       if (statement.kind === 'foreignKeysOff') continue;
       try {
-        const plan = this.#executor.planFor(statement);
-        this.#meta.recordResult(this.#executor.execute(plan, [], new ResultBudget()));
+        this.#meta.recordResult(this.#executor.executeOnce(statement));
       } catch (error) {
         throw atStatement(error, at);
       }

@@ -73,7 +73,8 @@ export class RandomSql {
       'NOT NULL',
       'CHECK (a < 27)',
     );
-    const action = this.#pick('CASCADE', 'SET NULL', 'NO ACTION', 'RESTRICT');
+    // Not SET NULL: with it, plain SQLite lets a REPLACE store a row whose parent is missing.
+    const action = this.#pick('CASCADE', 'SET DEFAULT', 'NO ACTION', 'RESTRICT');
     const deferred = this.#pick('', '', 'DEFERRABLE INITIALLY DEFERRED');
     const reference = `REFERENCES ${this.#pick(...TABLES)} ON DELETE ${action} ${deferred}`;
     const b = this.#pick('', 'REAL', "DEFAULT 'none'", reference, reference);

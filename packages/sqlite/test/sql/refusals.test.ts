@@ -49,6 +49,7 @@ describe('refusals', () => {
     'SELECT * FROM t JOIN (main.dbstat)',
     'SELECT 1 IN pragma_page_count',
     "SELECT * FROM '_bellwether_meta'",
+    'SELECT * FROM temp.sqlite_schema',
     'PRAGMA integrity_check',
     'EXPLAIN INSERT INTO t VALUES (1)',
   ])('allows %s only as a query', (sql) => {
@@ -59,9 +60,13 @@ describe('refusals', () => {
     expect(codeOf(() => replica.call('read'))).toBe('SQL_REFUSED');
   });
 
-  it.each(['DELETE FROM f_data', 'DROP TABLE f_idx', 'PRAGMA foreign_keys = OFF'])(
-    'refuses the single statement %s',
-    (sql) => expect(codeOf(() => new Replica().exec(SCHEMA).run(sql))).toBe('SQL_REFUSED'),
+  it.each([
+    'DELETE FROM f_data',
+    'DROP TABLE f_idx',
+    'CREATE TABLE f_stat (a)',
+    'PRAGMA foreign_keys = OFF',
+  ])('refuses the single statement %s', (sql) =>
+    expect(codeOf(() => new Replica().exec(SCHEMA).run(sql))).toBe('SQL_REFUSED'),
   );
 
   it('accepts tables, columns, strings and comments that only look like refused SQL', () => {
