@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
 import { checkPath, followLinks, unfinishedPath, writeOutput } from '@bellwether/cluster/internal';
@@ -68,11 +68,23 @@ async function copyTo(target: string, replica: Replica, signal: AbortSignal): Pr
       await removeJournals(copy);
       await makeStandalone(copy);
       signal.throwIfAborted();
+      removePlaceholder(target);
     });
     return index;
   } finally {
     store.endSnapshot(snapshot);
     await removeJournals(unfinishedPath(target)!);
+  }
+}
+
+/** An empty file, as from `mktemp`, would be filled in place, which blocks the event loop. */
+function removePlaceholder(target: string): void {
+  const stats = statSync(target, { throwIfNoEntry: false });
+  if (stats?.size !== 0 || stats.uid !== (process.getuid?.() ?? stats.uid)) return;
+  try {
+    rmSync(target);
+  } catch {
+    // A mount point, or a file in a read-only directory, can only be filled in place.
   }
 }
 

@@ -130,6 +130,7 @@ describe('backup', () => {
     const transactions = { nothing: () => 0 };
     const db = await newDatabase().start(1, { migrations, transactions });
     const file = join(directory, 'backup.db');
+    writeFileSync(file, '', { mode: 0o644 });
     await db.backup(file);
     await db.run(fill('notes', 1));
     const [written] = await Promise.all([db.backup(file), db.run('SELECT 1')]);

@@ -5,7 +5,7 @@ import { SmallDisk, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../src/index.ts';
 import { countOf, execFile, fileIn, fill, layOutThree, NOTES, open, PATIENT } from './support.ts';
-import { SHORT_LOG, temporaryDirectory } from './support.ts';
+import { SHORT_LOG, temporaryDirectory, useHosts } from './support.ts';
 
 const migrations = [NOTES, fill('notes', 200)];
 const options = { migrations, retention: SHORT_LOG, onDivergence: () => undefined };
@@ -21,9 +21,11 @@ function overwriteRows(file: string): void {
 }
 
 describe('a damaged replica', { timeout: 60_000 }, () => {
+  const newDatabase = useHosts(3, { retention: SHORT_LOG, onEvent: () => undefined });
+
   it('repairs whatever happened to its file while it was down', async () => {
-    const { dataDirOf, start, startAll } = await layOutThree();
-    const [healthy, , third] = await startAll(options);
+    const { dataDirOf, start, startAll } = newDatabase();
+    const [healthy, , third] = await startAll({ migrations });
     let damaged = third;
     for (const damage of [
       (file: string) => execFile(file, "UPDATE notes SET body = '' WHERE id = 150"),
@@ -36,7 +38,7 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
       await countOf(damaged);
       await damaged.close();
       damage(fileIn(dataDirOf(3)));
-      damaged = await start(3, options);
+      damaged = await start(3, { migrations });
       await expect.poll(() => sumOf(damaged), PATIENT).toEqual(await sumOf(healthy));
     }
   });

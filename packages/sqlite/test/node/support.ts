@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterHost } from '@bellwether/cluster';
+import { ClusterHost, type HostOptions } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { openDatabase } from '../../src/index.ts';
@@ -39,8 +39,11 @@ export function withFile<T>(file: string, work: (connection: Connection) => T): 
 export const queryFile = (file: string, sql: string) => withFile(file, (it) => it.query(sql));
 export const execFile = (file: string, sql: string) => withFile(file, (it) => it.exec(sql));
 
-export const fileIn = (dataDir: string): string =>
-  join(dataDir, 'durable-state', 'default', 'database.sqlite');
+/** The file of the only database in a data directory. */
+export function fileIn(dataDir: string): string {
+  const states = join(dataDir, 'durable-state');
+  return join(states, readdirSync(states)[0]!, 'database.sqlite');
+}
 
 /** Inserts `count` rows of about 1 kB into the columns `id` and `body`. */
 export const fill = (table: string, count: number): string => `
@@ -76,7 +79,7 @@ export async function layOutThree() {
  *
  * @returns a function that names a new database, and returns functions that open its replicas
  */
-export function useHosts(count: number) {
+export function useHosts(count: number, options: Partial<HostOptions> = {}) {
   let directory: string;
   let hosts: ClusterHost[] = [];
   let databases = 0;
@@ -84,7 +87,7 @@ export function useHosts(count: number) {
     directory = mkdtempSync(join(tmpdir(), 'bellwether-sqlite-'));
     const peers = await peersOf(count);
     const start = ({ id }: { id: number }) =>
-      ClusterHost.start({ id, peers, dataDir: join(directory, `node-${id}`) });
+      ClusterHost.start({ ...options, id, peers, dataDir: join(directory, `node-${id}`) });
     hosts = await Promise.all(peers.map(start));
   });
   afterAll(async () => {
