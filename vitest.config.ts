@@ -28,6 +28,7 @@ export const ISOLATED = [
   'packages/cluster/test/embedding/{restart-by-name,snapshot-check,waiting}.test.ts',
   'packages/cluster/test/{io-thread,news,snapshot-pace,tcp-transport}.test.ts',
   'packages/coordination/test/{watch-cost,znodes-limit}.test.ts',
+  'packages/sqlite/test/node/checks.test.ts',
   'packages/testbed/test/network.test.ts',
 ];
 

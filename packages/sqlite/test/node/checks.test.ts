@@ -1,0 +1,54 @@
+import { realTime } from '@bellwether/basics';
+import { followFakeTimers } from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startChecks } from '../../src/checks.ts';
+import { NODE_LIMITS } from '../../src/limits.ts';
+import type { DatabaseCommand } from '../../src/machine/commands.ts';
+import { DatabaseMachine } from '../../src/machine/database-machine.ts';
+import type { DatabaseCluster } from '../../src/replica.ts';
+import { scriptCommand } from '../../src/sql/commands.ts';
+import { NOTES, temporaryDirectory } from './support.ts';
+
+/** Runs the checks on a leader that applies each proposal at once. */
+async function leadChecks(memberCount: number) {
+  const machine = new DatabaseMachine({});
+  onTestFinished(() => machine.close());
+  let index = await machine.open(temporaryDirectory());
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  onTestFinished(followFakeTimers(realTime));
+  const cursors: string[] = [];
+  const propose = async (command: DatabaseCommand): Promise<void> => {
+    if (command.kind === 'check') cursors.push(command.cursor);
+    machine.apply(command, { index: (index += 1), term: 1, origin: 1, timeMs: 0 });
+    await machine.commit(index);
+  };
+  const term = { propose, signal: new AbortController().signal };
+  const members = { members: Array.from({ length: memberCount }) };
+  const cluster = { propose, members, lead: (work: (given: object) => unknown) => work(term) };
+  startChecks({ machine, cluster: cluster as unknown as DatabaseCluster, isAlone: false });
+  const checkedIn = async (durationMs: number): Promise<string[]> => {
+    await vi.advanceTimersByTimeAsync(durationMs);
+    return cursors.splice(0);
+  };
+  return { write: (sql: string) => propose(scriptCommand(sql)), checkedIn };
+}
+
+describe("the leader's checks", () => {
+  it('make one pass soon after a write, and otherwise one an hour', async () => {
+    const { write, checkedIn } = await leadChecks(3);
+    await write(NOTES);
+    const pass = await checkedIn(2000);
+    expect([pass[0], pass.at(-1)]).toEqual(['', '["notes"]']);
+    expect(await checkedIn(60_000)).toEqual([]);
+    await write('INSERT INTO notes DEFAULT VALUES');
+    expect(await checkedIn(2000)).toEqual(pass);
+    expect(await checkedIn(NODE_LIMITS.idlePassGapMs + 2000)).toEqual(pass);
+  });
+
+  it('do not run on the only member', async () => {
+    const { write, checkedIn } = await leadChecks(1);
+    await write(NOTES);
+    expect(await checkedIn(60_000)).toEqual([]);
+  });
+});
