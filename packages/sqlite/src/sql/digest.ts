@@ -120,7 +120,7 @@ function selectFrom(connection: Connection, { name, type, key, columns }: Table)
 
 const CUT = '+';
 
-/** Text is read as bytes, because it need not be valid UTF-8. Of a long value, the start is read. */
+/** Reads the start of a value as bytes, because text need not be valid UTF-8. */
 function contentOf(column: string): string {
   const max = SQL_LIMITS.checkValueBytesMax;
   const length = `octet_length(${column})`;

@@ -12,7 +12,7 @@ import {
 } from './syntax.ts';
 import { fold, keyAt, nameOf, type Tokens } from './tokens.ts';
 
-export const RESERVED_PREFIX = '_bellwether_';
+const RESERVED_PREFIX = '_bellwether_';
 
 const ONE_FILE = 'only the main database is replicated; copy the data into its tables';
 const USE_BATCH = 'every call is atomic; use batch() or transaction() for several statements';

@@ -65,7 +65,7 @@ export class TransactionRunner {
       timeMs,
       run: <R>(sql: string, ...args: SqlArguments) => call<R>('execute', sql, args),
       all: <R>(sql: string, ...args: SqlArguments) => call<R>('execute', sql, args).rows,
-      get: <R>(sql: string, ...args: SqlArguments) => call<R>('first', sql, args).rows[0],
+      get: (sql, ...args) => call<never>('first', sql, args).rows[0],
     };
     return tx;
   }

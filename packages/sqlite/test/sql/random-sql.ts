@@ -117,7 +117,8 @@ export class RandomSql {
       `INSERT ${or} INTO ${table} (id, a) VALUES (?, ?), (?, ?), (?, ?) ${returning}`,
       `INSERT ${or} INTO ${table} (a) SELECT a + ? FROM ${other} ORDER BY id LIMIT 3`,
       `INSERT INTO ${table} (id, a) VALUES (?, ?) ON CONFLICT DO UPDATE SET b = ? ${returning}`,
-      `UPDATE ${or} ${table} SET a = ?, b = (SELECT min(id) FROM ${other}) WHERE id = ? ${returning}`,
+      `UPDATE ${or} ${table} SET a = ?, b = (SELECT min(id) FROM ${other})
+        WHERE id = ? ${returning}`,
       `UPDATE ${or} ${table} SET id = ? WHERE id = ? ${returning}`,
       `UPDATE ${table} SET b = coalesce(date(?, '+1 day'), b) WHERE id % 4 = ${this.below(4)}`,
       `DELETE FROM ${table} WHERE id % 7 = ${this.below(7)} ${returning}`,

@@ -77,13 +77,14 @@ describe('refusals', () => {
         INSERT INTO dbstat VALUES (CASE WHEN 1 THEN NULL END);
       END;
       INSERT INTO median (total_changes, "attach") VALUES ('localtime', '; ATTACH ''x'' /*');
-      UPDATE median AS temp SET begin = (SELECT count(*) FROM dbstat LIMIT 1) WHERE temp.temp IS NULL;
-      WITH soundex (a) AS (SELECT '_bellwether_') UPDATE median SET dbstat = (SELECT a FROM soundex);
+      UPDATE median AS temp SET begin = (SELECT count(*) FROM dbstat LIMIT 1)
+        WHERE temp.temp IS NULL;
+      WITH soundex (a) AS (SELECT '_bellwether_')
+        UPDATE median SET dbstat = (SELECT a FROM soundex);
       PRAGMA user_version = 3; PRAGMA foreign_keys = ON`);
-    expect(replica.values('SELECT * FROM median, dbstat, pragma_user_version')).toEqual([
-      ...['localtime', "; ATTACH 'x' /*", null, '_bellwether_', 0],
-      ...[null, 3],
-    ]);
+    const row = ['localtime', "; ATTACH 'x' /*", null, '_bellwether_', 0];
+    expect(replica.values('SELECT * FROM median')).toEqual(row);
+    expect(replica.values('SELECT * FROM dbstat, pragma_user_version')).toEqual([null, 3]);
   });
 
   it('does not take a column for the built-in table of the same name', () => {

@@ -26,7 +26,7 @@ import type {
 } from '../../src/types.ts';
 
 /** 2021-03-04 05:06:07.089 UTC. */
-export const TIME_MS = Date.UTC(2021, 2, 4, 5, 6, 7, 89);
+const TIME_MS = Date.UTC(2021, 2, 4, 5, 6, 7, 89);
 
 export function temporaryFile(): string {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-sql-'));
@@ -66,11 +66,12 @@ export class Replica {
   }
 
   run(sql: string, ...args: SqlArguments): ResultSet {
-    return this.#value<ResultSet[]>(statementCommand({ sql, params: parametersOf(args) }))[0]!;
+    const command = statementCommand({ sql, params: parametersOf(args) });
+    return (this.#value(command) as ResultSet[])[0]!;
   }
 
   batch(...statements: (string | Statement)[]): ResultSet[] {
-    return this.#value(batchCommand(statements));
+    return this.#value(batchCommand(statements)) as ResultSet[];
   }
 
   exec(sql: string): this {
@@ -79,7 +80,7 @@ export class Replica {
   }
 
   migrate(number: number, sql: string): boolean {
-    return this.#value(migrateCommand(number, `step ${number}`, sql));
+    return this.#value(migrateCommand(number, `step ${number}`, sql)) as boolean;
   }
 
   call(name: string, ...args: unknown[]): unknown {
@@ -95,15 +96,18 @@ export class Replica {
   /** One whole pass of `check` commands. */
   checks(): CheckResult[] {
     const results: CheckResult[] = [];
-    do results.push(this.#value({ kind: 'check', cursor: results.at(-1)?.next ?? '' }));
+    do
+      results.push(
+        this.#value({ kind: 'check', cursor: results.at(-1)?.next ?? '' }) as CheckResult,
+      );
     while (results.at(-1)!.next !== '');
     return results;
   }
 
-  #value<T>(command: Command): T {
+  #value(command: Command): unknown {
     const outcome = this.apply(command);
     if (!outcome.ok) throw outcome.error;
-    return outcome.value as T;
+    return outcome.value;
   }
 
   #open(): void {

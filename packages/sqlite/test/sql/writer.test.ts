@@ -15,7 +15,8 @@ describe('a failed statement', () => {
     CREATE TABLE t (id INTEGER PRIMARY KEY, u UNIQUE, n NOT NULL DEFAULT 0 CHECK (n >= 0));
     CREATE TABLE typed (a INTEGER) STRICT;
     CREATE TABLE late (parent REFERENCES parent DEFERRABLE INITIALLY DEFERRED);
-    CREATE TRIGGER stop AFTER INSERT ON t WHEN new.u = 'stop' BEGIN SELECT RAISE(ROLLBACK, 'no'); END;
+    CREATE TRIGGER stop AFTER INSERT ON t WHEN new.u = 'stop'
+      BEGIN SELECT RAISE(ROLLBACK, 'no'); END;
     CREATE VIRTUAL TABLE words USING fts5 (u, content = t);`;
 
   it.each([
