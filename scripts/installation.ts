@@ -28,9 +28,11 @@ export function checkInstallation(root: string): readonly string[] {
   const problems = directoriesIn(join(root, 'packages')).flatMap((id) => {
     const file = join('packages', id, 'package.json');
     const manifest = readJson(join(root, file)) as Manifest;
-    return [...checkCommands(manifest), ...checkBundle(manifest, root)].map(
-      (problem) => `${file}: ${problem}`,
-    );
+    return [
+      ...checkCommands(manifest),
+      ...checkBundle(manifest, root),
+      ...checkPeers(manifest),
+    ].map((problem) => `${file}: ${problem}`);
   });
   return [...problems, ...checkRepository(root)];
 }
@@ -39,6 +41,17 @@ function checkCommands({ bin = {} }: Manifest): readonly string[] {
   return Object.entries(bin)
     .filter(([, path]) => path.includes('dist/'))
     .map(([name]) => `npm links "${name}" before dist is built: name a tracked file`);
+}
+
+/**
+ * For an entry of "peerDependencies", even an optional one, npm downloads the metadata of the peer
+ * and of all its peers, which for Drizzle takes a minute. It ignores an entry that is only in
+ * "peerDependenciesMeta", which pnpm treats as an optional peer of any version.
+ */
+function checkPeers({ peerDependencies = {} }: Manifest): readonly string[] {
+  return Object.keys(peerDependencies).map(
+    (name) => `the peer ${name} makes npm ask a registry: list it only in "peerDependenciesMeta"`,
+  );
 }
 
 /** npm bundles only direct dependencies, so transitive ones must be listed too. */
@@ -78,7 +91,6 @@ function asSeenFromRoot(product: Manifest): Readonly<Record<string, unknown>> {
     version,
     dependencies,
     bundleDependencies,
-    peerDependencies: product.peerDependencies,
     peerDependenciesMeta: product.peerDependenciesMeta,
     exports: mapValues(exports, (entry, key) =>
       key === './package.json' ? entry : entryBelow(entry),

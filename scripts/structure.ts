@@ -80,7 +80,7 @@ interface Manifest {
   readonly name?: string;
   readonly exports?: Readonly<Record<string, unknown>>;
   readonly dependencies?: Readonly<Record<string, string>>;
-  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
@@ -220,7 +220,7 @@ function checkThirdParty(imported: Import, checked: Package): string | undefined
 
 function checkDeclared(name: string, { part }: Import, checked: Package): string | undefined {
   const { manifest, rootManifest } = checked;
-  const forSources = { ...manifest.dependencies, ...manifest.peerDependencies };
+  const forSources = { ...manifest.dependencies, ...manifest.peerDependenciesMeta };
   if (forSources[name] !== undefined) return undefined;
   const forTests = { ...manifest.devDependencies, ...rootManifest.devDependencies };
   const mayBeForTests = part === 'test' || BUILT_INTO_ONE.has(checked.id);

@@ -27,7 +27,7 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
 
   it('comes without a warning, and lacks nothing', async () => {
     expect(said.trim()).toMatch(/^added 1 package in \S+$/);
-    expect(await project.unmetDependencies(...GLOBAL)).toEqual([]);
+    expect(await output('npm', ['ls', '--all', ...GLOBAL], directory)).not.toContain('UNMET');
   });
 
   it('has the license of everything that it brings', () => {

@@ -60,14 +60,6 @@ export class EmptyProject {
     }
   }
 
-  /** The dependencies that `npm ls` reports as missing, except the optional peers. */
-  async unmetDependencies(...options: readonly string[]): Promise<readonly string[]> {
-    const tree = await output('npm', ['ls', '--all', ...options], this.directory);
-    const isPeer = (line: string): boolean =>
-      SQLITE_PEERS.some((name) => line.includes(`UNMET OPTIONAL DEPENDENCY ${name}@`));
-    return tree.split('\n').filter((line) => line.includes('UNMET') && !isPeer(line));
-  }
-
   /** Runs a program of this project with Node.js; `node` is another one's path. */
   run(file: string, node: string = process.execPath): Promise<string> {
     return output(node, [file], this.directory);

@@ -59,7 +59,7 @@ describe.each([
 
   it('is the command', async () => {
     expect(await project.npx('bellwether', '--version')).toMatch(/^0\.3\.0/);
-    expect(await project.unmetDependencies()).toEqual([]);
+    expect(await output('npm', ['ls', '--all'], project.directory)).not.toContain('UNMET');
   });
 
   it('is the library, with types', async () => {
