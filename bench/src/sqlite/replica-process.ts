@@ -14,7 +14,7 @@ const DOCUMENT_BYTES = 2_000;
 const DOCUMENTS_PER_BATCH = 250;
 
 let db: Database;
-let isWriting = false;
+const writing = { endMs: 0 };
 const delay = monitorEventLoopDelay({ resolution: 1 });
 
 const TASKS = {
@@ -40,10 +40,10 @@ const TASKS = {
   async insert({ writers, ms }: { writers: number; ms?: number }) {
     const histogram = new LatencyHistogram();
     const beganMs = performance.now();
-    const endMs = beganMs + (ms ?? Infinity);
+    writing.endMs = beganMs + (ms ?? Infinity);
     let [inserts, failures, lastMs, pauseMs] = [0, 0, beganMs, 0];
     const write = async (): Promise<void> => {
-      for (let sinceMs = beganMs; isWriting && sinceMs < endMs; sinceMs = lastMs) {
+      for (let sinceMs = beganMs; sinceMs < writing.endMs; sinceMs = lastMs) {
         try {
           await db.run(INSERT, inserts % 100_000, 'a cup of coffee, and a slice of cake');
           inserts += 1;
@@ -56,7 +56,6 @@ const TASKS = {
         lastMs = nowMs;
       }
     };
-    isWriting = true;
     await Promise.all(Array.from({ length: writers }, write));
     const rate = (inserts * 1000) / (performance.now() - beganMs);
     const [p50Ms, p99Ms] = [0.5, 0.99].map((share) => histogram.percentileUs(share) / 1000);
@@ -64,7 +63,7 @@ const TASKS = {
   },
 
   stop(): Promise<void> {
-    isWriting = false;
+    writing.endMs = 0;
     return Promise.resolve();
   },
 

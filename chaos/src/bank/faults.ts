@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Network } from '@bellwether/testbed';
 import type { FaultName } from '../nemesis/fault-names.ts';
-import * as links from '../nemesis/network-faults.ts';
+import { bridge, cable, deaf, isolate, link, lossy, mute } from '../nemesis/network-faults.ts';
+import { oneWay, partition, type NetworkScene } from '../nemesis/network-faults.ts';
 import type { Strike } from '../nemesis/schedule.ts';
 import type { Replica } from './replica.ts';
 
-interface Scene extends links.NetworkScene {
+interface Scene extends NetworkScene {
   readonly node: Replica;
   readonly replicas: readonly Replica[];
 }
@@ -21,10 +22,16 @@ async function crash(victims: readonly Replica[], strike: Strike): Promise<() =>
   return () => victims.forEach((victim) => victim.start());
 }
 
-const { isolate, mute, deaf, link, oneWay, partition, bridge, lossy, cable } = links;
-
 const BEGIN = {
-  ...{ isolate, mute, deaf, link, oneWay, partition, bridge, lossy, cable },
+  isolate,
+  mute,
+  deaf,
+  link,
+  oneWay,
+  partition,
+  bridge,
+  lossy,
+  cable,
   kill: ({ node, strike }) => crash([node], strike),
   killAll: ({ replicas, strike }) => crash(replicas, strike),
   stop: async ({ node }) => {

@@ -18,6 +18,7 @@ export class Round {
   readonly #random: RandomSource;
   readonly #onProblem: (text: string) => void;
   #transfers = 0;
+  #isOver = false;
 
   constructor(
     bank: number,
@@ -34,9 +35,8 @@ export class Round {
   /** @throws if a replica does not recover after the faults */
   async run(injectFaults: () => Promise<void>): Promise<void> {
     await this.#onEach((replica) => replica.call('openBank', this.#bank));
-    let isOver = false;
     const work = async (replica: Replica): Promise<void> => {
-      while (!isOver) {
+      while (!this.#isOver) {
         await sleep(this.#random.below(THINKING_MS_MAX));
         if (replica.isOpen) await this.#act(replica);
       }
@@ -44,7 +44,7 @@ export class Round {
     const clients = this.#replicas.flatMap((replica) =>
       Array.from({ length: CLIENTS_PER_REPLICA }, () => work(replica)),
     );
-    await injectFaults().finally(() => (isOver = true));
+    await injectFaults().finally(() => (this.#isOver = true));
     await Promise.all(clients);
     await this.#check();
   }

@@ -43,7 +43,10 @@ async function prove({ rounds, seed, isGroup, faults }: Options, directory: stri
   const problems: string[] = [];
   const trace = (text: string): void =>
     appendFileSync(join(directory, 'proof.log'), `${new Date().toISOString()} ${text}\n`);
-  const onProblem = (text: string): void => void (problems.push(text), trace(`PROBLEM: ${text}`));
+  const onProblem = (text: string): void => {
+    problems.push(text);
+    trace(`PROBLEM: ${text}`);
+  };
   const network = Network.create(IDS.length);
   const peers = IDS.map((id) => ({ id, host: network.addressOf(id), port: PEER_PORT }));
   const shared = { peers, project: PROJECT, isGroup, directory, network, onProblem };

@@ -58,7 +58,8 @@ export class DurableReplayer {
       const isExplained = isClusterError(cause) || (cause as { syscall?: string }).syscall;
       throw isExplained ? cause : replayFailure(this.#group, cause, undefined);
     } finally {
-      await state.close().finally(() => rm(scratch, { recursive: true, force: true }));
+      await state.close().catch(() => undefined);
+      await rm(scratch, { recursive: true, force: true });
     }
   }
 

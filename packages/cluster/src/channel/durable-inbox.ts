@@ -69,14 +69,6 @@ export class DurableInbox {
         return this.#reportState(state.open(message.log), message.log.snapshotIndex);
       case 'committed':
         return owner.onCommitted(message);
-      case 'beginSnapshot':
-        return void this.#beginSnapshot(message.id, () => state.snapshot());
-      case 'beginCheckpoint':
-        return void this.#beginSnapshot(message.id, () => state.checkpoint());
-      case 'nextSnapshotChunk':
-        return void this.#requestChunk();
-      case 'abandonSnapshot':
-        return void this.#abandonSnapshot();
       case 'restoreBegin':
         this.#abandonSnapshot();
         return state.beginRestore();
@@ -85,7 +77,23 @@ export class DurableInbox {
       case 'restoreEnd':
         return this.#reportState(state.endRestore(message.appliedIndex), message.appliedIndex);
       default:
-        return void owner.dispatch(message);
+        this.#handleAtOnce(message);
+        return undefined;
+    }
+  }
+
+  #handleAtOnce(message: ToService): void {
+    switch (message.type) {
+      case 'beginSnapshot':
+        return this.#beginSnapshot(message.id, () => this.#state.snapshot());
+      case 'beginCheckpoint':
+        return this.#beginSnapshot(message.id, () => this.#state.checkpoint());
+      case 'nextSnapshotChunk':
+        return this.#requestChunk();
+      case 'abandonSnapshot':
+        return this.#abandonSnapshot();
+      default:
+        return this.#owner.dispatch(message);
     }
   }
 

@@ -207,7 +207,10 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     if (index < log.snapshotIndex) {
       return `the state in ${path} is at index ${index}, but the log needs ${log.snapshotIndex}`;
     }
-    if (index <= log.lastIndex) return void this.#owner.onProgress(index);
+    if (index <= log.lastIndex) {
+      this.#owner.onProgress(index);
+      return undefined;
+    }
     await this.#state.close();
     this.#aheadReason = `is at index ${index}, but the log ends at ${log.lastIndex}`;
     const problem = `the state in ${path} ${this.#aheadReason}`;
