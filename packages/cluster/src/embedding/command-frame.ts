@@ -33,7 +33,8 @@ export function frameCommand(
 ): Uint8Array {
   const flags =
     (onlyInTerm === undefined ? 0 : HAS_TERM) | (version === FIRST_VERSION ? 0 : HAS_VERSION);
-  const bytes = new Uint8Array(headerBytes(flags) + command.length);
+  // Pooled, because the consensus copies it at once. Every byte is set below.
+  const bytes = Buffer.allocUnsafe(headerBytes(flags) + command.length);
   bytes[0] = flags;
   if (onlyInTerm !== undefined) writeFloat64(bytes, 1, onlyInTerm);
   if (flags & HAS_VERSION) writeUint32(bytes, versionOffset(flags), version);

@@ -96,7 +96,8 @@ export class Machine<Command, Result, Query, Answer> {
   apply(bytes: Uint8Array, context: CommandContext): Applied<Result> {
     const { codec } = this.#machine;
     // Copy, because the state machine may keep a view and the batch's buffer is reused.
-    const own = new Uint8Array(bytes);
+    // A pooled copy is cheaper, but a state in memory could pin the whole pool with it.
+    const own = this.isDurable ? Buffer.from(bytes) : new Uint8Array(bytes);
     const command = codec === undefined ? (own as Command) : codec.decode(own);
     this.#isCompared = this.#shouldCompare?.(command) ?? true;
     try {
