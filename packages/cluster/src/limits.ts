@@ -59,6 +59,8 @@ export const LIMITS = {
   writeBufferKeptBytesMax: 2 * MIB,
   /** Largest snapshot chunk of an embedded state machine. The server has its own limit. */
   snapshotChunkBytesMax: 256 * KIB,
+  /** A node that sends a snapshot lets its event loop run after this many bytes. */
+  snapshotBytesPerTurn: 128 * KIB,
   /** Chunks delivered to the service but not yet restored. */
   restoreChunksInFlightMax: 4,
   /** Chunks that are requested ahead from a durable state machine, whose state may be large. */
@@ -73,6 +75,8 @@ export const LIMITS = {
   snapshotPauseBytesMax: 128 * KIB,
   /** Log bytes since the last snapshot after which the next is taken. */
   snapshotAfterBytes: 64 * MIB,
+  /** A durable state machine takes a checkpoint after this share of `snapshotAfterBytes`. */
+  checkpointShare: 1 / 4,
   /** A server counts as idle if it committed fewer than this many bytes in this period. */
   quietBytesMax: 64 * KIB,
   quietMs: 1_000,

@@ -57,3 +57,18 @@ it('a sender reports a failure when the receiver never answers', async () => {
   expect(onStalled).toHaveBeenCalledOnce();
   expect(source.close).toHaveBeenCalledOnce();
 });
+
+it('a sender lets its event loop run, although the receiver keeps up', async () => {
+  const socket = { isDestroyed: false, write: () => true };
+  const readChunk = vi.fn((): Uint8Array | undefined =>
+    readChunk.mock.calls.length > 100 ? undefined : new Uint8Array(LIMITS.snapshotBytesPerTurn),
+  );
+  const source = { metadata: new MemoryLog().snapshot(), readChunk, close: () => {} };
+  const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
+  sendSnapshot(socket as unknown as FrameSocket, source, vi.fn(), vi.fn());
+  await nextTurn();
+  expect(readChunk).toHaveBeenCalledTimes(2);
+  socket.isDestroyed = true;
+  await nextTurn();
+  expect(readChunk).toHaveBeenCalledTimes(2);
+});

@@ -76,6 +76,10 @@ export class FrameSocket {
     this.#splitter.isChecked = false;
   }
 
+  get isDestroyed(): boolean {
+    return this.#socket.destroyed;
+  }
+
   /** Bytes written but not yet accepted by the kernel. */
   get queuedBytes(): number {
     return this.#socket.writableLength;

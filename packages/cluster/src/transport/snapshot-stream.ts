@@ -3,6 +3,7 @@
  * offers it, the sender writes one frame per chunk ('C' | bytes) as fast as the kernel accepts
  * them, then 'E'. The receiver answers 'I' once the snapshot is durable.
  */
+import { realTime } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import type { FrameSocket } from './frame-socket.ts';
@@ -49,17 +50,22 @@ export function sendSnapshot(
   sendChunks(socket, source, stall);
 }
 
+/** A fast receiver never fills the socket, so the sender pauses by itself for its heartbeats. */
 function sendChunks(socket: FrameSocket, source: SnapshotSource, stall: NodeJS.Timeout): void {
+  if (socket.isDestroyed) return;
   stall.refresh();
-  for (;;) {
+  const resume = (): void => sendChunks(socket, source, stall);
+  for (let bytes = 0; bytes < LIMITS.snapshotBytesPerTurn;) {
     const chunk = readChunk(socket, source);
     if (chunk === undefined) return;
     const hasRoom = socket.write((writer) => {
       writer.u8(CHUNK);
       writer.raw(chunk);
     });
-    if (!hasRoom) return socket.onDrain(() => sendChunks(socket, source, stall));
+    if (!hasRoom) return socket.onDrain(() => realTime.setImmediate(resume));
+    bytes += chunk.length;
   }
+  realTime.setImmediate(resume);
 }
 
 function readChunk(socket: FrameSocket, source: SnapshotSource): Uint8Array | undefined {
