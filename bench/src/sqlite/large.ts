@@ -1,12 +1,16 @@
-import { rmSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { say } from '../program.ts';
 import { peakResidentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
+import { watchBlocks, type Blocks } from './blocks.ts';
 import type { Replica, Replicas } from './replicas.ts';
 
 const LOAD_STEP_BYTES = 250e6;
 const WRITERS = 8;
+
+/** This process is idle, so its blocks are pauses of the whole machine. */
+let takeOwnBlocks: () => Blocks;
 
 async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   const beganMs = performance.now();
@@ -21,19 +25,24 @@ async function measure(
   writer: Replica | undefined,
   work: () => Promise<unknown>,
 ): Promise<string[]> {
-  await Promise.all(all.map((replica) => replica.ask('blockedMs')));
+  await Promise.all(all.map((replica) => replica.ask('blocks')));
+  takeOwnBlocks();
   const writing = writer?.ask('insert', { writers: WRITERS });
   const seconds = await secondsOf(work);
   await writer?.ask('stop');
-  const { rate, failures = 0 } = (await writing) ?? {};
-  if (failures > 0) throw new Error(`${failures} inserts failed during "${title}"`);
-  const blockedMs = await Promise.all(all.map((replica) => replica.ask('blockedMs')));
-  const memoryMb = all.map(({ pid }) => peakResidentMb(pid));
-  say(
-    `${title}: ${seconds.toFixed(1)} s; blocked ${blockedMs.map(whole).join(', ')} ms; ${memoryMb.map(whole).join(', ')} MB`,
-  );
-  const worst = [blockedMs, memoryMb].map((values) => whole(Math.max(...values)));
-  return [title, seconds.toFixed(1), rate === undefined ? '' : whole(rate), ...worst];
+  const inserts = await writing;
+  if (inserts?.failures) throw new Error(`${inserts.failures} inserts failed during "${title}"`);
+  const blocks = await Promise.all(all.map((replica) => replica.ask('blocks')));
+  const worst = [
+    blocks.map(({ blockMs }) => blockMs),
+    blocks.map(({ delayMs }) => delayMs),
+    [takeOwnBlocks().blockMs],
+    all.map(({ pid }) => peakResidentMb(pid)),
+  ].map((values) => whole(Math.max(...values)));
+  const load = inserts === undefined ? ['', ''] : [inserts.rate, inserts.pauseMs].map(whole);
+  const row = [title, seconds.toFixed(1), ...load, ...worst];
+  say(row.join('  '));
+  return row;
 }
 
 async function fill(leader: Replica, bytes: number): Promise<void> {
@@ -46,12 +55,13 @@ async function fill(leader: Replica, bytes: number): Promise<void> {
 /** From the start of the process until it has answered a linearizable read. */
 async function restart(replica: Replica): Promise<void> {
   await replica.kill();
-  await replica.start();
+  await Promise.all([replica.start(), replica.ask('blocks')]);
   await replica.ask('leaderId');
 }
 
 /** Memory, pauses, restarts and catching up with a large database. */
 export async function measureLarge(replicas: Replicas, bytes: number): Promise<string> {
+  takeOwnBlocks = watchBlocks();
   const [first] = await replicas.leaderFirst();
   const rows = [await measure(replicas, 'load', undefined, () => fill(first, bytes))];
   const [leader, follower, other] = await replicas.leaderFirst();
@@ -59,22 +69,25 @@ export async function measureLarge(replicas: Replicas, bytes: number): Promise<s
   const steps: Readonly<Record<string, () => Promise<unknown>>> = {
     'writes only': () => new Promise((resolve) => setTimeout(resolve, 10_000)),
     'backup on a follower': () => other.ask('backup', file),
-    'restart after kill -9': () => restart(follower),
+    'restart of a follower': () => restart(follower),
     'new replica catches up': async () => {
       await follower.kill();
-      rmSync(follower.dataDir, { recursive: true });
+      // Deleting gigabytes would stall the disk that all replicas share.
+      renameSync(follower.dataDir, `${follower.dataDir}.lost`);
       await restart(follower);
     },
   };
   for (const [title, step] of Object.entries(steps)) {
     rows.push(await measure(replicas, title, leader, step));
-    rmSync(file, { force: true });
     await replicas.leaderFirst();
   }
+  rows.push(await measure(replicas, 'restart, without writes', undefined, () => restart(follower)));
   const restartAll = (): Promise<unknown> => Promise.all(replicas.all.map(restart));
-  rows.push(await measure(replicas, 'restart of all after kill -9', undefined, restartAll));
+  rows.push(await measure(replicas, 'restart of all three', undefined, restartAll));
   const counts = new Set(await Promise.all(replicas.all.map((replica) => replica.ask('orders'))));
   if (counts.size > 1) throw new Error('the replicas have different numbers of rows');
   const size = `${whole(bytes / 1e6)} MB database`;
-  return formatTable([[size, 'seconds', 'inserts/s', 'longest block, ms', 'peak MB'], ...rows]);
+  const load = ['inserts/s', 'their longest pause, ms'];
+  const worst = ['longest block, ms', 'with CPU wait, ms', 'in an idle process, ms', 'peak MB'];
+  return formatTable([[size, 'seconds', ...load, ...worst], ...rows]);
 }

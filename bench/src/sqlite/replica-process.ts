@@ -1,9 +1,9 @@
 // One replica of the SQLite benchmark. It runs the tasks that its parent sends.
 import { randomBytes } from 'node:crypto';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ClusterOptions } from '@bellwether/cluster';
 import { openDatabase, type Database } from '@bellwether/sqlite';
 import { LatencyHistogram } from '../histogram.ts';
+import { watchBlocks, type Blocks } from './blocks.ts';
 import { compareReads } from './reads.ts';
 
 const SCHEMA = `
@@ -15,15 +15,12 @@ const DOCUMENTS_PER_BATCH = 250;
 
 let db: Database;
 const writing = { endMs: 0 };
-const delay = monitorEventLoopDelay({ resolution: 1 });
+let takeBlocks: (() => Blocks) | undefined;
 
 const TASKS = {
   async open(options: Pick<ClusterOptions, 'id' | 'peers' | 'dataDir'>): Promise<void> {
-    delay.enable();
     db = await openDatabase({ ...options, migrations: [SCHEMA] });
   },
-
-  close: (): Promise<void> => db.close(),
 
   /** Resolves once this replica has every acknowledged write. */
   async leaderId(): Promise<number> {
@@ -86,12 +83,8 @@ const TASKS = {
 
   reads: (directory: string) => compareReads(db, directory),
 
-  /** The longest event loop delay since the previous call. */
-  blockedMs(): Promise<number> {
-    const ms = delay.max / 1e6;
-    delay.reset();
-    return Promise.resolve(ms);
-  },
+  /** The longest blocks since the previous call. The first call starts the measurement. */
+  blocks: (): Promise<Blocks> => Promise.resolve((takeBlocks ??= watchBlocks())()),
 };
 
 export type Tasks = typeof TASKS;

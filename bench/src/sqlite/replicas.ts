@@ -27,7 +27,8 @@ export class Replica {
   }
 
   start(): Promise<void> {
-    const env = { ...process.env, NODE_ENV: 'production' };
+    // Node.js would parse the extra certificates at every start.
+    const env = { ...process.env, NODE_ENV: 'production', NODE_EXTRA_CA_CERTS: '' };
     const child = fork(new URL('replica-process.js', import.meta.url), { env });
     this.#child = child;
     child.on('message', ([id, result]: [number, never]) => this.#waiting.get(id)?.(result));

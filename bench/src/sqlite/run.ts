@@ -21,7 +21,7 @@ usage: npm run bench -- sqlite [options]
   --only PART,...   of: ${PARTS.join(', ')} (default: all)
   --seconds N       of each insert load (default 3)
   --rounds N        by turns, after a warm-up round; the tables have medians (default 5)
-  --megabytes N     size of the large database; it needs seven times that on disk (default 5000)
+  --megabytes N     size of the large database; it needs eight times that on disk (default 5000)
   --data DIR        where the temporary directories are made (default ${tmpdir()})
   --write PART      write the tables into that section of docs/performance.md
   --help            this text`;
