@@ -14,14 +14,17 @@ interface Owner extends Pick<LocalNode, 'core' | 'transport'> {
  */
 export class Checkpoints {
   readonly #owner: Owner;
+  readonly #keptBytes: number;
   #waiting: ((isSendable: boolean) => void)[] = [];
   /** The index of the latest checkpoint; undefined after a copy. */
   #index: LogIndex | undefined;
   #copyBytes = 0;
-  #isDue = false;
+  #isCopyUnneeded = false;
 
-  constructor(owner: Owner) {
+  /** @param keptBytes the size of the log that is kept for peers that were briefly away */
+  constructor(owner: Owner, keptBytes: number) {
     this.#owner = owner;
+    this.#keptBytes = keptBytes;
   }
 
   /** True if the log's newest snapshot is a checkpoint. */
@@ -34,9 +37,16 @@ export class Checkpoints {
     return this.#waiting.length > 0;
   }
 
-  /** True while an unneeded copy takes disk space. */
-  get isDue(): boolean {
-    return this.#isDue;
+  /** Checkpoints are frequent, because a restart reads every entry after the newest. */
+  isDue(bytesSinceSnapshot: number): boolean {
+    return this.#isCopyUnneeded || bytesSinceSnapshot >= this.#keptBytes * LIMITS.checkpointShare;
+  }
+
+  /** The entries up to here exceed the kept bytes, assuming that all have the same size. */
+  get surplusIndex(): LogIndex {
+    const { log } = this.#owner;
+    const entries = log.lastIndex() - log.firstIndex() + 1;
+    return log.lastIndex() - Math.ceil((entries * this.#keptBytes) / Math.max(1, log.logBytes));
   }
 
   /**
@@ -63,19 +73,19 @@ export class Checkpoints {
   /** A checkpoint has been written, or found at startup. */
   onCheckpoint(index: LogIndex): void {
     this.#index = index;
-    this.#isDue = false;
+    this.#isCopyUnneeded = false;
   }
 
   onStateCopied(bytes: number): void {
     this.#index = undefined;
     this.#copyBytes = bytes;
-    this.#isDue = false;
+    this.#isCopyUnneeded = false;
     this.#settle(true);
   }
 
   /** The newest snapshot is a copy that a peer has installed, or that the service has. */
   onCopyUsed(): void {
-    this.#isDue = !this.isNewest;
+    this.#isCopyUnneeded = !this.isNewest;
   }
 
   /** A peer's snapshot has become the newest, perhaps at the index of a checkpoint. */
@@ -88,7 +98,7 @@ export class Checkpoints {
   }
 
   onFailed(): void {
-    this.#isDue = false;
+    this.#isCopyUnneeded = false;
   }
 
   #settle(isSendable: boolean): void {

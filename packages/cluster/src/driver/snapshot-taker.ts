@@ -98,7 +98,10 @@ export class SnapshotTaker {
     this.#retention = retention;
     this.#service = service;
     this.#onFailed = onFailed;
-    this.checkpoints = retention.isDurable === true ? new Checkpoints(owner) : undefined;
+    this.checkpoints =
+      retention.isDurable === true
+        ? new Checkpoints(owner, retention.snapshotAfterBytes)
+        : undefined;
   }
 
   get isUnderWay(): boolean {
@@ -117,7 +120,10 @@ export class SnapshotTaker {
   /** Called as entries are applied. */
   onProgress(): void {
     const { snapshotAfterBytes, isInMemory } = this.#retention;
-    if (this.checkpoints?.isDue === true) return this.begin();
+    if (this.checkpoints !== undefined) {
+      if (this.checkpoints.isDue(this.#bytes)) this.begin();
+      return;
+    }
     if (this.#isAsked || this.#bytes < snapshotAfterBytes) return;
     if (isInMemory !== true || this.#bytes >= this.#snapshotBytes) this.begin();
   }
@@ -245,7 +251,7 @@ export class SnapshotTaker {
       this.#release(snapshotIndex, oldest, Infinity);
     } else if (isCheckpoint) {
       checkpoints.onCheckpoint(snapshotIndex);
-      this.#release(snapshotIndex, this.#previousIndex, checkpoints.releasableIndex);
+      this.#release(snapshotIndex, checkpoints.surplusIndex, checkpoints.releasableIndex);
       if (checkpoints.isStateWanted) this.begin();
     } else checkpoints.onStateCopied(this.#snapshotBytes);
   }

@@ -91,8 +91,8 @@ export async function eraseGroupStates(
 
 const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
 
-/** Windows cannot open a directory. */
-async function flushDirectory(path: string): Promise<void> {
+/** Does not block the event loop. Does nothing on Windows, which cannot open a directory. */
+export async function flushDirectory(path: string): Promise<void> {
   if (process.platform !== 'win32') await flush(path, 'r');
 }
 

@@ -6,16 +6,20 @@ import { LIMITS } from '../../src/limits.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 
 const AWAY = 9;
+const KEPT_BYTES = 4000;
 const CURRENT = { nodeId: 2, state: 'replicate', match: 900, next: 950, snapshotIndex: 0 };
 
-/** A leader whose log starts at 101. */
+/** A leader whose log has the entries 101 to 1000. */
 function leaderWith(follower: Partial<typeof CURRENT>, logBytes = 0): Checkpoints {
   const peers = [CURRENT, { ...CURRENT, nodeId: 3, ...follower }];
-  return new Checkpoints({
-    core: { role: 'leader', state: { tracker: { peers } } } as unknown as RaftNode,
-    log: { logBytes, firstIndex: () => 101 } as Log,
-    transport: { isConnected: (id: number) => id !== AWAY } as Transport,
-  });
+  return new Checkpoints(
+    {
+      core: { role: 'leader', state: { tracker: { peers } } } as unknown as RaftNode,
+      log: { logBytes, firstIndex: () => 101, lastIndex: () => 1000 } as Log,
+      transport: { isConnected: (id: number) => id !== AWAY } as Transport,
+    },
+    KEPT_BYTES,
+  );
 }
 
 it.each([
@@ -33,4 +37,9 @@ it('a log is held for a follower only while it is smaller than the limit or the 
   expect(checkpoints.releasableIndex).toBe(Infinity);
   checkpoints.onStateCopied(2 * LIMITS.heldLogBytesMin);
   expect(checkpoints.releasableIndex).toBe(300);
+});
+
+it('the log is otherwise trimmed to the kept bytes', () => {
+  expect(leaderWith({}, KEPT_BYTES).surplusIndex).toBe(100);
+  expect(leaderWith({}, 3 * KEPT_BYTES).surplusIndex).toBe(700);
 });

@@ -114,7 +114,7 @@ export const diskFull = (): Error => Object.assign(new Error('no space'), { code
 export type LedgerCluster = Cluster<number, number, undefined, number[]>;
 type Options = ClusterOptions<number, number, undefined, number[]>;
 
-export const SHORT_LOG = { snapshotAfterBytes: 2000, entriesKept: 0, segmentBytes: 8192 };
+export const SHORT_LOG = { snapshotAfterBytes: 8000, entriesKept: 0, segmentBytes: 8192 };
 export const POLL = { timeout: 20_000, interval: 10 };
 
 export const range = (from: number, to: number): number[] =>

@@ -11,7 +11,7 @@ describe('frames', () => {
     const versions = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 2 ** 32 - 1 }));
     fc.assert(
       fc.property(fc.uint8Array(), terms, versions, (command, onlyInTerm, version) => {
-        const read = readFramedCommand(frameCommand(command, onlyInTerm, version));
+        const read = readFramedCommand(new Uint8Array(frameCommand(command, onlyInTerm, version)));
         expect(read).toEqual({ onlyInTerm, version, command });
       }),
     );

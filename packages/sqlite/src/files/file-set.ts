@@ -3,7 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { dirname } from 'node:path';
 import { StateDamaged } from '@bellwether/cluster';
-import { PRIVATE_FILE, RealFileSystem } from '@bellwether/cluster/internal';
+import { flushDirectory, PRIVATE_FILE } from '@bellwether/cluster/internal';
 
 /** The first bytes of every SQLite database. */
 export const MAGIC = Buffer.from('SQLite format 3\0', 'latin1');
@@ -75,7 +75,7 @@ export class FileSet {
     await this.wal.datasync();
     this.checkIdentity();
     if (this.#areNamesDurable) return;
-    new RealFileSystem().syncDirectory(dirname(this.path));
+    await flushDirectory(dirname(this.path));
     this.#areNamesDurable = true;
   }
 

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { RealFileSystem, writeNewFile } from '@bellwether/cluster/internal';
+import { flushDirectory, writeNewFile } from '@bellwether/cluster/internal';
 import { removeDatabase } from '../files/journals.ts';
 import { storeControl, type OpenState } from '../machine/open-state.ts';
 import { openConnection } from '../sql/connection.ts';
@@ -39,11 +39,11 @@ export async function installImport(path: string): Promise<void> {
   if (!existsSync(`${path}.imported`)) return;
   await removeDatabase(path);
   // The old WAL must not return after a power cut.
-  new RealFileSystem().syncDirectory(dirname(path));
+  await flushDirectory(dirname(path));
   await renameDurably(`${path}.imported`, path);
 }
 
 async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
-  new RealFileSystem().syncDirectory(dirname(to));
+  await flushDirectory(dirname(to));
 }
