@@ -148,6 +148,11 @@ export class ConsensusDriver implements TransportHandler {
     return this.#commands.bytes;
   }
 
+  /** True while work is planned or a snapshot is being taken. Either may change `waitsFor`. */
+  get isWorking(): boolean {
+    return this.#isWorkScheduled || this.snapshots.isUnderWay;
+  }
+
   /** The event that pending requests and notifications are waiting for. */
   get waitsFor(): 'time' | 'peers' | 'nothing' {
     if (this.#waits.transfers.isWaiting || this.#leadership.isUnreported) return 'time';

@@ -201,7 +201,7 @@ export class HostedGroup {
       this.#ticksOwed = Math.max(0, this.#ticksOwed - 1);
       this.driver.tick();
       this.#onStatusChanged?.();
-    } else if (!isBusy && !this.driver.snapshots.isUnderWay) this.#awake.delete(this);
+    } else if (!isBusy && !this.driver.isWorking) this.#awake.delete(this);
   }
 
   #noteProgress(): void {
