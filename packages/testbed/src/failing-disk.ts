@@ -58,7 +58,7 @@ export class FailingDisk {
    * Simulates a power cut by remounting the medium's contents. The directory must not be in use.
    */
   losePower(): void {
-    const content = readFileSync(this.#image);
+    const content = this.#readAtOneInstant();
     run('umount', [this.#directory]);
     this.#medium.empty();
     this.#putIn(content);
@@ -69,6 +69,15 @@ export class FailingDisk {
     unmount(this.#directory);
     this.#medium.remove();
     rmdirSync(this.#mediumDirectory);
+  }
+
+  /** The kernel keeps writing back, and a copy that spans its writes would be a corrupt disk. */
+  #readAtOneInstant(): Buffer {
+    for (let earlier = readFileSync(this.#image); ;) {
+      const content = readFileSync(this.#image);
+      if (content.equals(earlier)) return content;
+      earlier = content;
+    }
   }
 
   /** Writes and mounts the image, then frees the blocks that the file system does not use. */
