@@ -18,7 +18,10 @@ const EXPECTED = new Set(['TIMED_OUT', 'STOPPED', 'OUTCOME_UNKNOWN']);
 export const UNKNOWN = Symbol('unknown');
 
 export interface ReplicaOptions extends Omit<ReplicaSettings, 'dataDir'> {
+  /** The directory for the log of its output. */
   readonly directory: string;
+  /** The directory in which its disk is mounted. */
+  readonly disks: string;
   readonly network: Network;
   readonly onProblem: (text: string) => void;
 }
@@ -39,13 +42,13 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     this.id = options.id;
     this.#options = options;
-    this.#mount = join(options.directory, `disk-${this.id}`);
+    this.#mount = join(options.disks, String(this.id));
     mkdirSync(this.#mount);
     this.#disk = new FailingDisk(this.#mount, DISK_BYTES);
   }
 
   start(): void {
-    const { directory, network, onProblem, ...node } = this.#options;
+    const { directory, disks: _disks, network, onProblem, ...node } = this.#options;
     const settings: ReplicaSettings = { ...node, dataDir: join(this.#mount, 'data') };
     const command = [process.execPath, PROGRAM, JSON.stringify(settings)] as const;
     const [program, ...args] = network.commandOn(this.id, command);

@@ -1,12 +1,18 @@
 /* `npm run proof -- bank`: see chaos/README.md. */
 import { randomInt } from 'node:crypto';
-import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { RandomSource } from '@bellwether/simulator';
-import { Network, whyNoFailingDisks, whyNoNetworks } from '@bellwether/testbed';
+import {
+  Network,
+  runLater,
+  SmallDisk,
+  whyNoFailingDisks,
+  whyNoNetworks,
+} from '@bellwether/testbed';
 import { scheduleOf } from '../nemesis/schedule.ts';
 import { BANK_FAULTS, inject } from './faults.ts';
 import { Replica } from './replica.ts';
@@ -18,6 +24,7 @@ const USAGE = `usage: npm run proof -- bank [--rounds 20] [--seed N] [--group] [
 const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } as const;
 const IDS = [1, 2, 3];
 const PEER_PORT = 7401;
+const PARENT_BYTES = 1024 * 1024;
 const ROUND_MS = 15_000;
 const PROJECT = fileURLToPath(new URL('../../../package.json', import.meta.url));
 
@@ -38,6 +45,16 @@ function readArguments() {
 
 type Options = NonNullable<ReturnType<typeof readArguments>>;
 
+/** Below a shared mount, an unmounted disk also leaves the other replicas' mount namespaces. */
+async function sharedMountIn(directory: string): Promise<string> {
+  const disks = join(directory, 'disks');
+  mkdirSync(disks);
+  const parent = new SmallDisk(disks, PARENT_BYTES);
+  process.on('exit', () => parent.remove());
+  await runLater('mount', ['--make-shared', disks]);
+  return disks;
+}
+
 /** Returns the problems of the first round that has any. */
 async function prove({ rounds, seed, isGroup, faults }: Options, directory: string) {
   const problems: string[] = [];
@@ -47,9 +64,10 @@ async function prove({ rounds, seed, isGroup, faults }: Options, directory: stri
     problems.push(text);
     trace(`PROBLEM: ${text}`);
   };
+  const disks = await sharedMountIn(directory);
   const network = Network.create(IDS.length);
   const peers = IDS.map((id) => ({ id, host: network.addressOf(id), port: PEER_PORT }));
-  const shared = { peers, project: PROJECT, isGroup, directory, network, onProblem };
+  const shared = { peers, project: PROJECT, isGroup, directory, disks, network, onProblem };
   const replicas = IDS.map((id) => new Replica({ id, ...shared }));
   const random = new RandomSource(seed, 'bank');
   const struck = new Map<string, number>();

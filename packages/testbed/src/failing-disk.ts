@@ -56,6 +56,8 @@ export class FailingDisk {
 
   /**
    * Simulates a power cut by remounting the medium's contents. The directory must not be in use.
+   * With a Network, its parent must be a shared mount: processes on the hosts would otherwise keep
+   * the old file system mounted, and it would overwrite the new one.
    */
   losePower(): void {
     const content = this.#readAtOneInstant();
