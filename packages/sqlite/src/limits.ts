@@ -66,7 +66,7 @@ export const NODE_LIMITS = {
   /** Checks take this share of the leader's time, and are at least this far apart. */
   checkShare: 0.01,
   checkGapMsMin: 50,
-  /** The pause between two passes over the database, with and without writes. */
+  /** The interval between full comparisons of the replicas, after a write and when idle. */
   passGapMs: 1000,
   idlePassGapMs: 3_600_000,
   /** How long a transaction waits for a member that has not announced its functions. */

@@ -19,7 +19,7 @@ interface Facts {
   readonly columns: readonly string[];
   /** The order of a table's rows: its rowid, or the primary key of a WITHOUT ROWID table. */
   readonly key: readonly KeyColumn[];
-  /** The names by which a statement can set the rowid. Empty if there is no rowid. */
+  /** The rowid's column names and aliases. Empty for a WITHOUT ROWID table. */
   readonly rowidNames: readonly string[];
   /** The parents of foreign keys, and whether a change of the parent changes this table. */
   readonly parents: readonly { readonly name: string; readonly hasAction: boolean }[];
