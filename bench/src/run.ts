@@ -25,10 +25,8 @@ function contestantOf(
   between: 'runs' | 'frozen',
 ): Contestant {
   const signalAll = (signal: 'SIGSTOP' | 'SIGCONT'): void => {
-    if (between === 'frozen') for (const at of ensemble.hosts.keys()) ensemble.signal(at, signal);
+    if (between === 'frozen') for (const server of ensemble.servers) server.signal(signal);
   };
-  // A frozen consensus process would not notice that its service process has exited.
-  process.prependListener('exit', () => signalAll('SIGCONT'));
   signalAll('SIGSTOP');
   return {
     name,

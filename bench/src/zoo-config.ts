@@ -1,9 +1,7 @@
+import type { ServerPlace } from '@bellwether/testbed';
+
 /** The directory, addresses and peers of one server. */
-export interface ServerPlan {
-  readonly id: number;
-  readonly directory: string;
-  readonly address: string;
-  readonly clientPort: number;
+export interface ServerPlan extends PeerPlan {
   readonly adminPort: number;
   readonly metricsPort: number;
   /** Keys for client and peer TLS; undefined for plaintext. */
@@ -18,12 +16,8 @@ export interface Stores {
   readonly trusted: string;
 }
 
-export interface PeerPlan {
-  readonly id: number;
+export interface PeerPlan extends ServerPlace {
   readonly address: string;
-  readonly clientPort: number;
-  readonly peerPort: number;
-  readonly electionPort: number;
 }
 
 /** Port unification keeps plaintext four-letter words working on the TLS port. */
@@ -45,7 +39,7 @@ export function zooConfig(plan: ServerPlan, extra: readonly string[]): string {
     'tickTime=2000',
     'initLimit=10',
     'syncLimit=5',
-    `dataDir=${plan.directory}`,
+    `dataDir=${plan.dataDirectory}`,
     `clientPort=${plan.clientPort}`,
     `clientPortAddress=${plan.address}`,
     'maxClientCnxns=0',

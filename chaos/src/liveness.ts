@@ -27,7 +27,7 @@ export async function checkLiveness(context: LivenessContext): Promise<string | 
   const { cluster, clients, checker, port, paths } = context;
   const untilMs = performance.now() + LIVENESS_MS;
   for (const node of cluster.nodes) {
-    if (node.isPaused) node.resume();
+    if (node.isPaused) node.signal('SIGCONT');
     node.start();
   }
   const stuck =
@@ -92,10 +92,10 @@ async function describe(cluster: ChaosCluster): Promise<string> {
   const texts = await inEachGroup(cluster, (nodes, port) =>
     Promise.all(
       nodes.map(async (node) => {
-        const state = node.isDown
-          ? 'has no process'
-          : `is ${(await node.mode(port)) ?? 'not serving'}`;
-        return `node ${node.id} ${state}\n${(await node.ask('hlth', port)) ?? ''}`;
+        const state = node.isRunning
+          ? `is ${(await node.mode(port)) ?? 'not serving'}`
+          : 'has no process';
+        return `node ${node.id} ${state}\n${(await node.fourLetterWord('hlth', port)) ?? ''}`;
       }),
     ),
   );

@@ -91,7 +91,7 @@ export async function loseMajority(
   const writers = cluster.ports.map((port) => new Writer(cluster, port));
   const count = random.range(WRITES_MIN, WRITES_MAX);
   await Promise.all(writers.map((writer) => writer.begin(count, survivors[0] as ChaosNode)));
-  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  await cluster.killAll();
   for (const writer of writers) void writer.close();
   for (const node of cluster.nodes) reset(cluster, node, wiped.includes(node) ? 'wiped' : 'kept');
 

@@ -130,7 +130,7 @@ async function runCluster(run: Run, firstRound: number): Promise<boolean> {
     if (!isFine || options.keep) await cluster.save();
     return isFine;
   } finally {
-    cluster.destroy();
+    await cluster.destroy();
   }
 }
 

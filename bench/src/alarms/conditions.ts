@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { CpuQuota, whyNoCpuQuotas, whyNoDelays } from '@bellwether/testbed';
+import { CpuQuota, ServerProcess, whyNoCpuQuotas, whyNoDelays } from '@bellwether/testbed';
 import { LOOPBACK, type Site } from '../ensemble.ts';
 import { makeNetwork } from '../failover/sites.ts';
 import { delaysAround } from '../gray/site.ts';
@@ -43,10 +42,8 @@ export const CONDITIONS: readonly Condition[] = [
 ];
 
 function makeBusy(): HarshSite {
-  const spinner = spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' });
-  const destroy = (): void => void spinner.kill('SIGKILL');
-  process.once('exit', destroy);
-  return { ...LOOPBACK, destroy };
+  const spinner = new ServerProcess([process.execPath, '-e', 'for (;;);']);
+  return { ...LOOPBACK, destroy: () => void spinner.end('SIGKILL') };
 }
 
 async function makeJittery(): Promise<HarshSite | Missing> {

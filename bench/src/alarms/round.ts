@@ -49,8 +49,9 @@ export async function runAlarmRound(
   const total = (pick: (writer: Writer) => number): number =>
     writers.reduce((sum, writer) => sum + pick(writer), 0);
   await sleep(GRACE_MS);
-  const skipped = ensemble.logs.map((log) => log.length);
-  const newLogs = (): readonly string[] => ensemble.logs.map((log, at) => log.slice(skipped[at]));
+  const skipped = ensemble.outputs.map((log) => log.length);
+  const newLogs = (): readonly string[] =>
+    ensemble.outputs.map((log, at) => log.slice(skipped[at]));
   const watch = await LeadershipWatch.start(system.termsAt, ensemble.hosts);
   await Promise.all(writers.map((writer) => writer.start()));
   const startedAtMs = performance.now();

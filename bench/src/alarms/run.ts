@@ -62,7 +62,7 @@ async function measure(
       const note = share === undefined ? '' : ` (throttled in ${whole(100 * share)} % of periods)`;
       return { ...result, title: `${condition.title}${note}` };
     } finally {
-      await ensemble.kill();
+      await ensemble.destroy();
     }
   } finally {
     site.destroy();

@@ -57,8 +57,8 @@ export const FAULTS: readonly Fault[] = [
     settleMs: SETTLE_MS,
     isPossible: always,
     inject: ({ ensemble, leader }) => {
-      ensemble.crash(leader);
-      return Promise.resolve(() => ensemble.restart(leader));
+      ensemble.servers[leader]!.signal('SIGKILL');
+      return Promise.resolve(() => ensemble.servers[leader]!.restart());
     },
   },
   signalled('freeze', 'frozen (kill -STOP)', 'SIGSTOP'),
@@ -102,11 +102,11 @@ function signalled(
     settleMs: SETTLE_MS,
     isPossible: always,
     inject: ({ ensemble, leader }) => {
-      ensemble.signal(leader, signal);
+      const server = ensemble.servers[leader]!;
+      // An operator's kill reaches only the main process, but a freeze affects the whole machine.
+      server.signal(signal, signal === 'SIGSTOP' ? 'all' : 'main');
       return Promise.resolve(() =>
-        signal === 'SIGSTOP'
-          ? Promise.resolve(ensemble.signal(leader, 'SIGCONT'))
-          : ensemble.restart(leader),
+        signal === 'SIGSTOP' ? Promise.resolve(server.signal('SIGCONT')) : server.restart(),
       );
     },
   };

@@ -48,7 +48,7 @@ export async function runRound(
 ): Promise<RoundResult> {
   const { system, ensemble } = stage;
   await ensemble.waitUntilReady();
-  const leader = await ensemble.findLeader();
+  const leader = await ensemble.leaderPosition();
   if (leader === undefined) throw new Error(`${system.name} has no leader`);
   const survivors = ensemble.hosts.filter((_host, position) => position !== leader);
   const name = `bellwether-failover-${fault.name}-${number}`;
@@ -109,7 +109,7 @@ async function waitUntilOver(
   await sleep(QUIET_AFTER_MS);
   while (performance.now() - faultAtMs < FAILOVER_MS_MAX) {
     const nowMs = performance.now();
-    const leader = await ensemble.findLeader();
+    const leader = await ensemble.leaderPosition();
     if (leader !== undefined && leader !== formerLeader) {
       await sleep(POLL_INTERVAL_MS);
       if (writer.hasAcknowledgedSince(nowMs)) return;

@@ -92,7 +92,7 @@ async function zooKeeperTermsAt(host: string): Promise<readonly number[]> {
  * for as long as a failover takes.
  */
 async function transferBellwether(ensemble: Ensemble, leader: number): Promise<void> {
-  const { hostname, port } = new URL(`http://${ensemble.adminHost(leader)}`);
+  const { hostname, port } = new URL(`http://${ensemble.adminHosts[leader]}`);
   const socket = connect({ host: hostname, port: Number(port) });
   const headers = `host: ${hostname}\r\nx-bellwether-change: yes\r\nconnection: close`;
   socket.write(`POST /commands/transfer HTTP/1.1\r\n${headers}\r\n\r\n`);
@@ -129,7 +129,7 @@ function etcdConfig(plan: ServerPlan): string {
   const clientUrl = `http://${plan.address}:${plan.clientPort}`;
   return JSON.stringify({
     name: `n${plan.id}`,
-    'data-dir': `${plan.directory}/data`,
+    'data-dir': `${plan.dataDirectory}/data`,
     'listen-peer-urls': peerUrl(own),
     'initial-advertise-peer-urls': peerUrl(own),
     'listen-client-urls': clientUrl,

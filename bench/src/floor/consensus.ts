@@ -13,7 +13,7 @@ const plan = JSON.parse(process.argv[2]!) as ServerPlan;
 const isLeader = plan.id === LEADER_ID;
 const leader = plan.peers.find(({ id }) => id === LEADER_ID)!;
 const log = openSync(
-  `${plan.directory}/entries`,
+  `${plan.dataDirectory}/entries`,
   constants.O_CREAT | constants.O_WRONLY | constants.O_DSYNC,
 );
 const toService = openLine(new Socket({ fd: 3 }), onMessage);

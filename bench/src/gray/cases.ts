@@ -56,8 +56,10 @@ const among = (ids: readonly number[]): Loss[] => ids.flatMap((id) => linksFrom(
 function freezing(pick: (roles: Roles) => number): GrayCase['inject'] {
   return (scene) => {
     const position = pick(scene) - 1;
-    scene.ensemble.signal(position, 'SIGSTOP');
-    return Promise.resolve(() => Promise.resolve(scene.ensemble.signal(position, 'SIGCONT')));
+    scene.ensemble.servers[position]!.signal('SIGSTOP');
+    return Promise.resolve(() =>
+      Promise.resolve(scene.ensemble.servers[position]!.signal('SIGCONT')),
+    );
   };
 }
 
@@ -195,7 +197,7 @@ export const FOLLOWER_CASES: readonly GrayCase[] = [
     between(roles.chosen, allButChosen(roles)),
   ),
   pausing('follower-killed', 'follower killed', allButChosen, ({ ensemble, chosen }) => {
-    ensemble.crash(chosen - 1);
-    return Promise.resolve(() => ensemble.restart(chosen - 1));
+    ensemble.servers[chosen - 1]!.signal('SIGKILL');
+    return Promise.resolve(() => ensemble.servers[chosen - 1]!.restart());
   }),
 ].map((grayCase) => ({ ...grayCase, observes: 'stability' }));

@@ -86,7 +86,7 @@ export async function runGrayRound(
 
 /** The chosen follower changes from round to round. */
 async function rolesIn(ensemble: Ensemble, number: number): Promise<Roles> {
-  const position = await ensemble.findLeader();
+  const position = await ensemble.leaderPosition();
   if (position === undefined) throw new Error('there is no leader');
   const leader = ensemble.idOf(position);
   const followers = ensemble.hosts.map((_, at) => ensemble.idOf(at)).filter((id) => id !== leader);

@@ -102,8 +102,8 @@ async function measure(
   try {
     return await runGrayRound({ system, ensemble, site }, grayCase, number);
   } finally {
-    if (areLogsShown) sayLogs(ensemble.logs);
-    await ensemble.kill();
+    if (areLogsShown) sayLogs(ensemble.outputs);
+    await ensemble.destroy();
   }
 }
 

@@ -28,9 +28,9 @@ export function findRedis(): System | Missing {
   };
 }
 
-function config({ id, address, clientPort, directory, peers }: ServerPlan): string {
+function config({ id, address, clientPort, dataDirectory, peers }: ServerPlan): string {
   const master = `${peers[0]!.address} ${peers[0]!.clientPort}`;
-  const lines = [`bind ${address}`, `port ${clientPort}`, `dir "${directory}"`];
+  const lines = [`bind ${address}`, `port ${clientPort}`, `dir "${dataDirectory}"`];
   if (id > NODES) {
     lines.push(`sentinel monitor ${GROUP} ${master} 2`);
     lines.push(`sentinel down-after-milliseconds ${GROUP} ${DOWN_AFTER_MS}`);

@@ -35,10 +35,13 @@ export async function measureRound(rival: Rival, seconds: number): Promise<Round
       speeds.push([perSecond, latencies.percentileUs(0.5), latencies.percentileUs(0.99)]);
       say(`${name}, ${load.name}: ${whole(perSecond)} per second`);
     }
-    const leader = await ensemble.findLeader();
+    const leader = await ensemble.leaderPosition();
     if (leader === undefined) throw new Error(`${name} has no leader`);
     say(`${name} loses its leader`);
-    return { speeds, ...(await measureContest(clients, () => ensemble.crash(leader))) };
+    return {
+      speeds,
+      ...(await measureContest(clients, () => ensemble.servers[leader]!.signal('SIGKILL'))),
+    };
   } finally {
     for (const client of clients) await client.close();
     await ensemble.stop();

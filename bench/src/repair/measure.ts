@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@bellwether/client';
-import { nodeProcesses } from '@bellwether/testbed';
+import { nodeProcesses, removeDirectory } from '@bellwether/testbed';
 import type { Ensemble } from '../ensemble.ts';
 import { LatencyHistogram } from '../histogram.ts';
 import { residentMb } from '../size/measure.ts';
@@ -24,7 +25,7 @@ const AFTER_READY_MS = 2_000;
 
 /** The servers use the plan's metrics port as their health port. */
 export async function measureRepair(ensemble: Ensemble, seconds: number): Promise<Repair> {
-  const leader = (await ensemble.findLeader()) ?? 0;
+  const leader = (await ensemble.leaderPosition()) ?? 0;
   const [wiped, other] = [(leader + 1) % 3, (leader + 2) % 3];
   const client = await Client.connect(ensemble.hosts[leader]!);
   await client.create('/lone', '');
@@ -32,13 +33,15 @@ export async function measureRepair(ensemble: Ensemble, seconds: number): Promis
   const before = await writeUntil(client, sleep(seconds * 1_000));
   const normalMb = residentMb(ensemble.pids[wiped]!);
 
-  await ensemble.wipe(wiped);
+  await ensemble.servers[wiped]!.kill();
+  removeDirectory(join(ensemble.plans[wiped]!.dataDirectory, 'bellwether'));
+  ensemble.servers[wiped]!.start();
   const ready = timeUntilReady(ensemble, wiped);
   const during = await writeUntil(client, ready);
   const readyMs = await ready;
 
   // Without the other follower, a write commits only if the wiped node counts toward the quorum.
-  ensemble.crash(other);
+  ensemble.servers[other]!.signal('SIGKILL');
   await client.setData('/lone', 'x');
   await writeUntil(client, sleep(AFTER_READY_MS));
   const peakMb = peakMbOf(ensemble.pids[wiped]!);

@@ -49,7 +49,7 @@ async function runRound(znodes: number, seconds: number, restSeconds: number): P
   };
   const ensemble = await Ensemble.start(system, tmpdir());
   try {
-    await fillTree(ensemble.hosts[(await ensemble.findLeader()) ?? 0]!, znodes, say);
+    await fillTree(ensemble.hosts[(await ensemble.leaderPosition()) ?? 0]!, znodes, say);
     await sleep(restSeconds * 1_000);
     const repair = await measureRepair(ensemble, seconds);
     say(FIGURES.map(({ name, of, digits }) => `${name}: ${of(repair).toFixed(digits)}`).join('; '));

@@ -67,8 +67,8 @@ export async function writesBesideSnapshots(
 /** The time from restarting a killed node until a new session on it completes a read. */
 export async function restartMs(ensemble: Ensemble, position: number): Promise<number> {
   const host = ensemble.hosts[position]!;
-  ensemble.crash(position);
-  await ensemble.restart(position);
+  ensemble.servers[position]!.signal('SIGKILL');
+  await ensemble.servers[position]!.restart();
   const beganMs = performance.now();
   while ((await askMode(host)) === undefined) {
     ensemble.assertRunning();

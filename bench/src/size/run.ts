@@ -51,7 +51,7 @@ async function byTurns(
   const results = stages.map((): (readonly number[])[] => []);
   for (let number = 0; number < rounds; number++) {
     for (const [at, stage] of stages.entries()) {
-      const leader = (await stage.ensemble.findLeader()) ?? 0;
+      const leader = (await stage.ensemble.leaderPosition()) ?? 0;
       const follower = (leader + 1 + (number % 2)) % stage.ensemble.hosts.length;
       const figures = await what.measure({ ...stage, number, leader, follower, seconds });
       say(`${stage.system.name}, ${what.name}: ${figures.map(whole).join(' / ')}`);
@@ -69,7 +69,7 @@ async function measure(znodes: number, plan: Plan): Promise<number[][]> {
     for (const system of plan.systems.toReversed()) {
       const ensemble = await Ensemble.start(system, tmpdir());
       stages.unshift({ system, ensemble, site: { ...LOOPBACK, name: 'loopback' } });
-      const leader = (await ensemble.findLeader()) ?? 0;
+      const leader = (await ensemble.leaderPosition()) ?? 0;
       if (znodes > 0) await fillTree(ensemble.hosts[leader]!, znodes, say);
     }
     await sleep(plan.restSeconds * 1_000);

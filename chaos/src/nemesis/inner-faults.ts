@@ -12,7 +12,7 @@ export const diskFull: Begin = ({ node }) => {
 export const diskFails: Begin = async ({ cluster, strike, node }) => {
   cluster.faults.begin(node.id, 'diskFails');
   node.noteDiskFailure();
-  await node.waitForEnd(strike.durationMs);
+  await node.process?.endsWithin(strike.durationMs);
   return () => {
     cluster.faults.end(node.id, 'diskFails');
     node.noteDiskFailure();

@@ -102,7 +102,7 @@ export class Nemesis {
   async #victimOf({ target, order }: Strike): Promise<ChaosNode | undefined> {
     const meant =
       target === 'leader' ? await this.#cluster.findLeader(this.#port) : this.#cluster.node(target);
-    if (meant?.isRunning === true) return meant;
-    return order.map((id) => this.#cluster.node(id)).find(({ isRunning }) => isRunning);
+    if (meant?.isActive === true) return meant;
+    return order.map((id) => this.#cluster.node(id)).find(({ isActive }) => isActive);
   }
 }

@@ -17,7 +17,7 @@ export const killOne: Begin = async ({ node, strike }) => {
 };
 
 export const killAll: Begin = async ({ cluster }) => {
-  const running = cluster.nodes.filter(({ isDown }) => !isDown);
+  const running = cluster.nodes.filter(({ isRunning }) => isRunning);
   await Promise.all(running.map((node) => node.kill()));
   return () => Promise.resolve(running.forEach((node) => node.start()));
 };
@@ -31,7 +31,7 @@ export const rolling: Begin = async ({ cluster, strike, isOver }) => {
   for (const id of strike.order) {
     const node = cluster.node(id);
     if (isOver()) break;
-    if (!node.isRunning) continue;
+    if (!node.isActive) continue;
     await node.stop();
     node.start();
     await waitUntilServing(node, isOver);
@@ -40,8 +40,8 @@ export const rolling: Begin = async ({ cluster, strike, isOver }) => {
 };
 
 export const pause: Begin = ({ node }) => {
-  node.pause();
-  return Promise.resolve(() => Promise.resolve(node.resume()));
+  node.signal('SIGSTOP');
+  return Promise.resolve(() => Promise.resolve(node.signal('SIGCONT')));
 };
 
 async function waitUntilServing(node: ChaosNode, isOver: () => boolean): Promise<void> {

@@ -1,11 +1,16 @@
-import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Deployment, Network, WallClocks, whyNoWallClocks } from '@bellwether/testbed';
-import type { Environment, NodeFaults } from '@bellwether/testbed';
+import {
+  Deployment,
+  Network,
+  runToEnd,
+  ServerSet,
+  WallClocks,
+  whyNoWallClocks,
+} from '@bellwether/testbed';
+import type { Command, CommandResult, Environment, NodeFaults } from '@bellwether/testbed';
 import type { Target } from '../wire/target.ts';
-import { DISK_BYTES, LONG_FLUSH_MS, POLL_MS, START_MS_MAX } from '../limits.ts';
+import { LONG_FLUSH_MS } from '../limits.ts';
 import { ChaosNode } from './chaos-node.ts';
 import { HarmedNodes } from './harmed-nodes.ts';
 import { PORTS } from './node-config.ts';
@@ -19,43 +24,45 @@ export interface ChaosClusterOptions {
   readonly cli: string | undefined;
 }
 
-/** The exit code and output of a CLI command. */
-export interface CommandResult {
-  readonly code: number;
-  readonly output: string;
-}
-
 const COMMAND_MS_MAX = 20_000;
 
-const living = new Set<ChaosCluster>();
-process.on('exit', () => living.forEach((cluster) => cluster.destroy()));
-
 /** Real nodes, each with its own network, disk and clock. */
-export class ChaosCluster {
+export class ChaosCluster extends ServerSet<ChaosNode> {
   readonly network: Network;
   readonly faults: NodeFaults;
   /** Undefined if clocks cannot be skewed here. */
   readonly clocks: WallClocks | undefined;
-  readonly nodes: readonly ChaosNode[];
+  readonly nodes = this.servers;
   /** The client port of each group, the default one first. */
   readonly ports: readonly number[];
   readonly harmed: HarmedNodes;
   readonly deployment: Deployment;
-  readonly #bellwether: readonly [string, ...string[]];
+  readonly #bellwether: Command;
 
   private constructor(options: ChaosClusterOptions, network: Network, deployment: Deployment) {
     const { directory, cli } = options;
-    this.#bellwether = cli === undefined ? deployment.bellwether : [process.execPath, cli];
+    const bellwether: Command = cli === undefined ? deployment.bellwether : [process.execPath, cli];
+    const hasClocks = whyNoWallClocks() === undefined;
+    const clocks = hasClocks ? new WallClocks(join(directory, 'clocks')) : undefined;
+    const shared = { deployment, bellwether, clocks };
+    const nodes = network.hosts.map(
+      (id) => new ChaosNode({ ...shared, id, directory: join(directory, `node-${id}`) }),
+    );
+    super(nodes, () => {
+      this.harmed.clear();
+      // When this program exits, the nodes are killed without a call of their `onExit`.
+      for (const { pid, isRunning } of nodes) if (isRunning) WallClocks.cleanUpAfter(pid!);
+      deployment.destroy();
+      network.destroy();
+    });
+    this.#bellwether = bellwether;
+    this.clocks = clocks;
     this.network = network;
     this.deployment = deployment;
     this.faults = deployment.faults;
     this.ports = deployment.environment.group ? [PORTS.client, PORTS.group] : [PORTS.client];
     this.harmed = new HarmedNodes(options.nodes, this.ports);
-    const hasClocks = whyNoWallClocks() === undefined;
-    this.clocks = hasClocks ? new WallClocks(join(directory, 'clocks')) : undefined;
-    this.nodes = this.network.hosts.map((id) => this.#makeNode(id, join(directory, `node-${id}`)));
     for (const node of this.nodes) node.configure(network.hosts, 'founder');
-    living.add(this);
   }
 
   /** Resolves once all nodes are serving. */
@@ -63,14 +70,10 @@ export class ChaosCluster {
     const network = Network.create(options.nodes);
     const deployment = await Deployment.create({ ...options, network, longFlushMs: LONG_FLUSH_MS });
     const cluster = new ChaosCluster(options, network, deployment);
-    try {
-      cluster.nodes.forEach((node) => node.start());
-      await cluster.#waitForFirstLeader();
-      return cluster;
-    } catch (error) {
-      cluster.destroy();
-      throw error;
-    }
+    const { nodes, ports } = cluster;
+    return cluster.bootstrap(() =>
+      Promise.all(ports.flatMap((port) => nodes.map((node) => node.waitUntilServing(port)))),
+    );
   }
 
   /** Returns the client endpoints of the group with this port. */
@@ -82,7 +85,7 @@ export class ChaosCluster {
       cert: own!,
       key: own!,
     };
-    return this.nodes.map(({ address }) => ({ host: address, port, keys }));
+    return this.nodes.map(({ host }) => ({ host, port, keys }));
   }
 
   node(id: number): ChaosNode {
@@ -91,21 +94,14 @@ export class ChaosCluster {
     return found;
   }
 
-  /** Returns a reachable node that reports itself as the leader, if any. */
-  async findLeader(port: number = PORTS.client): Promise<ChaosNode | undefined> {
-    const running = this.nodes.filter(({ isRunning }) => isRunning);
-    const modes = await Promise.all(running.map((node) => node.mode(port)));
-    return running.find((_node, i) => modes[i] === 'leader');
-  }
-
   /** Runs `bellwether ...` on the clients' machine. */
   command(...args: readonly string[]): Promise<CommandResult> {
-    return this.#run([...this.#bellwether, ...args]);
+    return runToEnd([...this.#bellwether, ...args], COMMAND_MS_MAX);
   }
 
   /** Runs `bellwether ...` on a node's machine. */
   commandOn({ id }: ChaosNode, ...args: readonly string[]): Promise<CommandResult> {
-    return this.#run(this.deployment.commandOn(id, [...this.#bellwether, ...args]));
+    return runToEnd(this.deployment.commandOn(id, [...this.#bellwether, ...args]), COMMAND_MS_MAX);
   }
 
   /** host:port,... of all nodes. */
@@ -115,65 +111,12 @@ export class ChaosCluster {
 
   /** Kills all nodes and saves their data. */
   async save(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill()));
+    await this.killAll();
     for (const node of this.nodes) node.saveData();
   }
 
-  /** Kills all nodes and removes the networks and disks. Other files stay. */
-  destroy(): void {
-    living.delete(this);
-    this.harmed.clear();
-    for (const node of this.nodes) {
-      node.expectExit();
-      node.killNow();
-    }
-    this.deployment.destroy();
-    this.network.destroy();
-  }
-
-  #run([program, ...args]: readonly [string, ...string[]]): Promise<CommandResult> {
-    return new Promise((resolve) => {
-      const options = { encoding: 'utf8', timeout: COMMAND_MS_MAX } as const;
-      execFile(program, args, options, (error, stdout, stderr) => {
-        const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 1;
-        resolve({ code, output: `${stdout}${stderr}` });
-      });
-    });
-  }
-
-  #makeNode(id: number, directory: string): ChaosNode {
-    const disk = join(directory, 'disk');
-    const { deployment } = this;
-    mkdirSync(disk, { recursive: true });
-    const mounted = deployment.mount(disk, DISK_BYTES);
-    const dataDirectory = deployment.environment.mountPoint ? disk : join(disk, 'data');
-    // Set only for the node's own command: libfaketime does not survive a change of user.
-    const clock = Object.entries(this.clocks?.environmentOf(id) ?? {}).map((pair) =>
-      pair.join('='),
-    );
-    return new ChaosNode({
-      id,
-      deployment,
-      dataDirectory,
-      configFile: join(directory, 'node.yaml'),
-      logFile: join(directory, 'log'),
-      disk: mounted,
-      command: (config) =>
-        deployment.commandOn(id, ['env', ...clock, ...this.#bellwether, 'serve', config]),
-      environment: deployment.variablesOf(id),
-    });
-  }
-
-  async #waitForFirstLeader(): Promise<void> {
-    const untilMs = performance.now() + START_MS_MAX;
-    for (;;) {
-      const asked = this.ports.flatMap((port) => this.nodes.map((node) => node.mode(port)));
-      const modes = await Promise.all(asked);
-      if (modes.includes('leader') && !modes.includes(undefined)) return;
-      const ended = this.nodes.flatMap(({ unexpectedEnds }) => unexpectedEnds);
-      if (ended.length > 0) throw new Error(ended.join('\n'));
-      if (performance.now() > untilMs) throw new Error(`no leader within ${START_MS_MAX / 1000} s`);
-      await sleep(POLL_MS);
-    }
+  /** Waiting for a paused node's answer would delay the next fault. */
+  protected override get running(): readonly ChaosNode[] {
+    return this.nodes.filter(({ isActive }) => isActive);
   }
 }

@@ -37,7 +37,7 @@ export class HarmedNodes {
   }
 
   async #votes(node: ChaosNode): Promise<boolean> {
-    if (!node.isRunning) return false;
+    if (!node.isActive) return false;
     const modes = await Promise.all(this.#ports.map((port) => node.mode(port)));
     return modes.every((mode) => mode === 'leader' || mode === 'follower');
   }

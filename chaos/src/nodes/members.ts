@@ -20,7 +20,7 @@ export async function removeMember(cluster: ChaosCluster, { id }: ChaosNode): Pr
  * @returns true if the cluster confirmed that it is a member
  */
 export async function replaceMember(cluster: ChaosCluster, node: ChaosNode): Promise<boolean> {
-  if (node.isPaused) node.resume();
+  if (node.isPaused) node.signal('SIGCONT');
   const mayStart = node.keepDown();
   await node.stop();
   const lists = await Promise.all(cluster.ports.map((port) => currentMembers(cluster, port)));
@@ -47,7 +47,7 @@ async function command(cluster: ChaosCluster, ...args: readonly string[]): Promi
     '--timeout',
     String(ANSWER_MS_MAX),
   );
-  return code;
+  return code ?? 1;
 }
 
 /** Reads the member ids after a sync. Returns undefined if no server answers. */

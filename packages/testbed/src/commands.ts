@@ -1,5 +1,8 @@
 import { execFile, execFileSync } from 'node:child_process';
 
+/** A program and its arguments. */
+export type Command = readonly [string, ...string[]];
+
 /** A program that takes longer is assumed to hang. */
 const TIMEOUT_MS = 10_000;
 

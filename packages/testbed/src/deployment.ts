@@ -2,14 +2,13 @@ import { chmodSync, lchownSync, mkdirSync, readdirSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { BUILT_COMMAND } from './built-command.ts';
 import { CertificateFiles } from './certificate-files.ts';
+import type { Command } from './commands.ts';
 import { environmentWith, whyNot, type Environment } from './environment.ts';
 import { findInstalledPackage, type InstalledPackage } from './installed-package.ts';
 import { NameServer } from './name-server.ts';
 import type { Network } from './network.ts';
 import { NodeFaults } from './node-faults.ts';
 import { SmallDisk } from './small-disk.ts';
-
-type Command = readonly [string, ...string[]];
 
 const DOMAIN = 'bellwether.test';
 const DNS_VARIABLE = 'BELLWETHER_DNS';
@@ -39,7 +38,9 @@ export interface DeploymentOptions {
   readonly longFlushMs?: number;
 }
 
-const live: Deployment[] = [];
+/** BELLWETHER_DNS applies to the whole process, so one server has the names of all deployments. */
+let sharedNameServer: Promise<NameServer> | undefined;
+const usersOfNames = new Set<Deployment>();
 const dnsOutside = process.env[DNS_VARIABLE];
 
 /**
@@ -48,22 +49,24 @@ const dnsOutside = process.env[DNS_VARIABLE];
  * `commandOn` and `variablesOf`.
  *
  * On a network, the nodes reach the name server through the system resolver. On loopback they use
- * BELLWETHER_DNS, as this process always does.
+ * BELLWETHER_DNS, as this process always does. Several deployments can exist at the same time.
  */
 export class Deployment {
   /** The traits that are actually in effect. */
   readonly environment: Environment;
   readonly faults: NodeFaults;
-  /** Undefined without the trait `names`. */
+  /** The one that the nodes ask, which on loopback is shared. Undefined without `names`. */
   readonly nameServer: NameServer | undefined;
   /** Undefined without the trait `tls`. */
   readonly certificates: CertificateFiles | undefined;
+  readonly #nameServers: readonly NameServer[];
   readonly #options: DeploymentOptions;
   readonly #installed: InstalledPackage | undefined;
   readonly #switchesUser: boolean;
   readonly #disks: SmallDisk[] = [];
 
-  private constructor(options: DeploymentOptions, nameServer: NameServer | undefined) {
+  /** @param nameServers the shared one, then that of the network */
+  private constructor(options: DeploymentOptions, nameServers: readonly NameServer[]) {
     const { directory, environment: wanted } = options;
     const isRoot = process.getuid?.() === 0;
     const installed = wanted.installed ? findInstalledPackage() : undefined;
@@ -76,22 +79,24 @@ export class Deployment {
     this.#options = options;
     this.#installed = installed;
     this.#switchesUser = isRoot && this.environment.unprivileged;
-    this.nameServer = nameServer;
+    this.#nameServers = nameServers;
+    this.nameServer = nameServers.at(-1);
     chmodSync(directory, 0o755);
     this.faults = new NodeFaults(join(directory, 'faults'), installed?.preload);
     if (this.environment.tls) this.certificates = new CertificateFiles(join(directory, 'certs'));
-    live.push(this);
-    useNewestNameServer();
+    if (nameServers[0] === undefined) return;
+    usersOfNames.add(this);
+    process.env[DNS_VARIABLE] = nameServers[0].place;
   }
 
   static async create(options: DeploymentOptions): Promise<Deployment> {
     const { environment, network, directory } = options;
-    if (!environment.names) return new Deployment(options, undefined);
-    const address = network?.addressOf('clients');
-    const server = await (address ? NameServer.start(address, DNS_PORT) : NameServer.start());
-    server.unreliability = { delayMsMin: 5, delayMsMax: 50, failureShare: 0.02 };
-    if (address) writeFileSync(join(directory, 'resolv.conf'), `nameserver ${address}\n`);
-    return new Deployment(options, server);
+    if (!environment.names) return new Deployment(options, []);
+    const shared = await (sharedNameServer ??= startNameServer());
+    if (network === undefined) return new Deployment(options, [shared]);
+    const address = network.addressOf('clients');
+    writeFileSync(join(directory, 'resolv.conf'), `nameserver ${address}\n`);
+    return new Deployment(options, [shared, await startNameServer(address, DNS_PORT)]);
   }
 
   /**
@@ -109,8 +114,10 @@ export class Deployment {
   /** Registers and returns a node's DNS name, or returns its address without the trait `names`. */
   hostOf(id: number): string {
     if (this.nameServer === undefined) return this.addressOf(id);
-    const name = `node-${id}.${DOMAIN}`;
-    this.nameServer.addresses.set(name, [this.addressOf(id)]);
+    // Each network has its own subdomain, so that a name has the same address in all deployments.
+    const subnet = this.#options.network?.addressOf(id).split('.')[2];
+    const name = `node-${id}.${subnet === undefined ? '' : `net-${subnet}.`}${DOMAIN}`;
+    for (const { addresses } of this.#nameServers) addresses.set(name, [this.addressOf(id)]);
     return name;
   }
 
@@ -169,16 +176,17 @@ export class Deployment {
 
   /** Call after the nodes have exited. */
   destroy(): void {
-    if (!live.includes(this)) return;
-    live.splice(live.indexOf(this), 1);
-    useNewestNameServer();
-    this.nameServer?.close();
     for (const disk of this.#disks) disk.remove();
+    if (!usersOfNames.delete(this)) return;
+    if (this.#options.network !== undefined) this.nameServer?.close();
+    if (usersOfNames.size > 0) return;
+    if (dnsOutside === undefined) Reflect.deleteProperty(process.env, DNS_VARIABLE);
+    else process.env[DNS_VARIABLE] = dnsOutside;
   }
 }
 
-function useNewestNameServer(): void {
-  const place = live.findLast(({ nameServer }) => nameServer)?.nameServer?.place ?? dnsOutside;
-  if (place === undefined) Reflect.deleteProperty(process.env, DNS_VARIABLE);
-  else process.env[DNS_VARIABLE] = place;
+async function startNameServer(address?: string, port?: number): Promise<NameServer> {
+  const server = await NameServer.start(address, port);
+  server.unreliability = { delayMsMin: 5, delayMsMax: 50, failureShare: 0.02 };
+  return server.unref();
 }

@@ -67,10 +67,12 @@ function ioError(): NodeJS.ErrnoException {
 const isConsensus = !isMainThread || process.argv[1]?.endsWith('consensus-process.js');
 
 if (!isConsensus) {
-  const timer = setInterval(() => {
+  const spin = (): void => {
     while (isOn('serviceBusy'));
-  }, POLL_MS);
-  timer.unref();
+  };
+  // Polling would cost an idle service more CPU time than its own work does.
+  if (fs.existsSync(directory)) fs.watch(directory, { persistent: false }, spin);
+  setImmediate(spin);
 } else {
   const { write, fsync, fdatasync, fsyncSync } = fs;
   Object.assign(fs, {

@@ -6,7 +6,7 @@ export {
   type CertificateTerms,
 } from './certificate-authority.ts';
 export { BUILT_COMMAND } from './built-command.ts';
-export { runLater } from './commands.ts';
+export { runLater, type Command } from './commands.ts';
 export { CpuQuota, whyNoCpuQuotas } from './cpu-quota.ts';
 export { whyNoDelays, type Delay } from './delay-line.ts';
 export { FailingDisk, whyNoFailingDisks } from './failing-disk.ts';
@@ -32,9 +32,18 @@ export { Partner, whyNoCurator, whyNoKazoo } from './partner.ts';
 export { findFreePortBlock, findFreePorts, findFreePortsFrom } from './ports.ts';
 export { TlsFront } from './tls-front.ts';
 export { Ensemble, type EnsembleOptions } from './ensemble.ts';
-export { layOutEnsemble, PORTS_PER_SERVER, type ServerPlace } from './ensemble-layout.ts';
-export { ServerProcess } from './server-process.ts';
-export { TestServer } from './test-server.ts';
+export {
+  findPortsInARow,
+  layOutEnsemble,
+  PORTS_PER_SERVER,
+  type ServerPlace,
+} from './ensemble-layout.ts';
+export { removeDirectory, wipeData } from './directories.ts';
+export { ManagedProcess, type Signal } from './managed-process.ts';
+export { poll } from './poll.ts';
+export { runToEnd, ServerProcess, type CommandResult } from './server-process.ts';
+export { ServerSet } from './server-set.ts';
+export { TestServer, type TreeDigest } from './test-server.ts';
 export { CertificateFiles, OPERATOR_SUBJECT } from './certificate-files.ts';
 export { Deployment, FREQUENT_SNAPSHOTS } from './deployment.ts';
 export {

@@ -10,12 +10,19 @@ const PREFIX = 'bw';
 const OWNED = new RegExp(`^${PREFIX}(\\d+)\\.`);
 let made = 0;
 
-const cleanUps: (() => void)[] = [];
+const cleanUps = new Set<() => void>();
 process.on('exit', () => cleanUps.forEach((cleanUp) => cleanUp()));
 
-/** Runs `cleanUp` when this process exits. Node.js warns about more than ten listeners. */
-export function onExit(cleanUp: () => void): void {
-  cleanUps.push(cleanUp);
+/**
+ * Runs `cleanUp` when this process exits. Node.js warns about more than ten listeners.
+ *
+ * @returns a function that runs it earlier instead
+ */
+export function onExit(cleanUp: () => void): () => void {
+  cleanUps.add(cleanUp);
+  return () => {
+    if (cleanUps.delete(cleanUp)) cleanUp();
+  };
 }
 
 /** Returns a name that is unique across processes, of at most 13 characters. */

@@ -64,6 +64,12 @@ export class NameServer {
     return `${address}:${port}`;
   }
 
+  /** Lets this process exit while the server is open. */
+  unref(): this {
+    this.#socket.unref();
+    return this;
+  }
+
   close(): void {
     for (const timer of this.#delayed) clearTimeout(timer);
     this.#socket.close();

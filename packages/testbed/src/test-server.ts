@@ -1,73 +1,75 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { askMode } from './four-letter-word.ts';
-import { signalNode } from './node-processes.ts';
-import { ServerProcess } from './server-process.ts';
+import type { Command } from './commands.ts';
+import { askFourLetterWord, askMode } from './four-letter-word.ts';
+import { ManagedProcess, type ProcessOptions } from './managed-process.ts';
+import { poll } from './poll.ts';
 
-const SERVING_MS_MAX = 120_000;
-const LOG_TAIL_CHARACTERS = 4_000;
-export const POLL_MS = 50;
+/** More frequent connections take noticeable CPU time from the servers that are starting. */
+const START_POLL_MS = 50;
 
-/** A restartable server on loopback that speaks ZooKeeper's protocol. */
-export class TestServer {
+export interface ServerOptions extends Partial<ProcessOptions> {
+  /** Default: 127.0.0.1. */
+  readonly host?: string;
+  /** Asks a server that does not speak ZooKeeper's protocol for its mode. */
+  readonly modeAt?: (address: string) => Promise<string | undefined>;
+  /** The longest wait for it to serve, or for a leader. Default: two minutes. */
+  readonly servingMsMax?: number;
+}
+
+/** The reply to `dgst`. Equal digests at equal zxids mean equal trees. */
+export interface TreeDigest {
+  readonly zxid: string;
+  readonly digest: string;
+}
+
+/** One server, across restarts. A method's `port` selects a group other than the default one. */
+export class TestServer extends ManagedProcess {
+  readonly host: string;
   readonly port: number;
-  readonly #command: readonly [string, ...string[]];
-  #process: ServerProcess | undefined;
+  readonly servingMsMax: number;
+  readonly #modeAt: typeof askMode;
 
-  constructor(port: number, command: readonly [string, ...string[]]) {
+  /** @param port its client port */
+  constructor(port: number, command: Command | (() => Command), options: ServerOptions = {}) {
+    const { host = '127.0.0.1', modeAt = askMode, servingMsMax = 120_000 } = options;
+    super(command, { name: `the server at ${host}:${port}`, ...options });
+    this.host = host;
     this.port = port;
-    this.#command = command;
+    this.servingMsMax = servingMsMax;
+    this.#modeAt = modeAt;
   }
 
+  /** host:port for clients. */
   get address(): string {
-    return `127.0.0.1:${this.port}`;
+    return this.addressAt(this.port);
   }
 
-  get isRunning(): boolean {
-    return this.#process?.isRunning === true;
+  addressAt(port: number): string {
+    return `${this.host}:${port}`;
   }
 
-  start(): void {
-    this.#process = new ServerProcess(this.#command);
+  fourLetterWord(word: string, port = this.port): Promise<string | undefined> {
+    return askFourLetterWord(this.addressAt(port), word);
   }
 
-  /** Sends the signal to all its processes. */
-  signal(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
-    const pid = this.#process?.pid;
-    if (this.isRunning && pid !== undefined) signalNode(pid, signal);
+  /** Returns "leader", "follower" and so on; undefined while it is not serving. */
+  mode(port = this.port): Promise<string | undefined> {
+    return this.#modeAt(this.addressAt(port));
   }
 
-  /** kill -9 of all its processes; resolves when it is gone. */
-  async kill(): Promise<void> {
-    this.signal('SIGKILL');
-    await this.#process?.waitForEnd();
+  /** Undefined while it is not serving. */
+  async treeDigest(port = this.port): Promise<TreeDigest | undefined> {
+    const answer = (await this.fourLetterWord('dgst', port)) ?? '';
+    const zxid = /^zxid (\S+)/m.exec(answer)?.[1];
+    const digest = /^digest (\S+)/m.exec(answer)?.[1];
+    return zxid === undefined || digest === undefined ? undefined : { zxid, digest };
   }
 
-  /** Sends SIGTERM, as a service manager does, and resolves when the server has exited. */
-  async terminate(): Promise<void> {
-    await this.#process?.end('SIGTERM');
-  }
-
-  /** Returns leader, follower or standalone; undefined while it is not serving. */
-  mode(): Promise<string | undefined> {
-    return askMode(this.address);
-  }
-
-  /** Throws, with the end of its log, if the server has exited. */
-  assertRunning(): void {
-    if (!this.isRunning) throw this.#failure(`has exited (${this.#process?.exitCode ?? 'killed'})`);
-  }
-
-  async waitUntilServing(): Promise<void> {
-    const untilMs = performance.now() + SERVING_MS_MAX;
-    while ((await this.mode()) === undefined) {
-      this.assertRunning();
-      if (performance.now() > untilMs) throw this.#failure('is not serving');
-      await sleep(POLL_MS);
-    }
-  }
-
-  #failure(what: string): Error {
-    const log = this.#process?.output.slice(-LOG_TAIL_CHARACTERS) ?? '';
-    return new Error(`the server at ${this.address} ${what}:\n${log}`);
+  /** Resolves with its mode once it serves; rejects if it exits instead. */
+  waitUntilServing(port = this.port): Promise<string> {
+    const ask = async (): Promise<string | undefined> => {
+      if (!this.isRunning) throw new Error(this.describeExit());
+      return this.mode(port);
+    };
+    return poll(`${this.name} serves`, this.servingMsMax, ask, START_POLL_MS);
   }
 }

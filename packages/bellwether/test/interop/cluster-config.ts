@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import {
   BARE,
   environmentWith,
-  findFreePorts,
+  findPortsInARow,
   FREQUENT_SNAPSHOTS,
   layOutEnsemble,
   PORTS_PER_SERVER,
@@ -53,6 +53,7 @@ export async function configureNodes(
   options: TestClusterOptions,
 ): Promise<{ readonly nodes: readonly TestNode[]; readonly groupPort: number }> {
   const { nodes: count = 3, firstId = 1 } = options;
+  // A group's port is at the same distance from every node's client port.
   const ports = await findPortsInARow(count * (PORTS_PER_SERVER + 2));
   const adminPorts = ports.splice(-count);
   const [groupPort = 0] = ports.splice(-count);
@@ -60,7 +61,7 @@ export async function configureNodes(
     mkdirSync(join(directory, String(id)));
     deployment.mount(join(directory, String(id)));
   }
-  const places = layOutEnsemble(directory, ports, firstId);
+  const places = layOutEnsemble(() => directory, ports, firstId);
   const nodes = places.map((place, at) => {
     const { id, clientPort, configFile } = place;
     const own = [...(options.config ?? []), ...(options.configOf?.(id) ?? [])];
@@ -76,14 +77,6 @@ export async function configureNodes(
     return new TestNode(id, clientPort, configFile, all, hostOf(place, deployment));
   });
   return { nodes, groupPort };
-}
-
-/** A group's port is at the same distance from every node's client port. */
-async function findPortsInARow(count: number): Promise<number[]> {
-  for (;;) {
-    const ports = await findFreePorts(count);
-    if (ports.every((port, at) => port === ports[0]! + at)) return ports;
-  }
 }
 
 function hostOf({ id, dataDirectory }: ServerPlace, deployment: Deployment): TestHost {

@@ -155,7 +155,8 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(site.deployment.environment).toEqual(PRODUCTION);
     site.publish(FOUNDERS);
     // That release needs the lowest node first.
-    await site.start(1, release).waitForOutput(/event=listening/);
+    site.start(1, release);
+    await untilLogged(1, 'listening');
     for (const id of [2, 3]) site.start(id, release);
     await untilHealthy();
     await workers.start();
@@ -166,7 +167,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     const verdict = await bellwether('upgrade-check', '--node=1', WAIT, '--json');
     for (const id of (JSON.parse(verdict) as StopVerdict).order) {
       await bellwether('upgrade-check', `--node=${id}`, WAIT);
-      expect(await site.end(id, 'SIGTERM')).toBe(0);
+      expect(await site.stop(id)).toBe(0);
       site.start(id);
       await untilHealthy();
       await expectUnharmed();
@@ -186,7 +187,7 @@ describe.skipIf(missing !== undefined)(title, () => {
 
     it.each(PORTS.groups)('loses the leader of the group at port %d', async (port) => {
       const leader = await leaderAt(port);
-      await site.end(leader, 'SIGKILL');
+      await site.node(leader).kill();
       await expectUnharmed();
       site.start(leader);
       await untilHealthy();
@@ -196,7 +197,7 @@ describe.skipIf(missing !== undefined)(title, () => {
       const hasSnapshot = (id: number): boolean =>
         readdirSync(site.dataOf(id)).some((name) => /^snapshot-.*\.state$/.test(name));
       await expect.poll(() => FOUNDERS.every(hasSnapshot), { timeout: DEADLINE_MS }).toBe(true);
-      await Promise.all(FOUNDERS.map((id) => site.end(id, 'SIGKILL')));
+      await site.killAll();
       for (const id of FOUNDERS) site.start(id);
       await untilHealthy();
       await expectUnharmed();
@@ -216,7 +217,7 @@ describe.skipIf(missing !== undefined)(title, () => {
       await bellwether('members', 'sync', SERVICE, WAIT);
       await untilGroupIsOn(FOUNDERS);
       for (const id of [4, 5]) {
-        expect(await site.end(id, 'SIGTERM')).toBe(0);
+        expect(await site.stop(id)).toBe(0);
         site.wipe(id);
       }
       await untilHealthy();
@@ -245,7 +246,7 @@ describe.skipIf(missing !== undefined)(title, () => {
   });
 
   it('refills a wiped disk automatically', async () => {
-    await site.end(2, 'SIGKILL');
+    await site.node(2).kill();
     site.wipe(2);
     site.start(2);
     await untilLogged(2, 'repairDone');
@@ -254,7 +255,7 @@ describe.skipIf(missing !== undefined)(title, () => {
   });
 
   it('repairs a flipped bit in its log and in its journal automatically', async () => {
-    expect(await site.end(3, 'SIGTERM')).toBe(0);
+    expect(await site.stop(3)).toBe(0);
     site.flipBit(3, '.');
     site.flipBit(3, 'groups');
     site.start(3);
@@ -284,7 +285,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     const fromNs = process.hrtime.bigint();
     // Node 1 has every write that was acknowledged before this.
     for (const port of PORTS.groups) await writesOn(1, port);
-    await Promise.all(FOUNDERS.map((id) => site.end(id, 'SIGKILL')));
+    await site.killAll();
     for (const port of PORTS.groups) undone.push({ port, fromNs, toNs: process.hrtime.bigint() });
     site.wipe(2);
     const args = ['recover', site.dataOf(1), '--in-place', '--to', site.dataOf(2), '--yes'];
@@ -293,7 +294,7 @@ describe.skipIf(missing !== undefined)(title, () => {
     expect(output).toMatch(new RegExp(`^${GROUP} .* 1 of 3 +SOME MAY BE LOST`, 'm'));
     for (const id of FOUNDERS) site.start(id);
     await untilLogged(3, 'historyConflict');
-    await site.end(3, 'SIGKILL');
+    await site.node(3).kill();
     await untilWorkersWrite();
     site.wipe(3);
     site.start(3);
@@ -304,7 +305,7 @@ describe.skipIf(missing !== undefined)(title, () => {
   it('has every write after a last rolling restart', async () => {
     for (const id of FOUNDERS) {
       await bellwether('prepare-stop', `--server=${site.addressOf(id)}`, WAIT);
-      expect(await site.end(id, 'SIGTERM')).toBe(0);
+      expect(await site.stop(id)).toBe(0);
       site.start(id);
       await untilHealthy();
     }

@@ -1,18 +1,23 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import {
   type CertificateFiles,
+  type Command,
+  type CommandResult,
   Deployment,
   FREQUENT_SNAPSHOTS,
   type InstalledPackage,
   Network,
   OPERATOR_SUBJECT,
   PRODUCTION,
-  ServerProcess,
-  signalNode,
+  removeDirectory,
+  runToEnd,
+  ServerSet,
   type SmallDisk,
+  TestServer,
+  wipeData,
 } from '@bellwether/testbed';
 
 export const SERVICE = '_zookeeper._tcp.bellwether.test';
@@ -24,34 +29,35 @@ const NODES = [1, 2, 3, 4, 5];
 export const OPERATOR_HOST = 6;
 /** Small enough to be filled in a moment. */
 const DISK_BYTES = 512 * 2 ** 20;
-const LOG_TAIL_CHARACTERS = 5_000;
 /** After the headers of the segment and of its first batch. */
 const FIRST_RECORD_AT = 4096 + 32;
 
-export interface Outcome {
-  readonly code: number | null;
-  readonly output: string;
-}
-
 /** Five machines for nodes and one for their users. Every port takes TLS with a client certificate. */
-export class Site {
+export class Site extends ServerSet {
   readonly directory: string;
   readonly deployment: Deployment;
   readonly certificates: CertificateFiles;
   readonly disks = new Map<number, SmallDisk>();
-  readonly #network: Network;
-  readonly #running = new Map<number, ServerProcess>();
-  readonly #earlierLogs = new Map<number, string>();
+  readonly #releases = new Map<number, InstalledPackage | undefined>();
 
   private constructor(directory: string, network: Network, deployment: Deployment) {
+    const serverOf = (id: number): TestServer =>
+      new TestServer(PORTS.groups[0], () => this.#configure(id), {
+        name: `node ${id}`,
+        host: deployment.hostOf(id),
+        environment: deployment.variablesOf(id),
+      });
+    super(NODES.map(serverOf), () => {
+      deployment.destroy();
+      network.destroy();
+      removeDirectory(directory);
+    });
     this.directory = directory;
-    this.#network = network;
     this.deployment = deployment;
     this.certificates = deployment.certificates!;
     for (const id of NODES) {
       mkdirSync(this.dataOf(id));
       this.disks.set(id, deployment.mount(this.dataOf(id), DISK_BYTES));
-      deployment.hostOf(id);
     }
   }
 
@@ -63,7 +69,11 @@ export class Site {
   }
 
   get runningIds(): number[] {
-    return [...this.#running.keys()].sort((a, b) => a - b);
+    return NODES.filter((id) => this.node(id).shouldRun);
+  }
+
+  node(id: number): TestServer {
+    return this.servers[id - 1]!;
   }
 
   dataOf(id: number): string {
@@ -71,7 +81,7 @@ export class Site {
   }
 
   addressOf(id: number, port: number = PORTS.groups[0]): string {
-    return `${this.deployment.hostOf(id)}:${port}`;
+    return this.node(id).addressAt(port);
   }
 
   /** All machines, whether a node runs on them or not. */
@@ -86,33 +96,19 @@ export class Site {
   }
 
   /** @param release runs in place of this checkout's package */
-  start(id: number, release?: InstalledPackage): ServerProcess {
-    const { deployment } = this;
-    const file = join(this.directory, `node-${id}.yaml`);
-    // The release has no such setting.
-    const retention = release === undefined ? FREQUENT_SNAPSHOTS : undefined;
-    writeFileSync(file, JSON.stringify({ ...this.#settingsOf(id), retention }, undefined, 2));
-    const program = release ? ([release.node, release.program] as const) : deployment.bellwether;
-    const command = deployment.commandOn(id, [...program, 'serve', file]);
-    const process = new ServerProcess(command, deployment.variablesOf(id));
-    this.#running.set(id, process);
-    return process;
+  start(id: number, release?: InstalledPackage): void {
+    this.#releases.set(id, release);
+    this.node(id).start();
   }
 
-  /** SIGTERM as a service manager sends it, or SIGKILL of all its processes. @returns its exit code */
-  async end(id: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<number | null> {
-    const process = this.#running.get(id)!;
-    this.#running.delete(id);
-    if (signal === 'SIGKILL' && process.isRunning) signalNode(process.pid!, signal);
-    await process.end(signal);
-    this.#earlierLogs.set(id, `${this.#earlierLogs.get(id) ?? ''}${process.output}--- ended\n`);
-    return process.exitCode;
+  /** Sends SIGTERM, and returns the exit code. */
+  async stop(id: number): Promise<number | null> {
+    await this.node(id).stop();
+    return this.node(id).exitCode;
   }
 
   wipe(id: number): void {
-    for (const name of readdirSync(this.dataOf(id))) {
-      if (name !== 'lost+found') rmSync(join(this.dataOf(id), name), { recursive: true });
-    }
+    wipeData(this.dataOf(id));
   }
 
   /** Flips one bit in the first batch of the oldest segment of a stopped node's log or journal. */
@@ -128,24 +124,20 @@ export class Site {
 
   /** What the running process of a node has logged. */
   outputOf(id: number): string {
-    return this.#running.get(id)!.output;
+    return this.node(id).process!.output;
   }
 
   /** `bellwether ...` on the operator's machine, with the super user's certificate. */
-  async run(...args: readonly string[]): Promise<Outcome> {
+  async run(...args: readonly string[]): Promise<CommandResult> {
     const { certificates } = this;
     const tls = ['--ca', certificates.ca, '--cert', certificates.client('operator')];
     return this.runOffline(...args, ...tls);
   }
 
   /** The same for a command that only works on files. */
-  async runOffline(...args: readonly string[]): Promise<Outcome> {
+  async runOffline(...args: readonly string[]): Promise<CommandResult> {
     const { deployment } = this;
-    const command = deployment.ownCommandOn(OPERATOR_HOST, [...deployment.bellwether, ...args]);
-    const process = new ServerProcess(command);
-    process.endInput();
-    await process.waitForEnd();
-    return { code: process.exitCode, output: process.output };
+    return runToEnd(deployment.ownCommandOn(OPERATOR_HOST, [...deployment.bellwether, ...args]));
   }
 
   /** The application's certificate and key, and the CA. */
@@ -160,27 +152,16 @@ export class Site {
     return Client.connect(servers, { tls: this.tls, ...timeouts });
   }
 
-  /** @throws if a node has exited unexpectedly */
-  assertRunning(): void {
-    for (const [id, { isRunning, output }] of this.#running) {
-      if (!isRunning)
-        throw new Error(`node ${id} has ended:\n${output.slice(-LOG_TAIL_CHARACTERS)}`);
-    }
-  }
-
-  logs(): string {
-    const tails = NODES.map((id) => {
-      const log = `${this.#earlierLogs.get(id) ?? ''}${this.#running.get(id)?.output ?? ''}`;
-      return `--- node ${id}\n${log.slice(-LOG_TAIL_CHARACTERS)}`;
-    });
-    return tails.join('\n');
-  }
-
-  async destroy(): Promise<void> {
-    await Promise.all(this.runningIds.map((id) => this.end(id, 'SIGKILL')));
-    this.deployment.destroy();
-    this.#network.destroy();
-    rmSync(this.directory, { recursive: true, force: true });
+  /** Writes a node's settings, and returns the command that starts it. */
+  #configure(id: number): Command {
+    const { deployment } = this;
+    const release = this.#releases.get(id);
+    const file = join(this.directory, `node-${id}.yaml`);
+    // The release has no such setting.
+    const retention = release === undefined ? FREQUENT_SNAPSHOTS : undefined;
+    writeFileSync(file, JSON.stringify({ ...this.#settingsOf(id), retention }, undefined, 2));
+    const program = release ? ([release.node, release.program] as const) : deployment.bellwether;
+    return deployment.commandOn(id, [...program, 'serve', file]);
   }
 
   #settingsOf(id: number): object {

@@ -31,7 +31,7 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('a rolling restart', () => {
       signal.addEventListener('abort', () => moved.push(String(signal.reason)));
     }
     const [first, second, third] = ensemble.servers;
-    await first!.terminate();
+    await first!.stop();
     await comeBack(first!);
     await second!.kill();
     await comeBack(second!);

@@ -1,8 +1,7 @@
-import { askFourLetterWord } from '@bellwether/testbed';
+import { ServerSet, TestServer } from '@bellwether/testbed';
+import { onTestFailed, onTestFinished } from 'vitest';
 import type { Release } from '../../moving/apache-server.ts';
-import { DEADLINE_MS, IDS, started, type Site } from '../../takeover/site.ts';
-import { poll } from '../poll.ts';
-import type { ServerProcess } from '../server-process.ts';
+import { DEADLINE_MS, IDS, type Site } from '../../takeover/site.ts';
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 /** So that three of them start soon on a small machine. */
@@ -10,38 +9,33 @@ const JAVA = ['-Xmx1500m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
 /** Three servers of Apache ZooKeeper at a site. They end with the test. */
 export class ApacheEnsemble {
-  readonly #site: Site;
-  readonly #flags: readonly string[];
-  readonly #running = new Map<number, ServerProcess>();
+  readonly #set: ServerSet;
 
   /** @param properties of Java */
   constructor(site: Site, { classpath }: Release, properties: readonly string[] = []) {
-    this.#site = site;
     const all = ['zookeeper.extendedTypesEnabled=true', ...properties].map((each) => `-D${each}`);
-    this.#flags = [...JAVA, ...all, '-cp', classpath];
+    const java = ['java', ...JAVA, ...all, '-cp', classpath, MAIN] as const;
+    const options = { servingMsMax: DEADLINE_MS };
+    const serverOf = (id: number): TestServer =>
+      new TestServer(site.port(id, 'client'), [...java, site.path(id, 'zoo.cfg')], options);
+    this.#set = new ServerSet(IDS.map(serverOf));
+    onTestFailed(() => console.log(this.#set.logs()));
+    onTestFinished(() => this.#set.destroy());
   }
 
   /** Resolves with the leader. */
   start(ids: readonly number[] = IDS): Promise<number> {
-    for (const id of ids)
-      this.#running.set(id, started('java', ...this.#flags, MAIN, this.#site.path(id, 'zoo.cfg')));
+    for (const id of ids) this.#set.servers[id - 1]!.start();
     return this.leader();
   }
 
   /** Once all that run are serving. */
-  leader(): Promise<number> {
-    const ids = [...this.#running.keys()];
-    return poll('ZooKeeper serves', DEADLINE_MS, async () => {
-      const answers = await Promise.all(
-        ids.map((id) => askFourLetterWord(`127.0.0.1:${this.#site.port(id, 'client')}`, 'srvr')),
-      );
-      const modes = answers.map((answer) => /^Mode: (\w+)/m.exec(answer ?? '')?.[1]);
-      return modes.includes(undefined) ? undefined : ids[modes.indexOf('leader')];
-    });
+  async leader(): Promise<number> {
+    return this.#set.servers.indexOf(await this.#set.waitUntilServing()) + 1;
   }
 
   async stop(signal: 'SIGTERM' | 'SIGKILL', ids: readonly number[] = IDS): Promise<void> {
-    await Promise.all(ids.map(async (id) => await this.#running.get(id)?.end(signal)));
-    for (const id of ids) this.#running.delete(id);
+    const servers = ids.map((id) => this.#set.servers[id - 1]!);
+    await Promise.all(servers.map((it) => (signal === 'SIGTERM' ? it.stop() : it.kill())));
   }
 }

@@ -1,0 +1,14 @@
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Retries, because a process that was just killed may still add a file. */
+export function removeDirectory(directory: string): void {
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** Removes a stopped server's data. Its `myid` and the file system's `lost+found` stay. */
+export function wipeData(directory: string): void {
+  for (const name of readdirSync(directory)) {
+    if (name !== 'myid' && name !== 'lost+found') removeDirectory(join(directory, name));
+  }
+}
