@@ -188,6 +188,6 @@ describe('a bundle', () => {
     expect(helper.length).toBeLessThan(2_000);
     expect(recipes).toContain('fencingToken');
     expect(client).not.toContain('fencingToken');
-    expect(client.length).toBeLessThan(80_000);
+    expect(client.length).toBeLessThan(100_000);
   });
 });

@@ -51,7 +51,7 @@ export {
   isSelfSigned,
   startMsOf,
 } from './tls/chain.ts';
-export { trustingIntermediates, withNodeRules } from './tls/client-options.ts';
+export { revocationListsOf, withNodeRules } from './tls/client-options.ts';
 export {
   octetsOf,
   oidOf,

@@ -1,5 +1,4 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 import { diagnoseTls, serverNameFor, TlsError, type AddressBook } from '@bellwether/basics';
 import type { DialTarget, Transport, TransportHandlers } from './runtime.ts';
 import type { ReadyTls, TlsSettings } from './tls-options.ts';
@@ -83,7 +82,7 @@ export class SocketTransport implements Transport {
     this.#tls = tls;
     const { host, port } = this.#target;
     const options = { ...serverNameFor(host), ...tls.options, host: this.#address, port };
-    this.#use(tls.sessions?.connect(this.#server, options) ?? connectTls(options), 'secureConnect');
+    this.#use(tls.sessions.connect(this.#server, options), 'secureConnect');
   }
 
   readonly #onBadOptions = (cause: Error): void => {

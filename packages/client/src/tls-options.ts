@@ -1,5 +1,5 @@
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
-import { closest, kindOf, trustingIntermediates } from '@bellwether/basics';
+import { closest, kindOf, withNodeRules } from '@bellwether/basics';
 import { ClientError } from './errors.ts';
 import { throwBadArguments } from './arguments.ts';
 import { TlsSessions } from './tls-sessions.ts';
@@ -19,8 +19,7 @@ export interface ReadyTls {
   readonly options: TlsOptions;
   /** Indicates whether a client certificate is configured. */
   readonly certificate: 'present' | 'absent';
-  /** Undefined if there are revocation lists, because a resumed session would bypass them. */
-  readonly sessions: TlsSessions | undefined;
+  readonly sessions: TlsSessions;
   /** Servers that have replied, whose later failures are therefore not caused by TLS. */
   readonly answered: Set<string>;
 }
@@ -56,10 +55,7 @@ export class TlsSettings {
     const { cert, pfx, secureContext } = given;
     const certificate = (cert ?? pfx ?? secureContext) === undefined ? 'absent' : 'present';
     const options = withContext(given);
-    const known = {
-      sessions: given.crl === undefined ? new TlsSessions() : undefined,
-      answered: new Set<string>(),
-    };
+    const known = { sessions: new TlsSessions(given), answered: new Set<string>() };
     const ready = { options, certificate, ...known } as const;
     this.#given = { ...given };
     this.#ready = ready;
@@ -73,7 +69,7 @@ function withContext(tls: TlsOptions): TlsOptions {
   try {
     return {
       ...tls,
-      secureContext: tls.secureContext ?? createSecureContext(trustingIntermediates(tls)),
+      secureContext: tls.secureContext ?? createSecureContext(withNodeRules(tls)),
     };
   } catch (cause) {
     const message = `invalid TLS options: ${(cause as Error).message}`;

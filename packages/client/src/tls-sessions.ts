@@ -1,6 +1,6 @@
 import { connect } from 'node:tls';
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import { realTime } from '@bellwether/basics';
+import { readRevocationList, realTime, revocationListsOf } from '@bellwether/basics';
 
 interface Resumable {
   readonly session: Buffer;
@@ -10,10 +10,20 @@ interface Resumable {
 
 /**
  * Caches the latest TLS session for each server. Resumption skips server verification, so a session
- * is kept only until the first certificate in its chain expires.
+ * is kept only until the first certificate in its chain, or the first revocation list, expires.
  */
 export class TlsSessions {
   readonly #byServer = new Map<string, Resumable>();
+  readonly #listsEndMs: number;
+
+  /** @param given options that OpenSSL has accepted */
+  constructor(given: ConnectionOptions) {
+    // Node.js ignores `crl` beside a `secureContext`, whose own lists cannot be read.
+    this.#listsEndMs =
+      given.secureContext && given.crl
+        ? 0
+        : Math.min(...revocationListsOf(given).map((list) => readRevocationList(list).endMs));
+  }
 
   /** Connects, resuming the cached session if there is one, and caches the resulting session. */
   connect(server: string, options: ConnectionOptions): TLSSocket {
@@ -24,7 +34,7 @@ export class TlsSessions {
     const socket = connect({ session: offered?.session, ...options });
     socket.once('secureConnect', () => {
       const resumed = socket.isSessionReused() && offered;
-      const endMs = resumed ? resumed.endMs : chainEndMs(socket);
+      const endMs = resumed ? resumed.endMs : Math.min(this.#listsEndMs, chainEndMs(socket));
       if (resumed) this.#byServer.set(server, resumed);
       // Node.js emits it after `secureConnect`, also for TLS 1.2.
       socket.on('session', (session: Buffer) => this.#byServer.set(server, { session, endMs }));

@@ -1,18 +1,26 @@
 import { createPrivateKey } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { certificatesIn } from './chain.ts';
+import { splitLists } from './revocation-list.ts';
 
-/** A trusted CA need not be a root, unless there are revocation lists: those need the whole chain. */
-export function trustingIntermediates<Options extends SecureContextOptions>(
-  given: Options,
-): Options {
-  return given.ca && !given.crl ? { allowPartialTrustChain: true, ...given } : given;
-}
-
-/** Lets a command accept the same files as a node, including a chain in any order. */
+/**
+ * Lets a client accept the same files as a node: a chain in any order, several revocation lists in
+ * one text, and a trusted CA that is not a root. Revocation lists do need the whole chain.
+ */
 export function withNodeRules<Options extends SecureContextOptions>(given: Options): Options {
   const cert = ownCertificateFirst(given);
-  return { ...trustingIntermediates(given), ...(cert !== undefined && { cert }) };
+  const crl = revocationListsOf(given);
+  return {
+    ...(given.ca && crl.length === 0 && { allowPartialTrustChain: true }),
+    ...given,
+    ...(cert !== undefined && { cert }),
+    ...(crl.length > 0 && { crl }),
+  };
+}
+
+/** The option `crl`, with one list in each item. */
+export function revocationListsOf({ crl }: SecureContextOptions): readonly string[] {
+  return crl ? [crl].flat().flatMap((each) => splitLists(textOf(each))) : [];
 }
 
 const textOf = (pem: string | Uint8Array): string => Buffer.from(pem).toString();

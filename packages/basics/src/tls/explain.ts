@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto';
+import { nearMiss } from './certificate-names.ts';
 import {
   certificateRefused,
   certificateRequired,
@@ -21,7 +23,15 @@ const REFUSALS: Readonly<Record<string, Explanation>> = {
     `the server's certificate or its CA has expired, ${CLOCK}: renew it`,
   ],
   CERT_NOT_YET_VALID: ['notYetValid', `the server's certificate is not valid yet, ${CLOCK}`],
-  UNABLE_TO_GET_ISSUER_CERT: ['unknownAuthority', 'ca in tls lacks the root CA'],
+  UNABLE_TO_GET_ISSUER_CERT: [
+    'unknownAuthority',
+    'ca in tls lacks the root CA, which crl and secureContext require: add it',
+  ],
+  CRL_HAS_EXPIRED: ['untrusted', `a revocation list has expired, ${CLOCK}: renew crl in tls`],
+  UNABLE_TO_GET_CRL: [
+    'untrusted',
+    "a CA in the server's chain has no revocation list: add its list to crl in tls",
+  ],
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN,
@@ -94,6 +104,7 @@ function explainAlert(
 interface NameError extends Error {
   readonly host?: string;
   readonly cert?: {
+    readonly raw?: Buffer;
     readonly subjectaltname?: string;
     readonly subject?: { readonly CN?: string };
   };
@@ -106,6 +117,7 @@ function wrongName(error: NameError): TlsError {
     /DNS:(?![\d.]+(,|$))|IP Address:/g,
     '',
   );
-  const message = `the server's certificate is not for ${host}, but for ${names}: use one of these, or set servername in tls`;
+  const hint = cert?.raw === undefined ? '' : nearMiss(new X509Certificate(cert.raw), host);
+  const message = `the server's certificate is not for ${host}, but for ${names}${hint}: use one of these, or set servername in tls`;
   return new TlsError('wrongName', message, error);
 }

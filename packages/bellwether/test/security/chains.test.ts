@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withNodeRules } from '@bellwether/basics';
 import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { certificateDaysLeft } from '../../src/node/reports/node-report.ts';
@@ -39,15 +38,13 @@ describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`
       'an unrelated CA is in the file',
       () => [root.certificate, other.certificate, issuing.certificate],
     ],
-  ])('work for server and commands when %s', async (_what, parts) => {
+  ])('work for server and client when %s', async (_what, parts) => {
     const [ca, before, after] = parts();
     const filesOf = (host: string) => {
       const { key, cert } = issuing.issue([host]);
       return { ca, key, cert: `${before}${cert}${after}` };
     };
-    // As the commands read them.
-    const own = withNodeRules(filesOf('ann'));
-    expect(await identitiesAt(await serverWith(filesOf(HOST)), own)).toContain('CN=ann');
+    expect(await identitiesAt(await serverWith(filesOf(HOST)), filesOf('ann'))).toContain('CN=ann');
   });
 
   it.each<[string, () => string]>([

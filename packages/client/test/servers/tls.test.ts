@@ -86,6 +86,52 @@ describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${m
     expect(seen).toMatchObject([{ isResumed: false }, { isResumed: false }]);
   });
 
+  it('resumes sessions only while its revocation lists are current and unchanged', async () => {
+    const { port, seen } = await front();
+    let crl = authority.revocationList({ to: new Date(Date.now() + 86_400_000) });
+    const client = await Client.connect(`localhost:${port}`, {
+      tls: () => ({ ca: authority.certificate, crl }),
+    });
+    const reconnect = (): Promise<void> =>
+      new Promise((resolve) => {
+        client.once('reconnected', resolve);
+        fronts[0]!.cut();
+      });
+    await reconnect();
+    crl = authority.revocationList({ to: new Date(Date.now() + 2 * 86_400_000) });
+    await reconnect();
+    await reconnect();
+    onTestFinished(followFakeTimers(realTime));
+    const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3 * 86_400_000);
+    onTestFinished(() => clock.mockRestore());
+    await reconnect();
+    await client.close();
+    expect(seen.map(({ isResumed }) => isResumed)).toEqual([false, true, false, true, false]);
+  });
+
+  it('applies every revocation list in one text, and reports a missing or expired list', async () => {
+    const issuing = new CertificateAuthority('issuing', authority);
+    const issued = issuing.issue(['localhost']);
+    const server = `localhost:${(await front(issued)).port}`;
+    const ofRoot = authority.revocationList();
+    const ca = authority.certificate + issuing.certificate;
+    const withList = (list: string) => ({ tls: { ca, crl: Buffer.from(ofRoot + list) } });
+    const reason = async (list: string) => (await refusal(server, withList(list))).message;
+    await (await Client.connect(server, withList(issuing.revocationList()))).close();
+    const expired = issuing.revocationList({ from: new Date(Date.now() - 86_400_000), ...EXPIRED });
+    expect(await reason(expired)).toContain('renew crl in tls');
+    expect(await reason('')).toContain('add its list to crl');
+    issuing.revoke(issued);
+    expect(await reason(issuing.revocationList())).toContain('revoked');
+  });
+
+  it('explains why a name that seems to match does not', async () => {
+    const { port } = await front(authority.issue(['*.zk.test']));
+    const tls = { ca: authority.certificate, servername: 'a.b.zk.test' };
+    const { message } = await refusal(`localhost:${port}`, { tls });
+    expect(message).toContain('but for *.zk.test (a wildcard matches one label');
+  });
+
   it('matches names without regard to case and trailing dots, and sends SNI without the dot', async () => {
     const { port, seen } = await front(authority.issue(['*.ZK.test.']));
     const lookup = () => Promise.resolve(['127.0.0.1']);
