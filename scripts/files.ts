@@ -2,6 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const SKIPPED: ReadonlySet<string> = new Set(['dist', 'node_modules', 'testdata']);
+/** The copy of the manual that `npm pack` leaves. */
+const PACKED_MANUAL = /packages[\\/]bellwether[\\/](docs|deploy|\w+\.md)$/;
 
 /** Names of the directories in `directory`, sorted. */
 export function directoriesIn(directory: string): readonly string[] {
@@ -25,6 +27,7 @@ export function filesBelow(directory: string, ending: string): readonly string[]
   return readdirSync(directory, { withFileTypes: true })
     .flatMap((entry) => {
       const path = join(directory, entry.name);
+      if (PACKED_MANUAL.test(path)) return [];
       if (!entry.isDirectory()) return entry.name.endsWith(ending) ? [path] : [];
       return SKIPPED.has(entry.name) || entry.name.startsWith('.') ? [] : filesBelow(path, ending);
     })

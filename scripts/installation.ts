@@ -69,6 +69,8 @@ function checkBundle(manifest: Manifest, root: string): readonly string[] {
 }
 
 const PRODUCT = 'packages/bellwether';
+/** The root has the originals of these files, and the product a copy. */
+const MANUAL = /^!?(docs|deploy|CHANGELOG\.md)(\/|$)/;
 
 /**
  * Installing the repository by URL must yield the package `bellwether`, so the manifests must
@@ -99,7 +101,10 @@ function asSeenFromRoot(product: Manifest): Readonly<Record<string, unknown>> {
       typesVersions &&
       mapValues(typesVersions, (paths) => mapValues(paths, (targets) => targets.map(below))),
     bin: mapValues(bin, below),
-    files: [...files.map(below), `${PRODUCT}/package.json`],
+    files: [
+      ...files.map((path) => (MANUAL.test(path) ? path : below(path))),
+      `${PRODUCT}/package.json`,
+    ],
   };
 }
 

@@ -1,6 +1,6 @@
 // Prepares a package for packing: installs the tools if they are missing, builds, removes the
-// output of deleted sources, adds the license, links the bundled dependencies, and generates the
-// thread's source, the command's bundle, the application layer's module and the CommonJS build.
+// output of deleted sources, adds the license, links the bundled dependencies, and makes the
+// published build (build/index.mjs).
 //
 // Run by `npm pack` and `npm publish`, and by `npm install`: to install a git URL, npm clones the
 // repository, runs `npm install` there, and packs the result. The script is "postprepare" in
@@ -13,19 +13,18 @@ import {
   lstatSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
   realpathSync,
   rmSync,
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { updatePackages } from './build/index.mjs';
+import { HOME, manifestOf, PACKAGES, ROOT } from './build/layout.mjs';
+import { writeManual } from './build/manual.mjs';
 import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const packages = join(root, 'packages');
-const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
+const tsc = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /** In a checkout, `npm ci` should only install. Without the tools, nothing can be built. */
 function onlyInstalls() {
@@ -34,7 +33,7 @@ function onlyInstalls() {
 }
 
 function build() {
-  execFileSync(process.execPath, [tsc, '-b'], { cwd: root, stdio: ['ignore', 2, 2] });
+  execFileSync(process.execPath, [tsc, '-b'], { cwd: ROOT, stdio: ['ignore', 2, 2] });
 }
 
 /** `x.js`, `x.js.map`, `x.d.ts` and `x.d.ts.map` come from `x.ts` or `x.tsx`. */
@@ -67,50 +66,40 @@ function linkBundled(directory) {
     rmSync(link, { force: true });
     if (directory !== process.cwd()) continue;
     mkdirSync(dirname(link), { recursive: true });
-    const target = realpathSync(join(root, 'node_modules', name));
+    const target = realpathSync(join(ROOT, 'node_modules', name));
     symlinkSync(relative(dirname(link), target), link, 'junction');
   }
 }
 
-const manifestOf = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
-
 /** The package that is being packed, and those of ours that it may bundle. */
 function packedDirectories() {
-  const home = process.cwd() === root ? join(packages, 'bellwether') : process.cwd();
+  const home = process.cwd() === ROOT ? HOME : process.cwd();
   const ours = Object.keys(manifestOf(home).dependencies ?? {}).filter((name) =>
     name.startsWith('@bellwether/'),
   );
-  return [home, ...ours.map((name) => join(packages, basename(name)))];
+  return [home, ...ours.map((name) => join(PACKAGES, basename(name)))];
 }
 
-/** The scripts are imported late, because they need the installed tools. */
-async function generate(directories) {
-  const { writeAppModule } = await import('./app-module.mjs');
-  const { bundleCommand } = await import('./bundle.mjs');
-  const { buildCommonJs } = await import('./commonjs.mjs');
-  const { writeThreadModule } = await import('./thread-source.mjs');
-  if (directories.includes(join(packages, 'cluster'))) await writeThreadModule(packages);
-  if (directories.includes(join(packages, 'bellwether'))) {
-    buildPages();
-    await bundleCommand(packages);
-    await writeAppModule(join(packages, 'bellwether'));
-  }
-  for (const home of directories) await buildCommonJs(home, manifestOf(home).exports);
-}
+/** npm lists the git URLs that it is preparing, each in a temporary clone, in this variable. */
+const isTemporaryClone = () =>
+  process.env._PACOTE_NO_PREPARE_ !== undefined && basename(ROOT).startsWith('git-clone');
 
 if (onlyInstalls()) process.exit();
 try {
-  if (!existsSync(tsc)) install(root);
+  if (!existsSync(tsc)) install(ROOT);
   build();
 } catch (error) {
   // The tool that failed has printed the details.
   console.error(`bellwether: cannot pack: ${error.message}`);
   process.exit(1);
 }
-for (const name of readdirSync(packages)) {
-  const directory = join(packages, name);
+const packed = packedDirectories();
+for (const directory of packed) {
   removeOrphans(directory);
-  copyFileSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
-  linkBundled(directory);
+  copyFileSync(join(ROOT, 'LICENSE'), join(directory, 'LICENSE'));
 }
-await generate(packedDirectories());
+for (const name of readdirSync(PACKAGES)) linkBundled(join(PACKAGES, name));
+if (packed.includes(HOME)) buildPages();
+await updatePackages(packed);
+// The root's manual is the original, so it is rewritten only in a clone that npm discards.
+if (process.cwd() === HOME || isTemporaryClone()) writeManual(process.cwd());

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { updateBundle } from './build/index.mjs';
 import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
 import { provideSqliteDriver } from './sqlite-driver.mjs';
@@ -24,12 +25,6 @@ function build() {
   execFileSync(process.execPath, [tsc, '-b'], { cwd: root, stdio: ['ignore', 2, 2] });
 }
 
-/** Tests start hundreds of servers, so they use the bundle (BUILT_COMMAND in packages/testbed). */
-async function makeOnePiece() {
-  const { bundleCommand } = await import('./bundle.mjs');
-  await bundleCommand(join(root, 'packages'));
-}
-
 checkNode();
 try {
   install(root);
@@ -38,7 +33,8 @@ try {
     buildPages();
   }
   if (process.argv.includes('--sqlite')) provideSqliteDriver('quick');
-  if (process.argv.includes('--one-piece')) await makeOnePiece();
+  // Tests start hundreds of servers, so they use the bundle (BUILT_COMMAND in packages/testbed).
+  if (process.argv.includes('--one-piece')) await updateBundle();
 } catch (error) {
   console.error(`bellwether: preparing failed: ${error.message}`);
   process.exit(1);

@@ -65,7 +65,7 @@ const ZOOKEEPER_PACKAGES = ['protocol', 'coordination', 'client', 'zookeeper-fil
 const FOR_TESTS: ReadonlySet<string> = new Set(['testbed']);
 
 /** These packages bundle their dependencies, so users do not install those. */
-const BUILT_INTO_ONE: ReadonlySet<string> = new Set(['dashboard']);
+const BUILT_INTO_ONE: ReadonlySet<string> = new Set(['bellwether', 'dashboard']);
 
 /** These packages use no I/O, clock or randomness. */
 const PURE: ReadonlySet<string> = new Set([
@@ -222,9 +222,9 @@ function checkDeclared(name: string, { part }: Import, checked: Package): string
   const { manifest, rootManifest } = checked;
   const forSources = { ...manifest.dependencies, ...manifest.peerDependenciesMeta };
   if (forSources[name] !== undefined) return undefined;
-  const forTests = { ...manifest.devDependencies, ...rootManifest.devDependencies };
-  const mayBeForTests = part === 'test' || BUILT_INTO_ONE.has(checked.id);
-  if (mayBeForTests && forTests[name] !== undefined) return undefined;
+  const mayBeForDevelopment = part === 'test' || BUILT_INTO_ONE.has(checked.id);
+  if (mayBeForDevelopment && manifest.devDependencies?.[name] !== undefined) return undefined;
+  if (part === 'test' && rootManifest.devDependencies?.[name] !== undefined) return undefined;
   return `is not among the dependencies in ${checked.id}/package.json`;
 }
 

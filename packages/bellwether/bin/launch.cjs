@@ -24,7 +24,7 @@ module.exports = function launch(name, home) {
   process.exitCode = 1;
 };
 
-/** An installed package runs its bundle (scripts/bundle.mjs); a checkout runs the latest build. */
+/** An installed package runs its bundle (scripts/build); a checkout runs the latest build. */
 function programOf(home) {
   const bundle = path.join(home, 'bundle', 'cli.js');
   const isCheckout = existsSync(path.join(home, 'dist', '.tsbuildinfo'));

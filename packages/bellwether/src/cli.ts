@@ -1,9 +1,3 @@
 #!/usr/bin/env node
-const args = process.argv.slice(2);
-const startsNothing = args.some((arg) => ['--check', '--help', '-h'].includes(arg));
-const startsNode = args[0] === 'serve' && !startsNothing;
-
-const { run } = startsNode ? await import('./cli/start-node.ts') : await import('./cli/run.ts');
-const exitCode = await run(args);
-// An open IPC channel, worker or socket must not keep the process alive after a failed start.
-process.exit(exitCode);
+// Programs find this file beside the resolved package, so it stays in the directory of index.ts.
+await import('#cli');

@@ -1,2 +1,2 @@
 /** The typed ZooKeeper client that the package brings: the same as `@bellwether/client`. */
-export * from '@bellwether/client';
+export * from '#client';

@@ -1,2 +1,2 @@
 /** What clients do together: the same as `@bellwether/client/recipes`. */
-export * from '@bellwether/client/recipes';
+export * from '#recipes';

@@ -1,2 +1,2 @@
 /** The Drizzle driver: the same as `@bellwether/sqlite/drizzle`. */
-export * from '@bellwether/sqlite/drizzle';
+export * from '#sqlite-drizzle';

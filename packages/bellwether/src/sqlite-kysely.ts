@@ -1,2 +1,2 @@
 /** The Kysely dialect: the same as `@bellwether/sqlite/kysely`. */
-export * from '@bellwether/sqlite/kysely';
+export * from '#sqlite-kysely';

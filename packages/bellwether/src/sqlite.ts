@@ -1,2 +1,2 @@
 /** Replicated SQLite: the same as `@bellwether/sqlite`. */
-export * from '@bellwether/sqlite';
+export * from '#sqlite';

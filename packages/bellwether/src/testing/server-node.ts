@@ -3,7 +3,7 @@ import { ConsensusClient } from '@bellwether/cluster/internal';
 import { createLogger } from '../common/log/logger.ts';
 import { completeConfig } from '../config/complete-config.ts';
 import { consensusLines } from '../node/log/consensus-lines.ts';
-import { consensusOptionsOf } from '../node/node-consensus.ts';
+import { consensusOptionsOf } from '../node/consensus-options.ts';
 import type { Replica } from '../node/replica.ts';
 import { SYSTEM } from '../node/system.ts';
 import type { ServerConfig } from '../zookeeper/server-config.ts';

@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const SKIPPED: ReadonlySet<string> = new Set(['dist', 'node_modules', 'CHANGELOG.md']);
+/** The copy of the manual that `npm pack` leaves. */
+const PACKED_MANUAL = /^packages\/bellwether\/(docs|deploy|README\.md)$/;
 
 /** A fenced block of a page. */
 export interface Block {
@@ -37,6 +39,7 @@ function pagesBelow(directory: string): readonly string[] {
     .filter(({ name }) => !name.startsWith('.') && !SKIPPED.has(name))
     .flatMap((entry) => {
       const path = join(directory, entry.name);
+      if (PACKED_MANUAL.test(path)) return [];
       if (entry.isDirectory()) return pagesBelow(path);
       return entry.name.endsWith('.md') ? [path] : [];
     });

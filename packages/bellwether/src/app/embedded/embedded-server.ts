@@ -10,7 +10,7 @@ import type { NodeId } from '@bellwether/raft';
 import type { LogEvent } from '../../common/log/log-events.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { completeConfig } from '../../config/complete-config.ts';
-import { consensusOptionsOf } from '../../node/node-consensus.ts';
+import { consensusOptionsOf } from '../../node/consensus-options.ts';
 import type { Replica } from '../../node/replica.ts';
 import { SYSTEM } from '../../node/system.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';

@@ -1,0 +1,28 @@
+/** The names of `bellwether/internal`. */
+export type { LogFields, Logger } from '../common/log/logger.ts';
+export { LOG_EVENTS } from '../common/log/log-events.ts';
+export type { ClientSocket } from '../zookeeper/connections/client-socket.ts';
+export { encodeExpiry, readExpiry, type Expiry } from '../zookeeper/sessions/expiry-command.ts';
+export { SERVER_LIMITS } from '../zookeeper/limits.ts';
+export { completeConfig, type GivenConfig } from '../config/complete-config.ts';
+export type { ReadGuarantee, ServerConfig } from '../zookeeper/server-config.ts';
+export { NODE_LIMITS } from '../node/limits.ts';
+export type { Replica } from '../node/replica.ts';
+export { zookeeperReplica, type ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
+export type { ZookeeperServerOptions } from '../zookeeper/zookeeper-server-options.ts';
+
+export type { FailoversJson } from '../node/reports/failover-report.ts';
+export type { NodeHealth } from '../remote/cluster-check/node-health.ts';
+export type { ClusterSeen, NodeSeen } from '../zookeeper/dashboard/cluster-watch.ts';
+export type { GroupRow, GroupsPage } from '../zookeeper/dashboard/groups.ts';
+export type { GroupElsewhere, LiveNode } from '../zookeeper/dashboard/live-stream.ts';
+export type { OutlookReport } from '../zookeeper/dashboard/outlook.ts';
+export type { Who } from '../zookeeper/dashboard/questions.ts';
+export type { SearchResult } from '../zookeeper/dashboard/search.ts';
+export type { SessionRow, SessionsPage } from '../zookeeper/dashboard/sessions.ts';
+export type { ChildrenPage, ChildRow, ZnodeShown } from '../zookeeper/dashboard/znodes.ts';
+export type { ClusterLoadReport } from '../zookeeper/load/cluster-load.ts';
+export type { ContenderRow } from '../zookeeper/recipes/contenders.ts';
+export type { JobRow, JobsReport } from '../zookeeper/recipes/jobs.ts';
+export type { LockRow, LocksReport } from '../zookeeper/recipes/locks.ts';
+export type { InstanceRow, ServiceRow, ServicesReport } from '../zookeeper/recipes/services.ts';

@@ -1,0 +1,6 @@
+/** The public names of `bellwether/testing`. */
+export { startTestCluster } from './test-cluster.ts';
+export type { TestCluster, TestClusterOptions } from './test-cluster.ts';
+export type { NodeCount, NodeRef, TestNodes } from './test-nodes.ts';
+export { startTestServer } from './test-server.ts';
+export type { SessionRef, TestServer, TestServerNode, TestServerOptions } from './test-server.ts';

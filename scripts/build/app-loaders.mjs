@@ -1,0 +1,77 @@
+// Node.js should load the application layer and its parts on first use. A user's bundler should make
+// one file, which `import('./part.js')` and `import.meta` prevent. Both use the same chunks, so those
+// import their lazy parts through a table, and the conditions of `#app` select who fills it.
+import { libraryChunks } from './chunks.mjs';
+
+const IMPORT_CHUNK = `export const loaders = {};
+
+export function importChunk(file) {
+  return loaders[file]?.() ?? import(/* webpackIgnore: true */ /* @vite-ignore */ file);
+}
+`;
+
+/** A rolldown plugin that redirects the lazy imports, and writes the targets of `#app`. */
+export const APP_LOADERS = {
+  name: 'loaders of the application layer',
+  generateBundle(_options, files) {
+    const chunks = Object.values(files).filter(({ type }) => type === 'chunk');
+    const parts = new Set();
+    for (const chunk of libraryChunks(chunks)) {
+      const code = chunk.code.replace(/\bimport\(("[^"]+")\)/g, (_call, file) => {
+        parts.add(file);
+        return `importChunk(${file})`;
+      });
+      const obstacle = /.*(import\.meta|\bimport\().*/.exec(code)?.[0];
+      if (obstacle !== undefined) this.error(`users cannot bundle ${chunk.fileName}: ${obstacle}`);
+      if (code !== chunk.code)
+        chunk.code = `import { importChunk } from "./import-chunk.js";\n${code}`;
+    }
+    const others = files['app.js'].exports.filter((name) => name !== 'joinCluster');
+    for (const name of others) {
+      if (chunks.some(({ code }) => code.includes(`function ${name}(`))) continue;
+      this.error(`${name} cannot be loaded on demand: export only functions from app/index.ts`);
+    }
+    const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
+    emit('import-chunk.js', IMPORT_CHUNK);
+    emit('app-whole.js', wholeSource([...parts], others));
+    emit('app-on-demand.js', onDemandSource([...parts], others));
+  },
+};
+
+const lines = (items, lineOf) => items.map(lineOf).join('\n');
+
+/** For bundlers. A program that does not call `joinCluster` keeps none of it. */
+function wholeSource(parts, others) {
+  return `import { joinCluster as join } from './app.js';
+import { loaders } from './import-chunk.js';
+${lines(parts, (file, at) => `import * as part${at} from ${file};`)}
+
+export { ${others.join(', ')} } from './app.js';
+
+export function joinCluster(options) {
+${lines(parts, (file, at) => `  loaders[${file}] = async () => part${at};`)}
+  return join(options);
+}
+`;
+}
+
+/**
+ * For Node.js, which alone matches `module-sync` but not `module`. It names the parts so that file
+ * tracers deploy them.
+ */
+function onDemandSource(parts, others) {
+  return `import { createRequire } from 'node:module';
+
+let app;
+const load = () => (app ??= createRequire(import.meta.url)('./app.js'));
+
+${lines(others, (name) => `export const ${name} = (...values) => load().${name}(...values);`)}
+
+export async function joinCluster(options) {
+  const { loaders } = await import('./import-chunk.js');
+${lines(parts, (file) => `  loaders[${file}] = () => import(${file});`)}
+  app ??= await import('./app.js');
+  return app.joinCluster(options);
+}
+`;
+}

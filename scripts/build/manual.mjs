@@ -1,0 +1,47 @@
+// Adds the manual and the deployment files to the package, at the paths that messages cite.
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { ROOT } from './layout.mjs';
+
+const MANUAL = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'deploy'];
+/** The output of `npm run generate`. */
+const GENERATED = new Set(['docs/api', 'docs/playground']);
+
+function filesAt(path) {
+  if (GENERATED.has(path)) return [];
+  if (!statSync(join(ROOT, path)).isDirectory()) return [path];
+  return readdirSync(join(ROOT, path)).flatMap((name) => filesAt(`${path}/${name}`));
+}
+
+/** Replaces each link to a file that is not published with that file's path. */
+function withoutSourceLinks(page, text) {
+  return text.replace(
+    /^```[^]*?^```|\[([^\][]*)\]\(([\w./-]+)(?:#[^)]*)?\)/gm,
+    (all, label, target) => {
+      if (target === undefined) return all;
+      const path = posix.join(posix.dirname(page), target);
+      if (MANUAL.includes(path.split('/')[0])) return all;
+      const place = `\`${path}\` in the repository`;
+      return label.replaceAll('`', '') === path ? place : `${label} (${place})`;
+    },
+  );
+}
+
+/**
+ * Writes the manual in its published form. Symbolic links become files, because npm omits them.
+ *
+ * @param directory the package's directory, which may be the repository itself
+ */
+export function writeManual(directory) {
+  const files = MANUAL.flatMap(filesAt).map((path) => {
+    return { path, bytes: readFileSync(join(ROOT, path)), mode: statSync(join(ROOT, path)).mode };
+  });
+  for (const path of MANUAL) rmSync(join(directory, path), { recursive: true, force: true });
+  for (const { path, bytes, mode } of files) {
+    const file = join(directory, path);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, path.endsWith('.md') ? withoutSourceLinks(path, String(bytes)) : bytes, {
+      mode,
+    });
+  }
+}

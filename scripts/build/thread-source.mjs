@@ -1,0 +1,61 @@
+// Generates the module with which the published package starts the consensus thread. The thread's
+// code is one string in it, which any bundler copies unchanged. See
+// packages/cluster/src/channel/thread/index.ts.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { rolldown } from 'rolldown';
+import { parseAst } from 'rolldown/parseAst';
+import { BUNDLE, PACKAGES } from './layout.mjs';
+
+/** The file name in the thread's stack traces. */
+const NAME = 'bellwether-consensus-thread.js';
+
+/** The target of `#start-thread` in `@bellwether/cluster`. */
+export const CLUSTER_THREAD = join(PACKAGES, 'cluster', 'bundle', 'start-thread.js');
+
+/** For Node.js itself: a program that starts no thread does not read its source. */
+const ON_DEMAND = `import { createRequire } from 'node:module';
+
+export function startThread(options) {
+  return createRequire(import.meta.url)('./start-thread.cjs').startThread(options);
+}
+`;
+
+/** Writes the targets of `#start-thread` in `@bellwether/cluster` and in `bellwether`. */
+export async function writeThreadModules() {
+  const code = `// Generated from cluster/src/channel/consensus-thread.ts.
+const SOURCE = ${JSON.stringify(await threadSource())};
+
+function startThread(options) {
+  const { Worker } = process.getBuiltinModule('node:worker_threads');
+  return new Worker(SOURCE, { ...options, eval: true });
+}
+`;
+  for (const directory of [dirname(CLUSTER_THREAD), BUNDLE])
+    mkdirSync(directory, { recursive: true });
+  writeFileSync(CLUSTER_THREAD, `${code}export { startThread };\n`);
+  // As CommonJS, one copy serves both module formats.
+  writeFileSync(join(BUNDLE, 'start-thread.cjs'), `${code}exports.startThread = startThread;\n`);
+  writeFileSync(join(BUNDLE, 'start-thread-on-demand.js'), ON_DEMAND);
+}
+
+/** Not minified, and with a comment before each module, so that stack traces stay readable. */
+async function threadSource() {
+  const bundle = await rolldown({
+    cwd: PACKAGES,
+    input: join(PACKAGES, 'cluster', 'dist', 'channel', 'consensus-thread.js'),
+    platform: 'node',
+    logLevel: 'warn',
+  });
+  const { output } = await bundle.generate({
+    format: 'cjs',
+    comments: false,
+    codeSplitting: false,
+  });
+  // The thread imports only built-in modules. It has no `require` under --input-type=module.
+  const program = `((require) => {'use strict';${output[0].code}\n})(process.getBuiltinModule);`;
+  const source = `${program}\n//# sourceURL=${NAME}\n`;
+  parseAst(source, { sourceType: 'script' });
+  if (source.includes('import.meta')) throw new Error('the consensus thread uses import.meta');
+  return source;
+}
