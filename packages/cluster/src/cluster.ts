@@ -29,6 +29,7 @@ import { ClusterError } from './errors.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
 import type { DiscoveredNode } from './formation/discovered-node.ts';
 import {
+  checkFixedStart,
   checkManualMembers,
   managedNodeOf,
   startDiscovered,
@@ -107,11 +108,15 @@ export class Cluster<
       | WithDiscovery<ClusterOptions<Command, Result, Query, Answer>>,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     type Options = ClusterOptions<Command, Result, Query, Answer>;
+    const defaultName = 'bellwether';
     if (!usesDiscovery<Options>(given)) {
-      return Cluster.startWithConsensus(asClusterOptions(given), ownConsensus);
+      const options = asClusterOptions(given);
+      checkOptions(options);
+      checkFixedStart(options, defaultName);
+      return Cluster.startWithConsensus(options, ownConsensus);
     }
     return startDiscovered<Options, Cluster<Command, Result, Query, Answer>>(given, {
-      defaultName: 'bellwether',
+      defaultName,
       check: checkOptions,
       start: async (options, discovered) => {
         const cluster = await Cluster.startWithConsensus(options, ownConsensus);
@@ -376,6 +381,7 @@ export class Cluster<
     const { consensus, service } = this.#parts;
     if (service.durable !== undefined) await service.durable.close();
     await consensus.stop();
+    this.#discovered?.releaseDirectory();
   }
 
   #propose(command: Command, onlyInTerm: number | undefined, options: CallOptions) {

@@ -67,7 +67,11 @@ const ENDED: ReadonlySet<string> = new Set(['Z', 'X', 'x']);
 
 /** Takes `<directory>/lock` for this thread, and returns the release function. Throws `locked`. */
 export function lockDirectory(directory: string, processes = SYSTEM_PROCESSES): () => void {
-  const path = `${directory}/lock`;
+  return lockFile(`${directory}/lock`, processes);
+}
+
+/** Like `lockDirectory`, for a lock file with another name. */
+export function lockFile(path: string, processes = SYSTEM_PROCESSES): () => void {
   const { ownPid, bootId } = processes;
   const own = `${path}.${ownPid}.${threadId}.own`;
   const descriptor = openSync(own, 'w', PRIVATE_FILE.mode);

@@ -7,7 +7,7 @@
 
 export type { BackgroundIo, DurableWrite } from './background-io.ts';
 export { crcOfRange } from './crc.ts';
-export { lockHolder } from './directory-lock.ts';
+export { lockFile, lockHolder } from './directory-lock.ts';
 export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export {
   findingOf,

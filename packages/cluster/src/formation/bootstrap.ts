@@ -32,8 +32,12 @@ export const majorityOf = (count: number): number => Math.floor(count / 2) + 1;
  */
 export function firstStep(situation: Situation): FirstStep {
   const { table, nowMs } = situation;
+  const { storedCluster } = situation.settings;
   const [through] = table.announcements
     .filter(({ cluster, leader }) => cluster !== undefined && leader !== undefined)
+    // A leader that ran without a network has yet to record its address.
+    .filter(({ leader }) => leader?.port !== 0)
+    .filter(({ cluster }) => storedCluster === undefined || storedCluster.id === cluster?.id)
     .sort((a, b) => b.peers.length - a.peers.length);
   if (through !== undefined) return { kind: 'join', through };
   const denied = table.sightings.find(
@@ -41,6 +45,12 @@ export function firstStep(situation: Situation): FirstStep {
       outcome === 'denied' && nowMs - outcomeSinceMs >= FORMATION_LIMITS.deniedMs,
   );
   if (denied !== undefined) return { kind: 'denied', by: addressText(denied.address) };
+  if (storedCluster !== undefined) {
+    return wait(
+      `other replicas use ${storedCluster.paths}, and none that has a leader answers. Give all ` +
+        'replicas the same `discovery` and `port`, and each cluster its own dataDir',
+    );
+  }
   for (const sighting of table.sightings) {
     const reason = obstacleAt(sighting, situation);
     if (reason !== undefined) return wait(reason);

@@ -6,21 +6,16 @@ import { ClusterError } from '../errors.ts';
 import { SecureSockets } from '../transport/secure-socket.ts';
 import type { PeerAddress } from '../transport/transport.ts';
 import type { Address } from './announcement.ts';
+import type { DataOwner } from './data-ownership.ts';
 import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { lookUpDiscovery, parseDiscovery, sharesHost, type Discovery } from './discovery.ts';
-import type { FormationEnvironment, ManagedNode, NodePlan, ReplicaRecord } from './environment.ts';
+import type { FormationEnvironment, ManagedNode, NodePlan } from './environment.ts';
 import { Formation } from './formation.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { listenOnOwnAddress } from './own-address.ts';
-import {
-  checkNotRestored,
-  directoryOfPort,
-  portsByLastUse,
-  readReplicaFile,
-  restoredClusterOf,
-  writeReplicaFile,
-} from './replica-file.ts';
+import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories.ts';
+import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
 
 /** The settings that discovery has chosen for a node. */
 export interface NodeSetup {
@@ -44,6 +39,7 @@ export interface DiscoveredNodeOptions {
   /** Must have passed `problemsInDiscovery`. Without `discovery`, the replica runs alone. */
   readonly options: DiscoveryOptions;
   readonly dataDir: string | undefined;
+  readonly product: DataOwner['product'];
   readonly recoverAfterMs?: number | undefined;
   /** See `FormationEnvironment.startNode`. The caller stops the last node that it has started. */
   readonly startNode: (setup: NodeSetup) => Promise<RunningNode>;
@@ -65,11 +61,11 @@ export class DiscoveredNode {
   readonly #port: DiscoveryPort;
   /** Checked on every tick. */
   readonly #waits = new Set<() => void>();
+  readonly #directories: ReplicaDirectories | undefined;
   #formation: Formation | undefined;
-  #dataDir: string | undefined;
-  #hasRecord = false;
-  /** Set if the directory holds the data of a restore or a recovery, for this cluster. */
-  #restoredCluster: string | undefined;
+  /** A new replica has none until it has chosen its cluster. */
+  #directory: ReplicaDirectory | undefined;
+  #adoptionTimer: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #starting: Promise<void> | undefined;
   #failure: Error | undefined;
@@ -86,6 +82,8 @@ export class DiscoveredNode {
     this.#port = new DiscoveryPort(
       new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) }),
     );
+    this.#directories =
+      options.dataDir === undefined ? undefined : this.#directoriesIn(options.dataDir);
   }
 
   /** The error after which this replica cannot continue. */
@@ -133,6 +131,11 @@ export class DiscoveredNode {
     await this.#starting;
   }
 
+  /** Lets another replica use this one's directory. Call it after the node has stopped. */
+  releaseDirectory(): void {
+    this.#directory?.release();
+  }
+
   /** The node has stopped with an error. */
   fail(error: Error): void {
     this.#failure ??= error;
@@ -144,11 +147,50 @@ export class DiscoveredNode {
     this.#port.renewCertificates(material);
   }
 
+  #directoriesIn(dataDir: string): ReplicaDirectories {
+    const { name, product, onEvent } = this.#options;
+    const discovery = this.#discovery;
+    const local = discovery?.kind === 'local' ? discovery.entries : [];
+    return new ReplicaDirectories({
+      dataDir,
+      name,
+      product,
+      isShared: discovery !== undefined && sharesHost(discovery),
+      answers: async ({ number, record }) => {
+        const address = local.find(({ port }) => port === number);
+        if (address === undefined || record === undefined) return false;
+        return (await this.#port.idAt(address)) === record.id;
+      },
+      onWarning: (text) => onEvent(text, 'warn'),
+    });
+  }
+
   async #begin(): Promise<void> {
+    this.#directory = await this.#directories?.adopt();
+    const address = this.#discovery === undefined ? ALONE : await this.#listen(this.#discovery);
+    this.#form(address);
+    if (this.#directories && !this.#directory) this.#planAdoption(this.#directories, address);
+  }
+
+  /** A replica that is stopping may free its directory while this one waits for a cluster. */
+  #planAdoption(directories: ReplicaDirectories, address: Address): void {
+    const isWaiting = (): boolean => !this.#isClosed && this.#starting === undefined;
+    const adopt = async (): Promise<void> => {
+      const directory = isWaiting() ? await directories.adopt() : undefined;
+      if (!isWaiting()) return directory?.release();
+      if (directory === undefined) return this.#planAdoption(directories, address);
+      this.#directory = directory;
+      this.#form(address);
+    };
+    this.#adoptionTimer = realTime.setTimeout(
+      () => void adopt().catch((error: Error) => isWaiting() && this.fail(error)),
+      FORMATION_LIMITS.searchMs,
+    );
+  }
+
+  #form(address: Address): void {
     const { name, options, dataDir, recoverAfterMs } = this.#options;
     const discovery = this.#discovery;
-    const address = discovery === undefined ? ALONE : await this.#listen(discovery);
-    const stored = dataDir === undefined ? undefined : await this.#openDirectory(dataDir, address);
     const listed = discovery?.kind === 'list' ? discovery.entries.length : 1;
     const settings = {
       name,
@@ -158,8 +200,9 @@ export class DiscoveredNode {
       maxVoters: options.maxVoters ?? 5,
       isDurable: dataDir !== undefined,
       recoverAfterMs,
+      storedCluster: this.#directory ? undefined : this.#directories?.storedCluster,
     };
-    const formation = new Formation(settings, this.#environment(), stored);
+    const formation = new Formation(settings, this.#environment(address), this.#directory?.record);
     this.#formation = formation;
     this.#port.onProbe = (request) => {
       this.#planTick();
@@ -168,21 +211,8 @@ export class DiscoveredNode {
     this.#tick();
   }
 
-  async #openDirectory(given: string, { port }: Address): Promise<ReplicaRecord | undefined> {
-    const { name } = this.#options;
-    const isShared = this.#discovery !== undefined && sharesHost(this.#discovery);
-    const dataDir = (this.#dataDir = isShared ? directoryOfPort(given, port) : given);
-    const stored = await readReplicaFile(dataDir, name);
-    this.#hasRecord = stored !== undefined;
-    if (stored !== undefined) return stored;
-    if (isShared) checkNotRestored(given, dataDir);
-    this.#restoredCluster = restoredClusterOf(dataDir, name);
-    return undefined;
-  }
-
   async #listen(discovery: Discovery): Promise<Address> {
-    const { options, dataDir, onEvent } = this.#options;
-    const preferredPorts = dataDir === undefined ? [] : await portsByLastUse(dataDir);
+    const { options, onEvent } = this.#options;
     let dueMs = realTime.nowMs() + FORMATION_LIMITS.settleMs;
     const onWaiting = (reason: string): void => {
       if (realTime.nowMs() < dueMs) return;
@@ -192,23 +222,25 @@ export class DiscoveredNode {
     return listenOnOwnAddress({
       discovery,
       options,
-      preferredPorts,
+      // The membership probably has this port, and an older release finds the folder by it.
+      preferredPort: this.#directory?.number,
       listener: this.#port,
       onWaiting,
     });
   }
 
-  #environment(): FormationEnvironment {
+  #environment({ port }: Address): FormationEnvironment {
+    const restoredCluster = this.#directory?.restoredCluster;
     const discovery = this.#discovery;
     const { onEvent, onError } = this.#options;
     return {
       nowMs: () => realTime.nowMs(),
       // The replica with the lowest id bootstraps, and that must be one that has the data.
       newNodeId: () =>
-        this.#restoredCluster === undefined
+        restoredCluster === undefined
           ? randomInt(RESTORED_IDS_END, 2 ** 31)
           : randomInt(1, RESTORED_IDS_END),
-      newClusterId: () => this.#restoredCluster ?? randomBytes(8).toString('hex'),
+      newClusterId: () => restoredCluster ?? randomBytes(8).toString('hex'),
       lookUp: (onDone) =>
         discovery ? void lookUpDiscovery(discovery).then(onDone) : onDone([ALONE]),
       probe: (address, request, onDone) => {
@@ -216,7 +248,7 @@ export class DiscoveredNode {
         else void this.#port.probe(address, request).then(onDone);
       },
       startNode: (plan, onDone) => {
-        this.#starting = this.#startNode(plan).then(onDone, (error: ClusterError) => {
+        this.#starting = this.#startNode(plan, port).then(onDone, (error: ClusterError) => {
           this.fail(error);
           if (this.#isStarted) onError(error);
         });
@@ -231,22 +263,38 @@ export class DiscoveredNode {
   }
 
   /** The record is written first, so that no vote is ever cast under an id that can be lost. */
-  async #startNode(plan: NodePlan): Promise<ManagedNode> {
+  async #store(plan: NodePlan, port: number): Promise<string | undefined> {
+    const directory = (this.#directory ??= await this.#directories?.create(plan, port));
+    if (directory === undefined || directory.record !== undefined) return directory?.path;
+    const { path, restoredCluster = plan.cluster.id } = directory;
+    if (plan.cluster.id !== restoredCluster) {
+      throw dataDirFailure(
+        `${path} holds restored data, but other replicas have formed cluster ${plan.cluster.id} ` +
+          'without it. Stop them, empty their directories, and start this replica first',
+      );
+    }
+    await writeReplicaFile(path, this.#options.name, plan, 'create');
+    return path;
+  }
+
+  /** Without a network, a replica would wait forever for the other voters. */
+  #checkIsOnlyVoter({ status: { raft } }: ManagedNode): void {
+    const voters = new Set([...raft.membership.voters, ...raft.membership.votersOutgoing]);
+    if ([...voters].every((id) => id === raft.id)) return;
+    throw dataDirFailure(
+      `the cluster in ${this.#directories?.storedCluster?.paths} needs the votes of other ` +
+        'replicas, but `discovery` is not set. Start all replicas with it. To continue with one, ' +
+        'then stop them one at a time, and keep the last',
+    );
+  }
+
+  async #startNode(plan: NodePlan, port: number): Promise<ManagedNode> {
     const { name, startNode } = this.#options;
     const { id, cluster, members: peers, start } = plan;
-    const dataDir = this.#dataDir;
-    if (cluster.id !== (this.#restoredCluster ?? cluster.id)) {
-      const message =
-        `${dataDir} holds restored data, but other replicas have formed cluster ${cluster.id} ` +
-        'without it. Stop them, empty their directories, and start this replica first';
-      throw new ClusterError('DATA_DIR_FAILED', message);
-    }
-    if (dataDir !== undefined && !this.#hasRecord) {
-      await writeReplicaFile(dataDir, name, plan, 'create');
-    }
-    this.#restoredCluster = undefined;
+    const dataDir = await this.#store(plan, port);
     const clusterId = `${name}.${cluster.id}`;
     const node = await startNode({ id, clusterId, peers, start, dataDir });
+    if (this.#discovery === undefined) this.#checkIsOnlyVoter(node);
     node.watchStatus(() => this.#tick());
     if (dataDir === undefined || start === 'joins') return node;
     // Once others may have joined, a lost log must not lead to a second bootstrap.
@@ -288,6 +336,7 @@ export class DiscoveredNode {
   #close(): void {
     this.#isClosed = true;
     realTime.clearTimeout(this.#timer);
+    realTime.clearTimeout(this.#adoptionTimer);
     this.#port.close();
     for (const check of this.#waits) check();
   }

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
 import { SecureSocketError, type SecureSockets } from '../transport/secure-socket.ts';
 import {
   parseAnnouncement,
@@ -49,6 +50,14 @@ export class DiscoveryPort {
     const answer = await readAnnouncement(socket);
     socket.destroy();
     return answer ?? 'silent';
+  }
+
+  /** The id of the replica at an address, which ignores the probe because of its name. */
+  async idAt(address: Address): Promise<NodeId | undefined> {
+    const flags = { isRunning: false, isLeaving: false, isClosing: false };
+    const request = { ...address, ...flags, name: '(none)', id: 1, peers: [], appliedIndex: 0 };
+    const result = await this.probe(address, request);
+    return typeof result === 'string' ? undefined : result.id;
   }
 
   renewCertificates(material: Given<KeyMaterial>): void {

@@ -17,6 +17,8 @@ export interface FormationSettings {
   /** True if replicas keep their log, and with it their id, over a restart. */
   readonly isDurable: boolean;
   readonly recoverAfterMs?: number | undefined;
+  /** The cluster of other replicas in the same `dataDir`. A new replica may only join that one. */
+  readonly storedCluster?: { readonly id: string; readonly paths: string } | undefined;
 }
 
 /** A replica's place in its cluster. A durable replica stores it beside its log. */

@@ -3,6 +3,8 @@ import type { ConsensusClient } from '../channel/consensus-client.ts';
 import { ClusterError } from '../errors.ts';
 import { isClusterId } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
+import { isDurable } from '../state-machine.ts';
+import { checkFixedDirectory, type DataOwner } from './data-ownership.ts';
 import { DiscoveredNode, type RunningNode } from './discovered-node.ts';
 import {
   DISCOVERY_OPTIONS,
@@ -69,6 +71,17 @@ export function checkManualMembers(discovered: DiscoveredNode | undefined, what:
   throw new ClusterError('MEMBERS_REFUSED', `${what} is not available: ${why}`);
 }
 
+/** @param options checked options with `id` and `peers`. @throws as `checkFixedDirectory` */
+export function checkFixedStart(options: NodeSettings, defaultName: string): void {
+  const { dataDir, clusterId: name = defaultName } = options;
+  checkFixedDirectory({ dataDir, name, product: productOf(options) });
+}
+
+function productOf(options: object): DataOwner['product'] {
+  const { stateMachine } = options as Partial<ClusterOptions>;
+  return stateMachine !== undefined && isDurable(stateMachine) ? 'durable' : 'other';
+}
+
 /** Finds or bootstraps the cluster, and resolves when the node is a member. */
 export async function startDiscovered<
   Options extends NodeSettings,
@@ -87,6 +100,7 @@ export async function startDiscovered<
     name,
     options,
     dataDir,
+    product: productOf(rest),
     startNode: async (setup) => {
       const [started, managed] = await kind.start(optionsWith(setup), discovered);
       node = started;
@@ -99,6 +113,7 @@ export async function startDiscovered<
     await discovered.start();
   } catch (error) {
     await node?.stop();
+    discovered.releaseDirectory();
     throw error;
   }
   return node!;

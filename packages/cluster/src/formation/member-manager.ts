@@ -135,7 +135,9 @@ export class MemberManager {
   #stateOf(member: Member, isAnnounced: boolean, nowMs: number): 'up' | 'down' | 'gone' {
     const presence = this.#presence.get(member.id);
     if (presence?.downSinceMs === undefined) return 'up';
-    const { isDurable } = this.#settings;
+    const { isDurable, address } = this.#settings;
+    // A replica without a network can only be the sole member.
+    if (address.port === 0) return 'gone';
     const { connectMs, replaceMs, removeMs } = FORMATION_LIMITS;
     const hasCrashed = this.#hasCrashed(member, presence, nowMs);
     if (hasCrashed && !isDurable) return 'gone';

@@ -17,7 +17,7 @@ import { FORMATION_LIMITS } from './limits.ts';
 interface Search {
   readonly discovery: Discovery;
   readonly options: DiscoveryOptions;
-  readonly preferredPorts: readonly number[];
+  readonly preferredPort: number | undefined;
   readonly listener: DiscoveryPort;
   readonly onWaiting: (reason: string) => void;
 }
@@ -80,10 +80,9 @@ async function listenOnFirst(
   listed: readonly Address[],
   search: Search,
 ): Promise<Address | undefined> {
-  const { discovery, preferredPorts } = search;
+  const { discovery, preferredPort } = search;
   const hasSiblings = discovery.kind !== 'local' && sharesHost(discovery);
-  const rankOf = ({ port }: Address): number =>
-    preferredPorts.includes(port) ? preferredPorts.indexOf(port) : preferredPorts.length;
+  const rankOf = ({ port }: Address): number => (port === preferredPort ? 0 : 1);
   const candidates = (hasSiblings ? listed.flatMap(addressesFrom) : [...listed]).sort(
     (a, b) => rankOf(a) - rankOf(b),
   );

@@ -1,12 +1,7 @@
-import { existsSync, renameSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { existsSync, readFileSync, renameSync } from 'node:fs';
+import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  findDirectoryOwner,
-  NEW_LOG,
-  PRIVATE_DIRECTORY,
-  RealFileSystem,
-} from '@bellwether/storage';
+import { findDirectoryOwner, NEW_LOG, RealFileSystem } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
 import { isClusterName, isNodeId } from './announcement.ts';
 import type { ReplicaRecord } from './environment.ts';
@@ -17,68 +12,57 @@ import type { ReplicaRecord } from './environment.ts';
  */
 export const REPLICA_FILE = 'replica.json';
 const VERSION = 1;
-const NODE_FILE = /^(log|snapshot)-\w+\./;
+export const NODE_FILE = /^((log|snapshot)-\d+\.|log-elsewhere)/;
 
-/** Processes that share a host, and with it `dataDir`, each use the folder of their port. */
-export const directoryOfPort = (dataDir: string, port: number): string =>
-  join(dataDir, String(port));
+export type NamedRecord = ReplicaRecord & { readonly name: string };
 
-/**
- * The ports that have a folder, the most recently written first. After a restart of all processes,
- * those folders hold the voters, whichever ports earlier reloads have left them at.
- */
-export async function portsByLastUse(dataDir: string): Promise<readonly number[]> {
-  const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
-  const writtenMsOf = async (path: string): Promise<number> =>
-    (await stat(path).catch(() => undefined))?.mtimeMs ?? 0;
-  const ports = (await namesIn(dataDir)).filter((name) => /^\d{1,5}$/.test(name)).map(Number);
-  const uses = await Promise.all(
-    ports.map(async (port) => {
-      const folder = directoryOfPort(dataDir, port);
-      const logs = (await namesIn(folder)).filter((name) => NODE_FILE.test(name));
-      const times = await Promise.all(logs.map((name) => writtenMsOf(join(folder, name))));
-      return { port, ms: Math.max(0, ...times) };
-    }),
-  );
-  return uses.sort((a, b) => b.ms - a.ms).map(({ port }) => port);
-}
-
-const failure = (message: string, cause?: unknown): ClusterError =>
+export const dataDirFailure = (message: string, cause?: unknown): ClusterError =>
   new ClusterError('DATA_DIR_FAILED', message, { cause });
 
+/** Converts a system error. */
+export function unusableDirectory(dataDir: string, cause: unknown): ClusterError {
+  if (cause instanceof ClusterError) return cause;
+  const message = `the data directory ${dataDir} can't be used: ${(cause as Error).message}`;
+  return dataDirFailure(message, cause);
+}
+
 /**
- * Creates the directory if it is missing, and returns its record, if it has one.
+ * Returns the directory's record, or undefined if it is empty or restored.
  *
- * @throws ClusterError DATA_DIR_FAILED
+ * @throws ClusterError DATA_DIR_FAILED; system errors
  */
 export async function readReplicaFile(
   dataDir: string,
   name: string,
 ): Promise<ReplicaRecord | undefined> {
-  const path = join(dataDir, REPLICA_FILE);
-  let names: readonly string[];
-  let text: string | undefined;
-  try {
-    await mkdir(dataDir, { recursive: true, ...PRIVATE_DIRECTORY });
-    names = await readdir(dataDir);
-    text = names.includes(REPLICA_FILE) ? await readFile(path, 'utf8') : undefined;
-  } catch (cause) {
-    throw failure(`cannot use ${dataDir}: ${(cause as Error).message}`, cause);
-  }
-  if (text === undefined) {
+  const names = await readdir(dataDir);
+  if (!names.includes(REPLICA_FILE)) {
     if (isRestored(names) || !names.some((it) => NODE_FILE.test(it))) return undefined;
-    const cause = 'it was written by a node with a fixed id, or the file was deleted';
-    throw failure(`${dataDir} has a log but no ${REPLICA_FILE}: ${cause}. Use another directory`);
+    throw dataDirFailure(
+      `${dataDir} has a log but no ${REPLICA_FILE}: it was written by a node with a fixed id, or ` +
+        'the file was deleted. Open it with its `id` and `peers`, or convert it with ' +
+        `recoverCluster or recoverDatabase and the clusterId ${JSON.stringify(`${name}.restored`)}`,
+    );
   }
-  const { version, name: owner, id, cluster, start } = fieldsOf(text);
+  const { name: owner, ...record } = readNamedRecord(dataDir);
+  if (owner === name) return record;
+  throw dataDirFailure(
+    `${dataDir} belongs to ${JSON.stringify(owner)}, not to ${JSON.stringify(name)}`,
+  );
+}
+
+/** @throws ClusterError DATA_DIR_FAILED; system errors */
+export function readNamedRecord(dataDir: string): NamedRecord {
+  const path = join(dataDir, REPLICA_FILE);
+  const { version, name, id, cluster, start } = fieldsOf(readFileSync(path, 'utf8'));
   if (typeof version === 'number' && version > VERSION) {
-    throw failure(`${path} has format version ${version}, which needs a newer release`);
+    throw dataDirFailure(`${path} has format version ${version}, which needs a newer release`);
   }
-  if (!isNodeId(id) || !isClusterName(cluster) || (start !== 'founds' && start !== 'joins')) {
-    throw failure(`${path} is damaged. Empty the directory to join as a new member`);
+  const isStart = start === 'founds' || start === 'joins';
+  if (typeof name !== 'string' || !isNodeId(id) || !isClusterName(cluster) || !isStart) {
+    throw dataDirFailure(`${path} is damaged. Empty the directory to join as a new member`);
   }
-  if (owner === name) return { id, cluster, start };
-  throw failure(`${dataDir} belongs to ${JSON.stringify(owner)}, not to ${JSON.stringify(name)}`);
+  return { name, id, cluster, start };
 }
 
 /** True for the output of a restore or a recovery, until a node has started on it. */
@@ -97,14 +81,7 @@ export function restoredClusterOf(dataDir: string, name: string): string | undef
   if (clusterId.startsWith(`${name}.`) && id !== '') return id;
   const found = `${dataDir} was restored for the cluster ${JSON.stringify(clusterId)}`;
   const remedy = `restore it again with the cluster id ${JSON.stringify(`${name}.restored`)}`;
-  throw failure(`${found}, which is not one of ${JSON.stringify(name)}: ${remedy}`);
-}
-
-/** A restore into the directory that processes share would be ignored. @throws ClusterError */
-export function checkNotRestored(dataDir: string, own: string): void {
-  if (!isRestored(new RealFileSystem().list(dataDir))) return;
-  const cause = 'replicas that share a host each use the folder of their port';
-  throw failure(`${dataDir} holds restored data, but ${cause}: move the files to ${own}`);
+  throw dataDirFailure(`${found}, which is not one of ${JSON.stringify(name)}: ${remedy}`);
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
@@ -144,6 +121,6 @@ export async function writeReplicaFile(
     renameSync(draft, path);
     new RealFileSystem().syncDirectory(dataDir);
   } catch (cause) {
-    throw failure(`cannot write ${path}: ${(cause as Error).message}`, cause);
+    throw dataDirFailure(`cannot write ${path}: ${(cause as Error).message}`, cause);
   }
 }

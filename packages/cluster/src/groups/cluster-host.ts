@@ -12,6 +12,7 @@ import type { ReportedMembers } from '../embedding/server-names.ts';
 import { ClusterError, isClusterError } from '../errors.ts';
 import type { DiscoveredNode } from '../formation/discovered-node.ts';
 import {
+  checkFixedStart,
   checkManualMembers,
   managedNodeOf,
   startDiscovered,
@@ -91,12 +92,14 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    * @throws ClusterError as `Cluster.start`
    */
   static async start(given: HostOptions | WithDiscovery<HostOptions>): Promise<ClusterHost> {
+    const defaultName = 'bellwether-host';
     if (!usesDiscovery<HostOptions>(given)) {
       const node = checkedNodeSettings(given);
+      checkFixedStart(node, defaultName);
       return new ClusterHost(given, node, await startCatalogue(node));
     }
     return startDiscovered<HostOptions, ClusterHost>(given, {
-      defaultName: 'bellwether-host',
+      defaultName,
       check: checkedNodeSettings,
       start: async (options, discovered) => {
         const node = checkedNodeSettings(options);
@@ -285,6 +288,12 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     if (this.#cluster.failure === undefined) await this.#keeper.leave();
     await this.#keeper.stop();
     await this.#cluster.stop();
+    this.#discovered?.releaseDirectory();
+  }
+
+  async #stopAfterFailure(): Promise<void> {
+    await this.#keeper.stop();
+    this.#discovered?.releaseDirectory();
   }
 
   async #change<T>(name: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
@@ -403,7 +412,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   #onFatal(error: ClusterError, name: string | undefined): void {
     if (name === undefined) {
       this.#discovered?.fail(error);
-      void this.#keeper.stop();
+      void this.#stopAfterFailure();
     } else if (this.#cluster.failure !== undefined) return;
     const { onFatal } = this.#options;
     onFatal?.(error, name);

@@ -80,7 +80,7 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     await recover([join(root, 'fixed')], 'shop');
     await expect(start('fixed', { discovery: undefined })).rejects.toThrow('"bellwether.restored"');
     const local = { discovery: 'local', port: await findFreePortBlock(2) };
-    await expect(start('fixed', local)).rejects.toThrow(join(root, 'fixed', String(local.port)));
+    await expect(start('fixed', local)).rejects.toThrow('"bellwether.restored"');
 
     await recover(['a', 'b', 'c'].slice(0, count).map((name) => join(root, name)));
     const nodes = [...(await Promise.all([start('a'), start('b')])), await start('c')];

@@ -45,6 +45,7 @@ export class EmbeddedBackend implements Backend {
       name,
       options: settings,
       dataDir,
+      product: 'app',
       recoverAfterMs,
       startNode: (setup) => this.#startServer(setup),
       stopNode: () => this.#discardServer(),
@@ -101,7 +102,12 @@ export class EmbeddedBackend implements Backend {
   async close(): Promise<void> {
     await this.#client?.close();
     await this.#node.leave();
+    await this.#stopLastServer();
+  }
+
+  async #stopLastServer(): Promise<void> {
     await this.#stopServer();
+    this.#node.releaseDirectory();
   }
 
   async #startServer(setup: NodeSetup): Promise<RunningNode> {
@@ -110,7 +116,7 @@ export class EmbeddedBackend implements Backend {
     await this.#stopServer();
     const onFatal = (error: Error): void => {
       this.#node.fail(error);
-      void this.#stopServer();
+      void this.#stopLastServer();
       this.#report(error);
     };
     const server = new EmbeddedServer({ setup, settings: this.#settings, log: this.#log, onFatal });
