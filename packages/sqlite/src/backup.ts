@@ -22,8 +22,7 @@ export function writeBackup(
     checkPath('the file', file);
     try {
       const target = followLinks(resolve(file));
-      // A state directory is <dataDir>/durable-state/<group>.
-      const dataDir = resolve(replica.machine.directory, '..', '..');
+      const dataDir = dataDirOf(replica);
       checkTarget(file, target, [dataDir, resolve(dataLogDir ?? dataDir)]);
       targets.add(target);
       const index = await copyTo(target, replica, signal).finally(() => targets.delete(target));
@@ -37,6 +36,9 @@ export function writeBackup(
     }
   });
 }
+
+/** A state directory is `<dataDir>/durable-state/<group>`. */
+const dataDirOf = ({ machine }: Replica): string => resolve(machine.directory, '..', '..');
 
 function checkTarget(file: string, target: string, directories: readonly string[]): void {
   const refuse = (why: string): never => {
@@ -62,18 +64,23 @@ async function copyTo(target: string, replica: Replica, signal: AbortSignal): Pr
     return { store, index, snapshot: await store.beginSnapshot() };
   };
   const { store, index, snapshot } = await readCurrent(replica, pin, { signal });
-  try {
-    await writeOutput(target, chunksUntil(signal, snapshot), async (copy) => {
-      store.endSnapshot(snapshot);
-      await removeJournals(copy);
+  const dataDir = dataDirOf(replica);
+  const verify = async (copy: string): Promise<void> => {
+    store.endSnapshot(snapshot);
+    await removeJournals(copy);
+    try {
       await makeStandalone(copy);
-      signal.throwIfAborted();
-      removePlaceholder(target);
-    });
+    } finally {
+      await removeJournals(copy);
+    }
+    signal.throwIfAborted();
+    removePlaceholder(target);
+  };
+  try {
+    await writeOutput(target, chunksUntil(signal, snapshot), { verify, dataDir });
     return index;
   } finally {
     store.endSnapshot(snapshot);
-    await removeJournals(unfinishedPath(target)!);
   }
 }
 

@@ -35,7 +35,7 @@ export const isPacked = (file: string): boolean => file.endsWith('.gz');
 export async function saveArchive(
   image: Image,
   file: string,
-  signal?: AbortSignal,
+  { signal, dataDir }: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
 ): Promise<ArchiveSummary & { readonly bytes: number }> {
   if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file);
   const parts: PartSummary[] = [];
@@ -50,7 +50,7 @@ export async function saveArchive(
   const verify = async (path: string): Promise<void> =>
     void (await summaryOf(await openArchive(path)));
   const write = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
-    writeOutput(file, counted(chunks), verify);
+    writeOutput(file, counted(chunks), { verify, dataDir });
   const encoded = encodeArchive(measured(image, parts));
   await (isPacked(file) ? pipeline(encoded, createGzip(), write) : write(encoded));
   return { manifest: image.manifest, parts, bytes };

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogIndex } from '@bellwether/raft';
+import { PRIVATE_DIRECTORY } from '@bellwether/storage';
 import { decodePreamble } from '../driver/snapshot-preamble.ts';
 import { DurableState } from '../durable/durable-state.ts';
 import { isStateDamaged } from '../durable/local-failure.ts';
@@ -31,23 +31,28 @@ export interface DurableRemains {
 export class DurableReplayer {
   readonly #group: string | null;
   readonly #stateMachine: DurableStateMachine<unknown, unknown, unknown>;
+  readonly #temporaryDirectory: string;
   readonly #machine: Machine<unknown, unknown, unknown, unknown>;
   readonly #replica: Replica<unknown, unknown, unknown, unknown>;
 
   constructor(
     group: string | null,
     stateMachine: DurableStateMachine<unknown, unknown, unknown>,
+    temporaryDirectory: string,
     skipEntries?: readonly string[],
   ) {
     this.#group = group;
     this.#stateMachine = stateMachine;
+    this.#temporaryDirectory = temporaryDirectory;
     this.#machine = new Machine(stateMachine);
     this.#replica = offlineReplica(group, this.#machine, skipEntries);
   }
 
   /** Yields the state once. Its files are removed when the iteration continues or ends. */
   async *replay(remains: DurableRemains): AsyncGenerator<Pick<Part, 'index' | 'chunks'>> {
-    const scratch = await mkdtemp(join(tmpdir(), 'bellwether-recovery-'));
+    await mkdir(this.#temporaryDirectory, { ...PRIVATE_DIRECTORY, recursive: true });
+    // With the dot, a recovery's target still counts as empty.
+    const scratch = await mkdtemp(join(this.#temporaryDirectory, '.bellwether-recovery-'));
     const directory = new StateDirectory(scratch, undefined);
     const state = new DurableState(this.#stateMachine, this.#machine, directory);
     try {

@@ -13,3 +13,4 @@ export { PeerStreamError, PeerStreams } from './peer-streams.ts';
 export { writeRecovered } from './recovery.ts';
 export { Survivors, type SurvivingGroup, type SurvivorReport } from './survivors.ts';
 export { areOfOneHistory } from './one-history.ts';
+export { hasRoomLike, isWritable } from './temporary-directory.ts';

@@ -1,4 +1,5 @@
 /* The library's functions for backups, restores and recovery without a running node. */
+import { dirname } from 'node:path';
 import type { KnownOptions } from '@bellwether/basics';
 import { StorageError } from '@bellwether/storage';
 import { checkCall } from '../embedding/call-timeout.ts';
@@ -18,8 +19,10 @@ import { DurableReplayer } from './durable-replayer.ts';
 import { embeddedInitialState, EmbeddedReplayer } from './embedded-state.ts';
 import { checkIsEmpty, writeInitialDirectories } from './initial-directory.ts';
 import { checkKind, newClusterFrom } from './new-cluster.ts';
+import { unfinishedPath } from './output.ts';
 import { writeRecovered } from './recovery.ts';
 import { Survivors, type SurvivorReport } from './survivors.ts';
+import { temporaryDirectoryOr } from './temporary-directory.ts';
 
 const STOPPED_NODES: KnownOptions<StoppedNodesOptions> = {
   from: true,
@@ -64,7 +67,8 @@ export function backupStoppedNodes(
   return withClusterErrors('BACKUP_FAILED', async () => {
     checkPath('the file', file);
     checkCall(options, STOPPED_NODES);
-    const survivors = survivorsOf(options);
+    const unfinished = unfinishedPath(file);
+    const survivors = survivorsOf(options, unfinished && dirname(unfinished));
     const info = infoOf(await saveArchive(survivors.image('omitted'), file));
     return { ...info, report: survivors.report };
   });
@@ -108,7 +112,7 @@ export function recoverCluster(options: RecoverOptions): Promise<RecoveryResult>
     if (!inPlace && options.to === undefined) throw badOptions('set to, inPlace or both');
     const to = options.to === undefined ? [] : pathsIn('to', options.to);
     to.forEach(checkIsEmpty);
-    const survivors = survivorsOf(options);
+    const survivors = survivorsOf(options, to[0] ?? pathsIn('from', options.from)[0]);
     const { report } = survivors;
     const settings = settingsOf(options, report.clusterId);
     if (!(await confirm(report))) return { ...report, recovered: false, originals: [] };
@@ -146,7 +150,8 @@ export function checkPath(what: string, path: unknown): void {
   if (typeof path !== 'string' || path === '') throw badOptions(`${what} must be a path`);
 }
 
-function survivorsOf(options: StoppedNodesOptions): Survivors {
+/** @param target a directory to which the caller is going to write */
+function survivorsOf(options: StoppedNodesOptions, target: string | undefined): Survivors {
   const { stateMachine, stateMachineFor, skipEntries } = options;
   const from = pathsIn('from', options.from);
   const isHost = typeof stateMachineFor === 'function';
@@ -156,8 +161,8 @@ function survivorsOf(options: StoppedNodesOptions): Survivors {
   return new Survivors(from, isHost ? 'host' : 'cluster', (group) => {
     if (isHost && group === null) return new EmbeddedReplayer(group, new Catalogue(), skipEntries);
     const machine = stateMachine ?? stateMachineFor!(group!);
-    if (isDurable(machine)) return new DurableReplayer(group, machine, skipEntries);
-    return new EmbeddedReplayer(group, machine, skipEntries);
+    if (!isDurable(machine)) return new EmbeddedReplayer(group, machine, skipEntries);
+    return new DurableReplayer(group, machine, temporaryDirectoryOr(target), skipEntries);
   });
 }
 

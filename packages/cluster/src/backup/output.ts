@@ -2,13 +2,13 @@
 import { accessSync, chmodSync, closeSync, constants, existsSync, fsyncSync } from 'node:fs';
 import { ftruncateSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { mkdir, open, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { followLinks, isStandardOutput, isStream, renameOver } from '@bellwether/storage';
 import { OWNER_AND_GROUP, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 import { RealFileSystem } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
+import { isWritable, temporaryDirectoryOr } from './temporary-directory.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -20,25 +20,32 @@ const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
  * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
  * ZooKeeper from mistaking `snapshot.1f.tmp` for a snapshot.
  */
-export function unfinishedPath(path: string): string | undefined {
+export function unfinishedPath(path: string, dataDir?: string): string | undefined {
   if (isStandardOutput(path) || isStream(path)) return undefined;
   const file = followLinks(path);
-  const directory = !existsSync(file) || isWritable(dirname(file)) ? dirname(file) : tmpdir();
+  const isBeside = !existsSync(file) || isWritable(dirname(file));
+  const directory = isBeside ? dirname(file) : temporaryDirectoryOr(dataDir);
   return join(directory, `.${basename(file)}.${process.pid}.tmp`);
+}
+
+interface OutputOptions {
+  /** Checks the complete file before it gets its final name. */
+  readonly verify?: (path: string) => Promise<void>;
+  /** May hold the incomplete file if the target's directory is read-only. */
+  readonly dataDir?: string | undefined;
 }
 
 /**
  * Changes a file only after `chunks` has ended without an error, and flushes it.
  *
- * @param verify checks the complete file before it gets its final name
  * @throws ClusterError; system errors; errors of `chunks` or `verify`
  */
 export async function writeOutput(
   path: string,
   chunks: Chunks,
-  verify?: (path: string) => Promise<void>,
+  { verify, dataDir }: OutputOptions = {},
 ): Promise<void> {
-  const unfinished = unfinishedPath(path);
+  const unfinished = unfinishedPath(path, dataDir);
   if (unfinished === undefined) return await writeStream(path, chunks);
   const file = followLinks(path);
   const discard = (): Promise<void> => rm(unfinished, { force: true }).catch(() => undefined);
@@ -141,14 +148,5 @@ function copyInto(from: string, file: string): void {
     );
   } finally {
     for (const fd of [source, target]) closeSync(fd);
-  }
-}
-
-function isWritable(directory: string): boolean {
-  try {
-    accessSync(directory, constants.W_OK);
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -29,16 +29,18 @@ const registry = new WeakMap<object, ReplicaBackups>();
 /** Takes backups of one running group. */
 export class ReplicaBackups {
   readonly parts: Parts;
+  readonly dataDir: string;
   readonly #clusterId: string;
 
-  constructor(cluster: object, parts: Parts, clusterId = 'bellwether') {
+  constructor(cluster: object, parts: Parts, dataDir: string, clusterId = 'bellwether') {
+    this.dataDir = dataDir;
     this.parts = parts;
     this.#clusterId = clusterId;
     registry.set(cluster, this);
   }
 
   write(file: string, options: CallOptions): Promise<BackupInfo> {
-    return writeBackup(file, options, CALL_OPTIONS, async (signal) => {
+    return writeBackup({ file, dataDir: this.dataDir }, options, CALL_OPTIONS, async (signal) => {
       const manifest = await this.manifest('cluster', signal);
       const nodes = [this.parts.consensus.nodeId];
       const source = { group: null, nodes, read: () => this.stream(signal) };
@@ -122,7 +124,8 @@ export class HostBackups {
   }
 
   write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
-    return writeBackup(file, options, HOST_BACKUP_OPTIONS, async (signal) => {
+    const { dataDir } = this.#defaultGroup;
+    return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, async (signal) => {
       const manifest = await this.#defaultGroup.manifest('host', signal);
       const groups = this.#select(options.groups);
       const listed = { newestGroup: this.#catalogue.newest, groups: groups.map(savedGroupOf) };
@@ -179,7 +182,7 @@ function explaining(group: string | null) {
 }
 
 function writeBackup(
-  file: string,
+  { file, dataDir }: { readonly file: string; readonly dataDir: string },
   options: CallOptions,
   known: KnownOptions<CallOptions>,
   imageOf: (signal: AbortSignal) => Promise<Image>,
@@ -190,7 +193,7 @@ function writeBackup(
     const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
-      return infoOf(await saveArchive(await imageOf(signal), file, signal));
+      return infoOf(await saveArchive(await imageOf(signal), file, { signal, dataDir }));
     };
     withClusterErrors('BACKUP_FAILED', work).then(
       (info) => waiter.resolve(info),

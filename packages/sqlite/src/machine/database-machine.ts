@@ -5,6 +5,7 @@ import { CommandRejected, isClusterError } from '@bellwether/cluster';
 import type { CommandContext, DurableStateMachine } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
 import { removeDatabase } from '../files/journals.ts';
+import { provideTemporaryFiles } from '../files/temporary-files.ts';
 import { extractImport, installImport } from '../import/install.ts';
 import type { Outcome } from '../sql/writer.ts';
 import type { Change, Transactions } from '../types.ts';
@@ -47,6 +48,7 @@ export class DatabaseMachine
   readonly #transactions: Transactions;
   #directory = '';
   #state: OpenState | undefined;
+  #endTemporaryFiles: (() => void) | undefined;
   #lastWriteIndex = 0;
   /** Set while a commit replaces the database with an imported one. */
   #installing: Promise<void> | undefined;
@@ -162,6 +164,8 @@ export class DatabaseMachine
     this.#state = undefined;
     await this.#flushed;
     await state?.store.close();
+    this.#endTemporaryFiles?.();
+    this.#endTemporaryFiles = undefined;
   }
 
   get #open(): OpenState {
@@ -172,6 +176,7 @@ export class DatabaseMachine
   async #openFile(): Promise<void> {
     const path = join(this.#directory, DATABASE_FILE);
     await installImport(path);
+    this.#endTemporaryFiles ??= provideTemporaryFiles(this.#directory);
     this.#state = await OpenState.open(path, this.#transactions);
   }
 

@@ -10,11 +10,11 @@ import type { BackupFiles } from '../backend.ts';
 import { zxidByClock } from './first-state.ts';
 
 /** Backs up and restores an embedded server's tree, in the format of `bellwether backup`. */
-export function backupFilesOf(backups: Backups): BackupFiles {
+export function backupFilesOf(backups: Backups, dataDir: string | undefined): BackupFiles {
   return {
     write: (file) =>
       backups
-        .backUp([], ({ chunks }) => writeOutput(file, chunks))
+        .backUp([], ({ chunks }) => writeOutput(file, chunks, { dataDir }))
         .catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
     restore: (file) =>
       restore(backups, file).catch((cause: unknown) => fail(`cannot restore ${file}`, cause)),

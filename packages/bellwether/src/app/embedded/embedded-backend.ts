@@ -96,7 +96,7 @@ export class EmbeddedBackend implements Backend {
 
   get backups(): BackupFiles | undefined {
     const server = this.#isAccepting ? this.#server : undefined;
-    return server && backupFilesOf(server.replica.service.backups);
+    return server && backupFilesOf(server.replica.service.backups, this.#settings.dataDir);
   }
 
   async close(): Promise<void> {
