@@ -35,7 +35,7 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/operating/recovery.md', 'js', /^/],
   ['docs/operating/recovery.md', 'sh', /^/],
   ['docs/operating/security.md', 'sh', /^curl --cacert/],
-  ['docs/start.md', 'js', /^\/\/ worker\.js\n/],
+  ['docs/start.md', 'js', /^\/\/ (?:app|worker)\.js\n/],
   ['docs/start.md', 'sh', /^(?:node worker\.js|LEADER=)/],
   ['docs/guides/testing.md', 'js', /^\/\/ \S+js\n/],
   ['docs/guides/testing.md', 'ts', /^\/\/ \S+\.ts\n/],

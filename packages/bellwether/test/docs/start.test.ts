@@ -1,5 +1,6 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePort, READY, startDev } from '../e2e/dev-process.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -15,9 +16,9 @@ interface Worker {
   readonly output: () => string;
 }
 
-/** Runs a line `node worker.js NAME` of the page. */
-function startWorker(line: string, directory: string): Worker {
-  const child = spawn(process.execPath, line.split(' ').slice(1), { cwd: directory });
+/** Runs a line `node PROGRAM ...` of the page. */
+function startWorker(line: string, directory: string, env = process.env): Worker {
+  const child = spawn(process.execPath, line.split(' ').slice(1), { cwd: directory, env });
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';
   for (const stream of [child.stdout, child.stderr]) {
@@ -28,6 +29,29 @@ function startWorker(line: string, directory: string): Worker {
 
 const writesOf = (worker: Worker): number => worker.output().split(' wrote version ').length - 1;
 const tokenOf = (worker: Worker): number => Number(/with token (\d+)/.exec(worker.output())?.[1]);
+
+const countsOf = (worker: Worker): number[] =>
+  (worker.output().match(/(?<=counted )\d+/g) ?? []).map(Number);
+
+it(`the job of ${PAGE} continues on another replica after a crash`, async () => {
+  const directory = scratchDirectory({
+    'package.json': '{ "type": "module" }',
+    'app.js': blockOf(PAGE, '// app.js'),
+  });
+  installBellwether(directory);
+  const env = { ...process.env, BELLWETHER_PORT: String(await findFreePortBlock(64)) };
+  const replicas = [1, 2, 3].map(() => startWorker('node app.js', directory, env));
+  for (const { output } of replicas) await expect.poll(output, WAIT).toContain('has joined');
+  const counts = (): number[] => replicas.flatMap(countsOf);
+  const next = counts().length + 1;
+  await expect.poll(counts, WAIT).toContain(next);
+
+  const runner = replicas.find((replica) => countsOf(replica).includes(next))!;
+  runner.child.kill('SIGKILL');
+  const others = replicas.filter((replica) => replica !== runner);
+  await expect.poll(() => Math.max(...others.flatMap(countsOf)), WAIT).toBeGreaterThan(next);
+  expect(new Set(counts()).size).toBe(counts().length);
+}, 90_000);
 
 it(`the lock of ${PAGE} survives the leader, and moves when its holder dies`, async () => {
   const port = await freePort();
