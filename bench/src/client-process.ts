@@ -1,11 +1,12 @@
 /** A load generator process, controlled by messages from the benchmark. */
 import { performance } from 'node:perf_hooks';
+import { serveTasks } from '@bellwether/testbed/tasks';
 import { assert } from './assert.ts';
 import { LatencyHistogram } from './histogram.ts';
 import { DRAIN_TIMEOUT_MS, SETUP_TIMEOUT_MS } from './limits.ts';
 import { LoadSession, type Tally } from './load-session.ts';
 import type { Load } from './loads.ts';
-import type { FromClient, SessionPlan, ToClient } from './messages.ts';
+import type { ClientResult, SessionPlan } from './messages.ts';
 import { encodeCreate, encodeDelete, encodeSetData, ERROR_CODE } from './wire.ts';
 
 const ROOT = '/bellwether-bench';
@@ -24,10 +25,6 @@ interface Run {
 }
 
 let run: Run | undefined;
-
-function send(message: FromClient): void {
-  process.send?.(message);
-}
 
 async function within<T>(timeoutMs: number, what: string, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
@@ -63,14 +60,12 @@ async function prepare(load: Load, plans: readonly SessionPlan[]): Promise<void>
   const opening = Promise.all(plans.map((plan) => prepareSession(plan, load, tally)));
   const sessions = await within(SETUP_TIMEOUT_MS, 'connecting', opening);
   run = { load, tally, sessions, startedAtMs: 0, cpuAtStart: process.cpuUsage() };
-  send({ type: 'prepared' });
 }
 
 function start(current: Run): void {
   current.cpuAtStart = process.cpuUsage();
   current.startedAtMs = performance.now();
   for (const { session, path } of current.sessions) session.start(current.load, path);
-  send({ type: 'started' });
 }
 
 /** Deleting the root fails until the last client has deleted its znode. */
@@ -79,7 +74,7 @@ async function leave({ session, path }: RunningSession): Promise<void> {
   await session.request(encodeDelete(ROOT));
 }
 
-async function stop(current: Run): Promise<void> {
+async function stop(current: Run): Promise<ClientResult> {
   const elapsedMs = performance.now() - current.startedAtMs;
   const { acknowledged } = current.tally;
   const cpu = process.cpuUsage(current.cpuAtStart);
@@ -90,18 +85,18 @@ async function stop(current: Run): Promise<void> {
   await Promise.allSettled(current.sessions.map(leave));
   await Promise.allSettled(current.sessions.map(({ session }) => session.close()));
   run = undefined;
-  send({ type: 'result', acknowledged, errors, elapsedMs, cpuUs, histogram: histogram.toData() });
+  return { acknowledged, errors, elapsedMs, cpuUs, histogram: histogram.toData() };
 }
 
-async function handle(message: ToClient): Promise<void> {
-  if (message.type === 'prepare') return prepare(message.load, message.sessions);
-  assert(run !== undefined, `prepare comes before ${message.type}`);
-  return message.type === 'start' ? start(run) : stop(run);
+function prepared(): Run {
+  assert(run !== undefined, 'prepare comes first');
+  return run;
 }
 
-process.on('message', (message: ToClient) => {
-  handle(message).catch((error: Error) => send({ type: 'failed', reason: error.message }));
-});
-process.on('disconnect', () => process.exit(0));
+const TASKS = { prepare, start: () => start(prepared()), stop: () => stop(prepared()) };
+
+export type Tasks = typeof TASKS;
+
+serveTasks(TASKS);
 // Ctrl-C reaches the whole process group, but the benchmark stops its clients itself.
 process.on('SIGINT', () => {});

@@ -1,10 +1,10 @@
-import { fork, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { Replica } from '@bellwether/testbed';
+import type { Tasks } from './client-process.ts';
 import { LatencyHistogram } from './histogram.ts';
 import type { Load } from './loads.ts';
-import type { ClientResult, FromClient, SessionPlan, ToClient } from './messages.ts';
+import type { ClientResult, SessionPlan } from './messages.ts';
 import { readCpuUs } from './cpu.ts';
 
 // The compiled name: this file runs from dist.
@@ -38,36 +38,30 @@ export interface Target {
 
 /** Generates load from several processes, so that a single client thread is not the bottleneck. */
 export class ClientProcesses {
-  readonly #children: readonly ChildProcess[];
+  readonly #children: readonly Replica<Tasks>[];
 
   constructor(count: number) {
-    this.#children = Array.from({ length: count }, () => fork(PROGRAM, { stdio: 'inherit' }));
-    // Kills the children even if stop() is never called.
-    process.on('exit', () => this.#children.forEach((child) => child.kill('SIGKILL')));
+    const create = () =>
+      new Replica<Tasks>([process.execPath, PROGRAM], { name: 'a client process' });
+    this.#children = Array.from({ length: count }, create);
+    for (const child of this.#children) child.start();
   }
 
   /** Runs one load for `seconds` and combines the results of all processes. */
   async run(load: Load, target: Target, seconds: number): Promise<LoadResult> {
     const plans = this.#plan(load, target);
     const busy = this.#children.filter((_child, i) => plans[i]!.length > 0);
-    const tell = (message: ToClient) => Promise.all(busy.map((child) => ask(child, message)));
-    await Promise.all(
-      busy.map((child, i) => ask(child, { type: 'prepare', load, sessions: plans[i]! })),
-    );
+    await Promise.all(busy.map((child, i) => child.ask('prepare', load, plans[i]!)));
     const cpuBeforeUs = readCpuUs(target.pids);
-    await tell({ type: 'start' });
+    await Promise.all(busy.map((child) => child.ask('start')));
     await sleep(seconds * 1000);
-    const stopping = tell({ type: 'stop' });
+    const stopping = Promise.all(busy.map((child) => child.ask('stop')));
     const cpuAfterUs = readCpuUs(target.pids);
-    const results = (await stopping).filter((reply) => reply.type === 'result');
-    return combine(results, difference(cpuAfterUs, cpuBeforeUs));
+    return combine(await stopping, difference(cpuAfterUs, cpuBeforeUs));
   }
 
   async stop(): Promise<void> {
-    const living = this.#children.filter((child) => child.exitCode === null);
-    const ended = living.map((child) => once(child, 'exit'));
-    living.forEach((child) => child.disconnect());
-    await Promise.all(ended);
+    await Promise.all(this.#children.map((child) => child.kill()));
   }
 
   /** Assigns clients to servers and to processes round-robin. */
@@ -78,21 +72,6 @@ export class ClientProcesses {
     }
     return plans;
   }
-}
-
-async function ask(child: ChildProcess, message: ToClient): Promise<FromClient> {
-  const reply = new Promise<FromClient>((resolve, reject) => {
-    const onExit = () => reject(new Error('a client process exited before it replied'));
-    child.once('exit', onExit);
-    child.once('message', (answer) => {
-      child.off('exit', onExit);
-      resolve(answer as FromClient);
-    });
-  });
-  child.send(message);
-  const answer = await reply;
-  if (answer.type === 'failed') throw new Error(`clients: ${answer.reason}`);
-  return answer;
 }
 
 function difference(after: number | undefined, before: number | undefined): number | undefined {

@@ -1,5 +1,4 @@
 import type { HistogramData } from './histogram.ts';
-import type { Load } from './loads.ts';
 
 /** One session that a client process opens. */
 export interface SessionPlan {
@@ -10,15 +9,8 @@ export interface SessionPlan {
   readonly tls: boolean;
 }
 
-/** From the benchmark to a client process, which answers each with one `FromClient`. */
-export type ToClient =
-  | { readonly type: 'prepare'; readonly load: Load; readonly sessions: readonly SessionPlan[] }
-  | { readonly type: 'start' }
-  | { readonly type: 'stop' };
-
 /** The counts of one client process between start and stop. */
 export interface ClientResult {
-  readonly type: 'result';
   readonly acknowledged: number;
   readonly errors: number;
   readonly elapsedMs: number;
@@ -26,9 +18,3 @@ export interface ClientResult {
   readonly cpuUs: number;
   readonly histogram: HistogramData;
 }
-
-export type FromClient =
-  | { readonly type: 'prepared' }
-  | { readonly type: 'started' }
-  | { readonly type: 'failed'; readonly reason: string }
-  | ClientResult;

@@ -73,8 +73,6 @@ async function measureTogether(
   systems: readonly System[],
   options: Options,
 ): Promise<SystemResult[]> {
-  // Each ensemble and client process adds an 'exit' listener.
-  process.setMaxListeners(0);
   const contestants: Contestant[] = [];
   for (const system of systems) {
     const between = system.name === 'ZooKeeper' ? 'runs' : 'frozen';

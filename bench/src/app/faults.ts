@@ -3,11 +3,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Signal } from '@bellwether/testbed';
 import { say } from '../program.ts';
 import { median } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
 import { machineMs } from './load.ts';
-import { type Replica, withReplicas } from './replicas.ts';
+import { modeOf, type Replica, withVoters } from './replicas.ts';
 
 const FAULTS = [
   { name: 'SIGTERM', signal: 'SIGTERM', goalMs: 100 },
@@ -48,19 +49,19 @@ function countOverlaps(witnessed: string): number {
     .filter(([, token]) => token < (newest = Math.max(newest, token))).length;
 }
 
-async function handOver(signal: NodeJS.Signals, at: number) {
+async function handOver(signal: Signal, at: number) {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-bench-'));
   const file = join(directory, 'held');
   try {
-    const ms = await withReplicas(async (voters) => {
+    const ms = await withVoters(async (voters) => {
       const holder = voters[at]!;
       await place(holder, voters, file);
       const starts = voters.filter((one) => one !== holder).map((one) => one.ask('started'));
       const faultMs = machineMs();
-      holder.process.kill(signal);
+      holder.signal(signal);
       const startMs = await Promise.race([...starts, sleep(60_000, NaN, { ref: false })]);
       if (!(startMs > faultMs)) throw new Error(`the singleton moved before ${signal}, or never`);
-      holder.process.kill('SIGCONT');
+      holder.signal('SIGCONT');
       await sleep(AFTERWARDS_MS.handOver);
       return startMs - faultMs;
     });
@@ -89,7 +90,7 @@ export async function measureHandOvers(rounds: number): Promise<string> {
 }
 
 function block({ holder, blocked }: (typeof BLOCKS)[number]) {
-  return withReplicas(async (voters) => {
+  return withVoters(async (voters) => {
     await voters[holder].ask('lock');
     await place(voters[holder], voters);
     await Promise.all(voters.map((one) => one.ask('takeEvents')));
@@ -99,7 +100,7 @@ function block({ holder, blocked }: (typeof BLOCKS)[number]) {
     ]);
     const events = (await Promise.all(voters.map((one) => one.ask('takeEvents')))).flat();
     if (bad > 0) events.push('write missing');
-    if ((await voters[0].mode()) !== 'leader') events.push('leader changed');
+    if ((await modeOf(voters[0])) !== 'leader') events.push('leader changed');
     return { events, longestMs };
   });
 }

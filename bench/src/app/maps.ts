@@ -1,18 +1,21 @@
+import { poll } from '@bellwether/testbed';
+import { READY_TIMEOUT_MS } from '../limits.ts';
 import { say } from '../program.ts';
 import { median, mediansOf } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
 import { LOAD, type WriteResult } from './load.ts';
-import { until, withReplicas } from './replicas.ts';
+import { withVoters } from './replicas.ts';
 import { pySyncObjWriters, redisWriters, type Writer } from './rivals.ts';
 
 /** @param at the writer's position in `Voters` */
 function onReplica(at: number, ms: number, readsNs: number[]): Promise<WriteResult> {
-  return withReplicas(async (voters) => {
+  return withVoters(async (voters) => {
     const writer = voters[at]!;
     await writer.ask('write', LOAD.warmUpMs);
     const result = await writer.ask('write', ms);
-    await until('all copies of the map are equal', async () => {
-      return new Set(await Promise.all(voters.map((one) => one.ask('digest')))).size === 1;
+    await poll('all copies of the map are equal', READY_TIMEOUT_MS, async () => {
+      const digests = await Promise.all(voters.map((one) => one.ask('digest')));
+      return new Set(digests).size === 1 || undefined;
     });
     readsNs.push(await voters[2].ask('read'));
     return result;

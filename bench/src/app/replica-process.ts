@@ -1,7 +1,9 @@
-// One replica of the application benchmark. Its argument is the entry point of the library.
+// One replica of the application benchmark. Arguments: the library's entry point, and the secret.
 import { createHash } from 'node:crypto';
 import { openSync, writeSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import type { MemberPlace } from '@bellwether/testbed';
+import { serveTasks } from '@bellwether/testbed/tasks';
 import type * as Library from 'bellwether';
 import { LOAD, machineMs, runWrites } from './load.ts';
 
@@ -27,8 +29,12 @@ function witness(file: string, { fencingToken, isHeld }: Library.SingletonContex
 }
 
 const TASKS = {
-  async join(options: Library.JoinOptions): Promise<void> {
-    app = await joinCluster(options);
+  /** The client port only tells the benchmark which replica leads. */
+  async open({ id, peers }: MemberPlace): Promise<void> {
+    const discovery = peers.map(({ host, port }) => `${host}:${port}`);
+    const { port } = peers[id - 1]!;
+    const secret = process.argv[3]!;
+    app = await joinCluster({ discovery, secret, log: 'error', port, clientPort: port + 2 });
     app.client.on('lost', () => events.push('session lost'));
   },
 
@@ -100,10 +106,4 @@ const TASKS = {
 
 export type Tasks = typeof TASKS;
 
-process.on('disconnect', () => process.exit());
-process.on('message', ([id, task, argument]: [number, keyof Tasks, never]) => {
-  TASKS[task](argument).then(
-    (result) => process.send?.({ id, result }),
-    (error: unknown) => process.send?.({ id, error: String(error) }),
-  );
-});
+serveTasks(TASKS);

@@ -1,14 +1,12 @@
 // The systems that the map's writes are compared with.
-import { spawn, spawnSync } from 'node:child_process';
-import { createInterface } from 'node:readline';
+import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, poll, ServerProcess } from '@bellwether/testbed';
 import { Redis } from 'ioredis';
-import { NODES } from '../limits.ts';
+import { NODES, READY_TIMEOUT_MS } from '../limits.ts';
 import { findRedis } from '../locks/redis.ts';
 import { say } from '../program.ts';
 import { LOAD, runWrites, type WriteResult } from './load.ts';
-import { killAll, tracked, until } from './replicas.ts';
 
 /** A system that starts three processes, measures writes for `ms` after a warm-up, and stops. */
 export interface Writer {
@@ -61,20 +59,20 @@ async function onRedis(setOf: (redis: Redis) => SetFunction, ms: number): Promis
     const flags = ['--bind', '127.0.0.1', '--port', `${port}`, '--save', ''];
     flags.push('--repl-diskless-sync-delay', '0', '--repl-diskless-load', 'swapdb');
     if (at > 0) flags.push('--replicaof', '127.0.0.1', `${ports[0]}`);
-    return tracked(spawn('redis-server', flags, { stdio: 'ignore' }));
+    return new ServerProcess(['redis-server', ...flags]);
   });
   const redis = new Redis({ host: '127.0.0.1', port: ports[0]!, enableAutoPipelining: true });
   redis.on('error', () => undefined);
   try {
-    const online = async (): Promise<number> =>
-      (await redis.info()).split('state=online').length - 1;
-    await until('Redis has two replicas', async () => (await online()) === NODES - 1);
+    await poll('Redis has two replicas', READY_TIMEOUT_MS, async () => {
+      return (await redis.info()).match(/state=online/g)?.length === NODES - 1 || undefined;
+    });
     const set = setOf(redis);
     await runWrites(set, LOAD.warmUpMs);
     return await runWrites(set, ms);
   } finally {
     redis.disconnect();
-    await killAll(servers);
+    await Promise.all(servers.map((server) => server.end('SIGKILL')));
   }
 }
 
@@ -95,16 +93,13 @@ async function onPySyncObj(python: string, settings: string, ms: number): Promis
   const addresses = (await findFreePorts(NODES)).map((port) => `127.0.0.1:${port}`);
   const nodes = addresses.map((own) => {
     const plan = JSON.stringify({ ...LOAD, ms, settings, own, addresses });
-    return tracked(spawn(python, [PYTHON_NODE, plan], { stdio: ['ignore', 'pipe', 'inherit'] }));
-  });
-  // Only the leader prints a result.
-  const results = nodes.map(async ({ stdout }) => {
-    for await (const line of createInterface(stdout)) return JSON.parse(line) as WriteResult;
-    throw new Error('a PySyncObj node has ended');
+    return new ServerProcess([python, PYTHON_NODE, plan]);
   });
   try {
-    return await Promise.race(results);
+    // Only the leader prints a result.
+    const [line] = await Promise.race(nodes.map((node) => node.waitForOutput(/^\{.*\}$/m)));
+    return JSON.parse(line) as WriteResult;
   } finally {
-    await killAll(nodes);
+    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
   }
 }

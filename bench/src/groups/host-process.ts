@@ -1,26 +1,27 @@
-// One node of the groups benchmark: a host that runs tasks sent by its parent.
-import {
-  ClusterHost,
-  type Cluster,
-  type HostOptions,
-  type StateMachine,
-} from '@bellwether/cluster';
+// One node of the groups benchmark. Arguments: the library's entry point, and the number of groups.
+import { pathToFileURL } from 'node:url';
+import type * as Library from '@bellwether/cluster';
+import type { MemberPlace } from '@bellwether/testbed';
+import { serveTasks } from '@bellwether/testbed/tasks';
+
+const { ClusterHost } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
+const count = Number(process.argv[3]);
 
 const PAYLOAD = new Uint8Array(100);
 
 /** Stores nothing, so that only the runtime is measured. */
-const NOTHING: StateMachine = {
+const NOTHING: Library.StateMachine = {
   apply: () => undefined,
   snapshot: () => [],
   restore: () => ({ write: () => {}, end: () => {} }),
 };
 
-let groups: Cluster[] = [];
+let groups: Library.Cluster[] = [];
 
 const TASKS = {
   /** Resolves when each group has committed a write through this node. */
-  async start({ options, count }: { options: HostOptions; count: number }): Promise<void> {
-    const host = await ClusterHost.start({ ...options, compareReplicas: 'off' });
+  async open(place: MemberPlace): Promise<void> {
+    const host = await ClusterHost.start({ ...place, compareReplicas: 'off' });
     const names = Array.from({ length: count }, (_, at) => `group-${at}`);
     groups = await Promise.all(names.map((name) => host.group(name, NOTHING)));
     await Promise.all(groups.map((group) => group.propose(PAYLOAD)));
@@ -50,7 +51,4 @@ const TASKS = {
 
 export type Tasks = typeof TASKS;
 
-process.on('disconnect', () => process.exit());
-process.on('message', ([task, argument]: [keyof Tasks, never]) => {
-  void TASKS[task](argument).then((result) => process.send?.({ result }));
-});
+serveTasks(TASKS);

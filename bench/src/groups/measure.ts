@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Build } from '../checkout.ts';
+import type { Checkout } from '../checkout.ts';
 import { readCpuUs } from '../cpu.ts';
 import { say } from '../program.ts';
 import { median, mediansOf } from '../report.ts';
 import { residentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
-import { Hosts, IDS } from './hosts.ts';
+import { type Host, type Hosts, untilSpread, withHosts } from './hosts.ts';
 
 /** Time for every group to report. */
 const SETTLE_MS = 15_000;
@@ -16,24 +16,29 @@ const REST_MS = 1_500;
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
-/** Each build with each number of groups. */
-function setupsOf(builds: readonly Build[], counts: readonly number[]) {
+/** Each checkout with each number of groups. */
+function setupsOf(checkouts: readonly Checkout[], counts: readonly number[]) {
   return counts.flatMap((count) =>
-    builds.map((build, at) => ({ build, count, name: whole(count) + suffixOf(build, at) })),
+    checkouts.map((checkout, at) => ({
+      checkout,
+      count,
+      name: whole(count) + suffixOf(checkout, at),
+    })),
   );
 }
 
 /** Only the other checkout is labelled. */
-const suffixOf = ({ name }: Build, at: number): string => (at === 0 ? '' : `, ${name}`);
+const suffixOf = ({ name }: Checkout, at: number): string => (at === 0 ? '' : `, ${name}`);
 
 /**
  * Runs one group and many groups at the same time, so that both see the same conditions. Figures
  * are means over the nodes.
  */
-export async function idleTable(builds: readonly Build[], many: number): Promise<string> {
+export async function idleTable(checkouts: readonly Checkout[], many: number): Promise<string> {
   say(`1 and ${many} idle groups, for ${(SETTLE_MS + IDLE_MS) / 1000} s`);
-  const rows = setupsOf(builds, [1, many]).map(({ build, count, name }) =>
-    Hosts.with(build, count, async ({ pids }) => {
+  const rows = setupsOf(checkouts, [1, many]).map(({ checkout, count, name }) =>
+    withHosts(checkout, count, async (hosts) => {
+      const pids = hosts.map(({ pid }) => pid!);
       const memory = (): string => whole(sum(pids.map((pid) => residentMb(pid))) / pids.length);
       await sleep(SETTLE_MS);
       const [firstMb, beforeUs] = [memory(), readCpuUs(pids) ?? NaN];
@@ -51,7 +56,7 @@ export async function idleTable(builds: readonly Build[], many: number): Promise
 
 /** Kills a node and immediately writes to every group through the other nodes. */
 export async function failoverTable(
-  builds: readonly Build[],
+  checkouts: readonly Checkout[],
   count: number,
   kills: number,
 ): Promise<string> {
@@ -61,11 +66,11 @@ export async function failoverTable(
     ['... of one that the killed node led'],
     ['from its start until it leads a third again'],
   ];
-  for (const [at, build] of builds.entries()) {
-    const { allMs, ledMs, spreadMs } = await Hosts.with(build, count, (hosts) =>
+  for (const [at, checkout] of checkouts.entries()) {
+    const { allMs, ledMs, spreadMs } = await withHosts(checkout, count, (hosts) =>
       killInTurn(hosts, count, kills),
     );
-    const headings = ['median, ms', 'p99, ms'].map((heading) => heading + suffixOf(build, at));
+    const headings = ['median, ms', 'p99, ms'].map((heading) => heading + suffixOf(checkout, at));
     const cells = [headings, percentiles(allMs), percentiles(ledMs), [whole(median(spreadMs)), '']];
     rows.forEach((row, i) => row.push(...cells[i]!));
   }
@@ -77,31 +82,31 @@ async function killInTurn(hosts: Hosts, count: number, kills: number) {
   const ledMs: number[] = [];
   const spreadMs: number[] = [];
   for (let kill = 0; kill < kills; kill += 1) {
-    const victim = IDS[kill % IDS.length]!;
+    const victim = hosts[kill % hosts.length]!;
     await sleep(REST_MS);
-    const leaders = await hosts.untilSpread();
+    const leaders = await untilSpread(hosts);
     const tookMs = await killAndWrite(hosts, victim, count);
-    say(`node ${victim} killed: all groups have written after ${whole(Math.max(...tookMs))} ms`);
+    say(`${victim.name} killed: all groups have written after ${whole(Math.max(...tookMs))} ms`);
     allMs.push(...tookMs);
-    ledMs.push(...tookMs.filter((_, at) => leaders[at] === victim));
+    ledMs.push(...tookMs.filter((_, at) => leaders[at] === victim.place.id));
     const startedMs = performance.now();
-    await hosts.start(victim);
-    await hosts.untilSpread();
+    await victim.open();
+    await untilSpread(hosts);
     spreadMs.push(performance.now() - startedMs);
   }
   return { allMs, ledMs, spreadMs };
 }
 
-async function killAndWrite(hosts: Hosts, victim: number, count: number): Promise<number[]> {
+async function killAndWrite(hosts: Hosts, victim: Host, count: number): Promise<number[]> {
   const tookMs = Array.from({ length: count }, () => NaN);
   const killedNs = process.hrtime.bigint();
-  const killed = hosts.kill(victim);
-  const write = async (id: number, half: number): Promise<void> => {
+  const killed = victim.kill();
+  const write = async (host: Host, half: number): Promise<void> => {
     const numbers = [...tookMs.keys()].filter((at) => at % 2 === half);
-    const doneNs = await hosts.ask(id, 'writeOnce', numbers);
+    const doneNs = await host.ask('writeOnce', numbers);
     numbers.forEach((at, i) => (tookMs[at] = Number(doneNs[i]! - killedNs) / 1e6));
   };
-  await Promise.all([killed, ...IDS.filter((id) => id !== victim).map(write)]);
+  await Promise.all([killed, ...hosts.filter((host) => host !== victim).map(write)]);
   return tookMs;
 }
 
@@ -119,13 +124,16 @@ export interface WriteLoad {
 }
 
 /** The columns take turns; each cell is the median of the rounds. */
-export async function writesTable(builds: readonly Build[], load: WriteLoad): Promise<string> {
-  const setups = setupsOf(builds, load.counts);
+export async function writesTable(
+  checkouts: readonly Checkout[],
+  load: WriteLoad,
+): Promise<string> {
+  const setups = setupsOf(checkouts, load.counts);
   const rates = setups.map((): number[][] => []);
   for (let round = 0; round < load.rounds; round += 1) {
-    for (const [column, { build, count, name }] of setups.entries()) {
+    for (const [column, { checkout, count, name }] of setups.entries()) {
       say(`writes to ${name}`);
-      rates[column]!.push(await Hosts.with(build, count, (hosts) => writeRates(hosts, load)));
+      rates[column]!.push(await withHosts(checkout, count, (hosts) => writeRates(hosts, load)));
     }
   }
   const columns = rates.map(mediansOf);
@@ -138,7 +146,7 @@ export async function writesTable(builds: readonly Build[], load: WriteLoad): Pr
 /** Writes per second, for each number of writers. */
 async function writeRates(hosts: Hosts, { writers, seconds }: WriteLoad): Promise<number[]> {
   const write = async (load: { writers: number; ms: number }): Promise<number> =>
-    sum(await Promise.all(IDS.map((id) => hosts.ask(id, 'write', load))));
+    sum(await Promise.all(hosts.map((host) => host.ask('write', load))));
   await write({ writers: Math.min(...writers), ms: WARM_UP_MS });
   const rates: number[] = [];
   for (const each of writers)

@@ -1,6 +1,6 @@
 // Measures the idle cost, failover and throughput of many groups on three nodes.
 import { parseArgs } from 'node:util';
-import { buildsOf } from '../checkout.ts';
+import { checkoutsWith } from '../checkout.ts';
 import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram } from '../program.ts';
@@ -49,11 +49,11 @@ await runProgram(async () => {
     one('seconds'),
   ];
   const load = { counts: several('groups'), writers: several('writers'), rounds: one('rounds') };
-  const builds = buildsOf('groups/host-process.js', values.against);
+  const checkouts = checkoutsWith(values.against);
   const parts = new Map([
-    ['idle', () => idleTable(builds, idle)],
-    ['failover', () => failoverTable(builds, failover, kills)],
-    ['writes', () => writesTable(builds, { ...load, seconds })],
+    ['idle', () => idleTable(checkouts, idle)],
+    ['failover', () => failoverTable(checkouts, failover, kills)],
+    ['writes', () => writesTable(checkouts, { ...load, seconds })],
   ]);
   const wanted = splitList(values.only).map((name) => {
     const part = parts.get(name);

@@ -1,6 +1,8 @@
 // One node of the library benchmark. Its argument is the entry point of the library to measure.
 import { pathToFileURL } from 'node:url';
 import type * as Library from '@bellwether/cluster';
+import type { MemberPlace } from '@bellwether/testbed';
+import { serveTasks } from '@bellwether/testbed/tasks';
 import { LatencyHistogram } from '../histogram.ts';
 
 const { Cluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
@@ -15,8 +17,8 @@ const NOTHING: Library.StateMachine = {
 let cluster: Library.Cluster;
 
 const TASKS = {
-  async start(options: Pick<Library.ClusterOptions, 'id' | 'peers' | 'dataDir'>): Promise<void> {
-    cluster = await Cluster.start({ ...options, stateMachine: NOTHING, compareReplicas: 'off' });
+  async open(place: MemberPlace): Promise<void> {
+    cluster = await Cluster.start({ ...place, stateMachine: NOTHING, compareReplicas: 'off' });
   },
 
   async leaderId(): Promise<number> {
@@ -51,7 +53,4 @@ const TASKS = {
 
 export type Tasks = typeof TASKS;
 
-process.on('disconnect', () => process.exit());
-process.on('message', ([task, argument]: [keyof Tasks, never]) => {
-  void TASKS[task](argument).then((result) => process.send?.({ result }));
-});
+serveTasks(TASKS);

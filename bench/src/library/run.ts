@@ -1,11 +1,6 @@
 // Measures writes to a `Cluster` of three processes.
-import { fork, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findFreePorts } from '@bellwether/testbed';
+import { withReplicas } from '@bellwether/testbed';
 import { builtFile, checkoutsWith, type Checkout } from '../checkout.ts';
 import { parseNumber } from '../options.ts';
 import { checkPart } from '../page.ts';
@@ -31,43 +26,20 @@ usage: npm run bench -- library [options]
   --write PART      write the table into that section of docs/performance.md
   --help            this text`;
 
-async function ask<Task extends keyof Tasks>(
-  node: ChildProcess,
-  task: Task,
-  ...argument: Parameters<Tasks[Task]>
-): Promise<Awaited<ReturnType<Tasks[Task]>>> {
-  node.send([task, ...argument]);
-  const [answer] = (await once(node, 'message')) as [{ result: never }];
-  return answer.result;
-}
-
 /** For each load: writes per second, p50, p99, and the leader's resident MB afterwards. */
-async function measure(checkout: Checkout, seconds: number): Promise<number[][]> {
+function measure(checkout: Checkout, seconds: number): Promise<number[][]> {
   const library = builtFile(checkout, 'packages/bellwether/dist/index.js');
-  const directory = mkdtempSync(join(tmpdir(), 'bellwether-bench-'));
-  const ports = await findFreePorts(3);
-  const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
   const program = new URL('node-process.js', import.meta.url);
-  const env = { ...process.env, NODE_ENV: 'production' };
-  const nodes = peers.map(() => fork(program, [library], { env }));
-  try {
-    const start = (node: ChildProcess, at: number): Promise<void> => {
-      node.on('exit', () => node.killed || node.emit('error', new Error('a node has ended')));
-      return ask(node, 'start', { id: at + 1, peers, dataDir: join(directory, String(at)) });
-    };
-    await Promise.all(nodes.map(start));
+  return withReplicas<Tasks, number[][]>({ program, args: [library] }, async ({ all }) => {
     const results: number[][] = [];
     for (const load of LOADS) {
-      const leader = nodes[(await ask(nodes[0]!, 'leaderId')) - 1]!;
-      await ask(leader, 'write', { ...load, ms: results.length === 0 ? WARM_UP_MS : 300 });
-      const { rate, p50Ms, p99Ms } = await ask(leader, 'write', { ...load, ms: seconds * 1000 });
+      const leader = all[(await all[0]!.ask('leaderId')) - 1]!;
+      await leader.ask('write', { ...load, ms: results.length === 0 ? WARM_UP_MS : 300 });
+      const { rate, p50Ms, p99Ms } = await leader.ask('write', { ...load, ms: seconds * 1000 });
       results.push([rate, p50Ms, p99Ms, residentMb(leader.pid!)]);
     }
     return results;
-  } finally {
-    await Promise.all(nodes.filter((node) => node.kill('SIGKILL')).map((it) => once(it, 'exit')));
-    rmSync(directory, { recursive: true });
-  }
+  });
 }
 
 await runProgram(async () => {

@@ -1,8 +1,11 @@
-import { fork } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { Client } from '@bellwether/client';
 import { ServiceRegistry } from '@bellwether/client/recipes';
+import { Replica } from '@bellwether/testbed';
 import { LatencyHistogram } from '../histogram.ts';
+import type { Tasks } from './viewer-process.ts';
 
+const VIEWER = fileURLToPath(new URL('viewer-process.js', import.meta.url));
 const DASHBOARDS = 10;
 /** What the views show. */
 const LOCKS = 50;
@@ -18,13 +21,14 @@ export async function writesBesideDashboards(
   adminHost: string,
   seconds: number,
 ): Promise<readonly [closed: LatencyHistogram, open: LatencyHistogram]> {
-  const viewers = fork(new URL('./viewer-process.js', import.meta.url), [adminHost]);
+  const viewers = new Replica<Tasks>([process.execPath, VIEWER, adminHost], { name: 'the viewer' });
+  viewers.start();
   const client = await Client.connect(host);
   await addRecipes(client);
   await client.create('/lone', '', { kind: 'ephemeral' });
   const latencies = [new LatencyHistogram(), new LatencyHistogram()] as const;
   for (let turn = 0; turn < 2 * Math.ceil((seconds * 500) / TURN_MS); turn++) {
-    viewers.send((turn % 2) * DASHBOARDS);
+    await viewers.ask('keepOpen', (turn % 2) * DASHBOARDS);
     const endMs = performance.now() + TURN_MS;
     for (let askedMs = performance.now(); askedMs < endMs; askedMs = performance.now()) {
       await client.setData('/lone', 'x');
@@ -32,8 +36,8 @@ export async function writesBesideDashboards(
     }
   }
   await client.close();
-  if (!viewers.connected) throw new Error('a dashboard has failed');
-  viewers.disconnect();
+  viewers.assertRunning();
+  await viewers.kill();
   return latencies;
 }
 

@@ -1,14 +1,20 @@
 // The browsers, in their own process: their work would otherwise delay the measured client.
+import { serveTasks } from '@bellwether/testbed/tasks';
 import { openDashboards } from '../dashboards.ts';
 
 const adminHost = process.argv[2]!;
 let close = (): void => undefined;
 
-// A message is the number of dashboards to keep open.
-process.on('message', (count: number) => {
-  close();
-  close = openDashboards([adminHost], count, (error) => {
-    throw error;
-  });
-});
-process.on('disconnect', () => close());
+const TASKS = {
+  /** Sets the number of open dashboards. A failure of one ends this process. */
+  keepOpen(count: number): void {
+    close();
+    close = openDashboards([adminHost], count, (error) => {
+      throw error;
+    });
+  },
+};
+
+export type Tasks = typeof TASKS;
+
+serveTasks(TASKS);

@@ -4,7 +4,7 @@ import { say } from '../program.ts';
 import { peakResidentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
 import { watchBlocks, type Blocks } from './blocks.ts';
-import type { Replica, Replicas } from './replicas.ts';
+import { leaderFirst, type Replica, type Replicas } from './replicas.ts';
 
 const LOAD_STEP_BYTES = 250e6;
 const WRITERS = 8;
@@ -37,7 +37,7 @@ async function measure(
     blocks.map(({ blockMs }) => blockMs),
     blocks.map(({ delayMs }) => delayMs),
     [takeOwnBlocks().blockMs],
-    all.map(({ pid }) => peakResidentMb(pid)),
+    all.map(({ pid }) => peakResidentMb(pid!)),
   ].map((values) => whole(Math.max(...values)));
   const load = inserts === undefined ? ['', ''] : [inserts.rate, inserts.pauseMs].map(whole);
   const row = [title, seconds.toFixed(1), ...load, ...worst];
@@ -55,16 +55,16 @@ async function fill(leader: Replica, bytes: number): Promise<void> {
 /** From the start of the process until it has answered a linearizable read. */
 async function restart(replica: Replica): Promise<void> {
   await replica.kill();
-  await Promise.all([replica.start(), replica.ask('blocks')]);
+  await Promise.all([replica.open(), replica.ask('blocks')]);
   await replica.ask('leaderId');
 }
 
 /** Memory, pauses, restarts and catching up with a large database. */
 export async function measureLarge(replicas: Replicas, bytes: number): Promise<string> {
   takeOwnBlocks = watchBlocks();
-  const [first] = await replicas.leaderFirst();
+  const [first] = await leaderFirst(replicas);
   const rows = [await measure(replicas, 'load', undefined, () => fill(first, bytes))];
-  const [leader, follower, other] = await replicas.leaderFirst();
+  const [leader, follower, other] = await leaderFirst(replicas);
   const file = join(replicas.directory, 'backup.db');
   const steps: Readonly<Record<string, () => Promise<unknown>>> = {
     'writes only': () => new Promise((resolve) => setTimeout(resolve, 10_000)),
@@ -73,13 +73,13 @@ export async function measureLarge(replicas: Replicas, bytes: number): Promise<s
     'new replica catches up': async () => {
       await follower.kill();
       // Deleting gigabytes would stall the disk that all replicas share.
-      renameSync(follower.dataDir, `${follower.dataDir}.lost`);
+      renameSync(follower.place.dataDir, `${follower.place.dataDir}.lost`);
       await restart(follower);
     },
   };
   for (const [title, step] of Object.entries(steps)) {
     rows.push(await measure(replicas, title, leader, step));
-    await replicas.leaderFirst();
+    await leaderFirst(replicas);
   }
   rows.push(await measure(replicas, 'restart, without writes', undefined, () => restart(follower)));
   const restartAll = (): Promise<unknown> => Promise.all(replicas.all.map(restart));

@@ -1,7 +1,8 @@
 // One replica of the SQLite benchmark. It runs the tasks that its parent sends.
 import { randomBytes } from 'node:crypto';
-import type { ClusterOptions } from '@bellwether/cluster';
 import { openDatabase, type Database } from '@bellwether/sqlite';
+import type { MemberPlace } from '@bellwether/testbed';
+import { serveTasks } from '@bellwether/testbed/tasks';
 import { LatencyHistogram } from '../histogram.ts';
 import { watchBlocks, type Blocks } from './blocks.ts';
 import { compareReads } from './reads.ts';
@@ -18,8 +19,8 @@ const writing = { endMs: 0 };
 let takeBlocks: (() => Blocks) | undefined;
 
 const TASKS = {
-  async open(options: Pick<ClusterOptions, 'id' | 'peers' | 'dataDir'>): Promise<void> {
-    db = await openDatabase({ ...options, migrations: [SCHEMA] });
+  async open(place: MemberPlace): Promise<void> {
+    db = await openDatabase({ ...place, migrations: [SCHEMA] });
   },
 
   /** Resolves once this replica has every acknowledged write. */
@@ -89,7 +90,4 @@ const TASKS = {
 
 export type Tasks = typeof TASKS;
 
-process.on('disconnect', () => process.exit());
-process.on('message', ([id, task, argument]: [number, keyof Tasks, never]) => {
-  void TASKS[task](argument).then((result) => process.send?.([id, result]));
-});
+serveTasks(TASKS);

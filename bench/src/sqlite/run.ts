@@ -9,7 +9,7 @@ import { mediansOf } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
 import { measureLarge } from './large.ts';
 import { findPostgres, Postgres } from './postgres.ts';
-import { Replicas } from './replicas.ts';
+import { leaderFirst, type Replicas, withDatabase } from './replicas.ts';
 
 const PARTS = ['inserts', 'reads', 'failover', 'large'] as const;
 const IN_FLIGHT = [100, 1];
@@ -38,10 +38,10 @@ type Contestant = readonly [name: string, insert: (inFlight: number) => Promise<
 async function measureInserts(replicas: Replicas, settings: Settings): Promise<string> {
   const { seconds, rounds, data } = settings;
   const through = (at: 0 | 1) => async (writers: number) => {
-    const replica = (await replicas.leaderFirst())[at];
+    const replica = (await leaderFirst(replicas))[at];
     const { rate, failures } = await replica.ask('insert', { writers, ms: seconds * 1000 });
     if (failures > 0) throw new Error(`${failures} inserts failed`);
-    await replicas.leaderFirst();
+    await leaderFirst(replicas);
     return rate;
   };
   const contestants: Contestant[] = [
@@ -69,9 +69,9 @@ async function measureInserts(replicas: Replicas, settings: Settings): Promise<s
 }
 
 async function measureReads(replicas: Replicas): Promise<string> {
-  const [leader, follower] = await replicas.leaderFirst();
+  const [leader, follower] = await leaderFirst(replicas);
   await leader.ask('insert', { writers: 100, ms: 3_000 });
-  await replicas.leaderFirst();
+  await leaderFirst(replicas);
   const times = await follower.ask('reads', replicas.directory);
   const rows = times.map(({ name, us }) => [name, us.toFixed(2), (us / times[0]!.us).toFixed(2)]);
   return formatTable([['point read on a follower', 'µs', 'ratio'], ...rows]);
@@ -84,7 +84,7 @@ async function measureFailovers(replicas: Replicas, { rounds }: Settings): Promi
     const pausesMs: number[] = [];
     let [failed, wrong] = [0, 0];
     while (pausesMs.length < rounds * FAILOVERS_PER_ROUND) {
-      const [leader, follower] = await replicas.leaderFirst();
+      const [leader, follower] = await leaderFirst(replicas);
       await follower.ask('insert', { writers, ms: 1_000 });
       const before = await follower.ask('orders');
       const writing = follower.ask('insert', { writers, ms: 700 });
@@ -94,7 +94,7 @@ async function measureFailovers(replicas: Replicas, { rounds }: Settings): Promi
       pausesMs.push(pauseMs);
       failed += failures;
       wrong += Math.abs((await follower.ask('orders')) - before - inserts);
-      await leader.start();
+      await leader.open();
     }
     say(`${writers} in flight: pauses of ${pausesMs.map(whole).join(', ')} ms`);
     const [median] = mediansOf(pausesMs.map((ms) => [ms]));
@@ -134,9 +134,7 @@ await runProgram(async () => {
   if (values.write !== undefined) checkPart(values.write);
   const tables: string[] = [];
   for (const part of select('--only', PARTS, values.only)) {
-    tables.push(
-      await Replicas.with(settings.data, (replicas) => MEASURE[part](replicas, settings)),
-    );
+    tables.push(await withDatabase(settings.data, (replicas) => MEASURE[part](replicas, settings)));
   }
   publish('sqlite', tables, values.write);
 });

@@ -4,11 +4,11 @@ import type { FaultName } from '../nemesis/fault-names.ts';
 import { bridge, cable, deaf, isolate, link, lossy, mute } from '../nemesis/network-faults.ts';
 import { oneWay, partition, type NetworkScene } from '../nemesis/network-faults.ts';
 import type { Strike } from '../nemesis/schedule.ts';
-import type { Replica } from './replica.ts';
+import type { BankReplica } from './replica.ts';
 
 interface Scene extends NetworkScene {
-  readonly node: Replica;
-  readonly replicas: readonly Replica[];
+  readonly node: BankReplica;
+  readonly replicas: readonly BankReplica[];
 }
 
 type Begin = (scene: Scene) => Promise<() => unknown>;
@@ -16,8 +16,8 @@ type Begin = (scene: Scene) => Promise<() => unknown>;
 /** Half of the kills are power cuts. */
 const isPowerCut = ({ fault, amount }: Strike): boolean => fault.startsWith('kill') && amount < 0.5;
 
-async function crash(victims: readonly Replica[], strike: Strike): Promise<() => void> {
-  await Promise.all(victims.map((victim) => victim.end('SIGKILL')));
+async function crash(victims: readonly BankReplica[], strike: Strike): Promise<() => void> {
+  await Promise.all(victims.map((victim) => victim.kill()));
   if (isPowerCut(strike)) for (const victim of victims) victim.losePower();
   return () => victims.forEach((victim) => victim.start());
 }
@@ -35,7 +35,7 @@ const BEGIN = {
   kill: ({ node, strike }) => crash([node], strike),
   killAll: ({ replicas, strike }) => crash(replicas, strike),
   stop: async ({ node }) => {
-    await node.end('SIGTERM');
+    await node.stop();
     return () => node.start();
   },
   pause: ({ node }) => {
@@ -44,7 +44,7 @@ const BEGIN = {
   },
   diskFull: ({ node }) => Promise.resolve(node.fillDisk()),
   diskWiped: async ({ node }) => {
-    await node.end('SIGKILL');
+    await node.kill();
     node.wipe();
     return () => node.start();
   },
@@ -55,11 +55,11 @@ export const BANK_FAULTS = Object.keys(BEGIN) as (keyof typeof BEGIN)[];
 /** Injects one round's faults. A replica has at most one at a time, and one disk is wiped at most. */
 export async function inject(
   schedule: readonly Strike[],
-  replicas: readonly Replica[],
+  replicas: readonly BankReplica[],
   network: Network,
-  onStrike: (fault: string, node: Replica) => void,
+  onStrike: (fault: string, node: BankReplica) => void,
 ): Promise<void> {
-  const struck = new Set<Replica>();
+  const struck = new Set<BankReplica>();
   let hasWiped = false;
   const run = async (strike: Strike): Promise<void> => {
     await sleep(strike.atMs);
@@ -79,7 +79,10 @@ export async function inject(
   await Promise.all(schedule.map(run));
 }
 
-async function targetOf({ target, order }: Strike, replicas: readonly Replica[]): Promise<Replica> {
+async function targetOf(
+  { target, order }: Strike,
+  replicas: readonly BankReplica[],
+): Promise<BankReplica> {
   const answers = (): Promise<unknown>[] =>
     replicas.filter(({ isOpen }) => isOpen).map((replica) => replica.call('leaderId'));
   const id = target === 'leader' ? await Promise.race([...answers(), sleep(200)]) : target;

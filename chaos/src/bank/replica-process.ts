@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '@bellwether/cluster';
 import type * as Sqlite from '@bellwether/sqlite';
+import { serveTasks } from '@bellwether/testbed/tasks';
 import { ACCOUNTS, INITIAL_BALANCE, type Balances, type Transfer } from './model.ts';
 
 export interface ReplicaSettings extends Pick<Library.ClusterOptions, 'id' | 'peers' | 'dataDir'> {
@@ -104,20 +105,10 @@ const TASKS = {
 
 export type Tasks = typeof TASKS;
 
-export type Reply =
-  | { readonly id: number; readonly result: unknown }
-  | { readonly id: number; readonly code: unknown; readonly message: string };
-
-process.on('message', ([id, task, ...args]: [number, keyof Tasks, never, never]) => {
-  TASKS[task](...args).then(
-    (result) => process.send?.({ id, result }),
-    ({ code, message }: Library.ClusterError) => process.send?.({ id, code, message }),
-  );
-});
 process.on('SIGTERM', () => {
   void db.close().then(async () => {
     await clusterHost?.stop();
     process.exit();
   });
 });
-process.send?.('open');
+serveTasks(TASKS);

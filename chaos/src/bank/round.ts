@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '@bellwether/simulator';
 import { problemInHistory, type BankOperation } from './history.ts';
 import { ACCOUNTS, hasTotal, type Input, type Output } from './model.ts';
-import { UNKNOWN, type Replica } from './replica.ts';
+import { UNKNOWN, type BankReplica } from './replica.ts';
 
 const CLIENTS_PER_REPLICA = 3;
 const THINKING_MS_MAX = 20;
@@ -14,7 +14,7 @@ export class Round {
   readonly history: BankOperation[] = [];
   staleReads = 0;
   readonly #bank: number;
-  readonly #replicas: readonly Replica[];
+  readonly #replicas: readonly BankReplica[];
   readonly #random: RandomSource;
   readonly #onProblem: (text: string) => void;
   #transfers = 0;
@@ -22,7 +22,7 @@ export class Round {
 
   constructor(
     bank: number,
-    replicas: readonly Replica[],
+    replicas: readonly BankReplica[],
     random: RandomSource,
     onProblem: (text: string) => void,
   ) {
@@ -35,7 +35,7 @@ export class Round {
   /** @throws if a replica does not recover after the faults */
   async run(injectFaults: () => Promise<void>): Promise<void> {
     await this.#onEach((replica) => replica.call('openBank', this.#bank));
-    const work = async (replica: Replica): Promise<void> => {
+    const work = async (replica: BankReplica): Promise<void> => {
       while (!this.#isOver) {
         await sleep(this.#random.below(THINKING_MS_MAX));
         if (replica.isOpen) await this.#act(replica);
@@ -49,7 +49,7 @@ export class Round {
     await this.#check();
   }
 
-  async #act(replica: Replica): Promise<unknown> {
+  async #act(replica: BankReplica): Promise<unknown> {
     const choice = this.#random.next();
     if (choice < 0.15) return this.#readStale(replica);
     if (choice < 0.45) return this.#read(replica);
@@ -64,12 +64,12 @@ export class Round {
     return this.#record(transfer, () => replica.call('transfer', this.#bank, transfer));
   }
 
-  #read(replica: Replica): Promise<Output | typeof UNKNOWN> {
+  #read(replica: BankReplica): Promise<Output | typeof UNKNOWN> {
     return this.#record('read', () => replica.call('balances', this.#bank, 'linearizable'));
   }
 
   /** A replica whose disk was wiped may not have this bank yet. */
-  async #readStale(replica: Replica): Promise<void> {
+  async #readStale(replica: BankReplica): Promise<void> {
     const seen = await replica.call('balances', this.#bank, 'stale');
     if (seen === UNKNOWN || seen.balances.length === 0) return;
     this.staleReads += 1;
@@ -97,9 +97,9 @@ export class Round {
   }
 
   /** Repeats a call on each replica until it has a result. */
-  #onEach<T>(call: (replica: Replica) => Promise<T | typeof UNKNOWN>): Promise<T[]> {
+  #onEach<T>(call: (replica: BankReplica) => Promise<T | typeof UNKNOWN>): Promise<T[]> {
     const untilMs = performance.now() + RECOVERY_MS_MAX;
-    const repeat = async (replica: Replica): Promise<T> => {
+    const repeat = async (replica: BankReplica): Promise<T> => {
       while (performance.now() < untilMs) {
         const result = await call(replica);
         if (result !== UNKNOWN) return result;

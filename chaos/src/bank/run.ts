@@ -15,7 +15,7 @@ import {
 } from '@bellwether/testbed';
 import { scheduleOf } from '../nemesis/schedule.ts';
 import { BANK_FAULTS, inject } from './faults.ts';
-import { Replica } from './replica.ts';
+import { BankReplica } from './replica.ts';
 import { Round } from './round.ts';
 
 const USAGE = `usage: npm run proof -- bank [--rounds 20] [--seed N] [--group] [--only FAULT,...]
@@ -68,10 +68,10 @@ async function prove({ rounds, seed, isGroup, faults }: Options, directory: stri
   const network = Network.create(IDS.length);
   const peers = IDS.map((id) => ({ id, host: network.addressOf(id), port: PEER_PORT }));
   const shared = { peers, project: PROJECT, isGroup, directory, disks, network, onProblem };
-  const replicas = IDS.map((id) => new Replica({ id, ...shared }));
+  const replicas = IDS.map((id) => new BankReplica({ id, ...shared }));
   const random = new RandomSource(seed, 'bank');
   const struck = new Map<string, number>();
-  const onStrike = (fault: string, { id }: Replica): void => {
+  const onStrike = (fault: string, { id }: BankReplica): void => {
     struck.set(fault, (struck.get(fault) ?? 0) + 1);
     trace(`${fault} on replica ${id}`);
   };
@@ -89,7 +89,7 @@ async function prove({ rounds, seed, isGroup, faults }: Options, directory: stri
     if (problems.length > 0)
       writeFileSync(join(directory, 'history.json'), JSON.stringify(history));
   }
-  await Promise.all(replicas.map((replica) => replica.end('SIGKILL')));
+  await Promise.all(replicas.map((replica) => replica.kill()));
   console.log(`faults: ${[...struck].map(([fault, count]) => `${count} ${fault}`).join(', ')}`);
   return problems;
 }

@@ -4,7 +4,8 @@ import { NameServer, Network } from '@bellwether/testbed';
 import { Pod, type PodOptions } from './pod.ts';
 
 const SERVICE = 'shop.default.svc.cluster.local';
-const HOSTS = 80;
+/** Enough for a deploy's old and new pods, without reusing an address at once. */
+const HOSTS_PER_REPLICA = 4;
 const NAME_SERVERS = 3;
 /** Each name server learns of each change after its own delay. */
 const DNS_LAG_MS_MAX = 2_500;
@@ -43,8 +44,13 @@ export class Deployment {
     this.#freeHosts = [...network.hosts];
   }
 
-  static async create(places: Places, random: RandomSource, trace: (text: string) => void) {
-    const network = Network.create(HOSTS);
+  static async create(
+    places: Places,
+    replicasMax: number,
+    random: RandomSource,
+    trace: (text: string) => void,
+  ) {
+    const network = Network.create(HOSTS_PER_REPLICA * replicasMax);
     const start = (): Promise<NameServer> => NameServer.start(network.addressOf('clients'));
     const nameServers = await Promise.all(Array.from({ length: NAME_SERVERS }, start));
     return new Deployment(places, random, trace, { network, nameServers });

@@ -1,11 +1,10 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, openSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Network } from '@bellwether/testbed';
+import { ManagedProcess, type Network } from '@bellwether/testbed';
 import { EVENTS_SUFFIX, nowMs } from './events.ts';
 
 const HTTP_PORT = 8080;
@@ -35,8 +34,7 @@ export interface PodOptions {
 }
 
 /** One replica: a process in its own network namespace, with the probes of a kubelet. */
-export class Pod {
-  readonly name: string;
+export class Pod extends ManagedProcess {
   readonly host: number;
   readonly address: string;
   /** Whether requests are routed to it. */
@@ -44,30 +42,25 @@ export class Pod {
   /** The last answer to the readiness probe. */
   condition = 'not started';
   readonly #onProblem: PodOptions['onProblem'];
-  readonly #child: ChildProcess;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #inFlight = new Set<Promise<unknown>>();
-  readonly #exited: Promise<string>;
   #isEnding = false;
 
   constructor({ name, host, network, project, logs, environment, onProblem }: PodOptions) {
-    this.name = name;
+    const { PATH } = process.env;
+    const notInherited = Object.fromEntries(Object.keys(process.env).map((it) => [it, undefined]));
+    const own = { POD_NAME: name, EVENTS_FILE: join(logs, name + EVENTS_SUFFIX) };
+    super(network.commandOn(host, ['env', '-C', project, process.execPath, 'app.mjs']), {
+      name,
+      environment: { ...notInherited, PATH, NODE_ENV: 'production', ...environment, ...own },
+      outputTo: { file: join(logs, `${name}.log`) },
+      stopMsMax: STOP_MS_MAX,
+      onProblem,
+    });
     this.host = host;
     this.address = network.addressOf(host);
     this.#onProblem = onProblem;
-    const log = openSync(join(logs, `${name}.log`), 'a');
-    const [program, ...args] = network.commandOn(host, [process.execPath, 'app.mjs']);
-    const own = { POD_NAME: name, EVENTS_FILE: join(logs, name + EVENTS_SUFFIX) };
-    const env = { PATH: process.env['PATH'], NODE_ENV: 'production', ...environment, ...own };
-    this.#child = spawn(program, args, { cwd: project, env, stdio: ['ignore', log, log] });
-    closeSync(log);
-    this.#exited = new Promise((resolve) => {
-      this.#child.once('exit', (code, signal) => {
-        if (!this.#isEnding) onProblem(`${name} exited by itself with ${signal ?? code}`);
-        this.#withdraw();
-        resolve(String(signal ?? code));
-      });
-    });
+    this.start();
     void this.#probe();
   }
 
@@ -95,24 +88,24 @@ export class Pod {
   async terminate(): Promise<void> {
     this.#withdraw();
     await Promise.allSettled(this.#inFlight);
-    this.#child.kill('SIGTERM');
-    const deadline = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS_MAX);
-    const status = await this.#exited;
-    clearTimeout(deadline);
-    this.#agent.destroy();
-    if (status !== '0') this.#onProblem(`${this.name} ended with ${status} after SIGTERM`);
+    await this.stop();
+    if (this.exitCode !== 0) this.#onProblem(`after SIGTERM, ${this.describeExit()}`);
   }
 
-  async kill(): Promise<void> {
+  override kill(): Promise<void> {
     this.#withdraw();
-    this.#child.kill('SIGKILL');
-    await this.#exited;
+    return super.kill();
+  }
+
+  protected override onExit(): void {
+    this.#withdraw();
     this.#agent.destroy();
+    super.onExit();
   }
 
   /** On Linux each thread has its own. */
   #setNiceness(niceness: number): void {
-    for (const thread of readdirSync(`/proc/${this.#child.pid}/task`)) {
+    for (const thread of readdirSync(`/proc/${this.pid}/task`)) {
       try {
         setPriority(Number(thread), niceness);
       } catch {

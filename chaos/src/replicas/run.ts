@@ -16,15 +16,22 @@ import {
   ticksClaimedTwice,
   tokensThatWentBack,
 } from './events.ts';
-import { describeStep, FIRST_REPLICAS, planSteps, type Step } from './steps.ts';
+import { describeStep, FIRST_REPLICAS, planSteps, REPLICAS_MAX, type Step } from './steps.ts';
 import { Traffic } from './traffic.ts';
 
-const USAGE = 'usage: npm run proof -- replicas [--steps 50] [--seed N]';
+const USAGE = `usage: npm run proof -- replicas [--steps 50] [--seed N] [--replicas ${REPLICAS_MAX}]
+  --replicas N   the size of the largest scaling, from ${FIRST_REPLICAS} to ${REPLICAS_MAX}`;
 const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } as const;
 const PAUSE_MS_MAX = 2_000;
 /** Time for the singletons and the cron job to start in the last cluster. */
 const LAST_CLUSTER_MS = 3_000;
 const PROBLEMS_SHOWN = 20;
+
+interface Options {
+  readonly steps: number;
+  readonly seed: number;
+  readonly replicasMax: number;
+}
 
 const inCheckout = (path: string): string =>
   fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -54,12 +61,17 @@ class Proof {
   }
 
   /** @returns the problems that it has found */
-  async run(project: string, steps: number): Promise<readonly string[]> {
+  async run(project: string, { steps, replicasMax }: Options): Promise<readonly string[]> {
     const places = { project, logs: this.#logs, onProblem: this.#onProblem };
-    const deployment = await Deployment.create(places, this.#random.fork('pods'), this.#trace);
+    const deployment = await Deployment.create(
+      places,
+      replicasMax,
+      this.#random.fork('pods'),
+      this.#trace,
+    );
     try {
       await deployment.scale(FIRST_REPLICAS);
-      await this.#runSteps(deployment, planSteps(steps, this.#random.fork('steps')));
+      await this.#runSteps(deployment, planSteps(steps, replicasMax, this.#random.fork('steps')));
       if (this.#problems.length === 0) await this.#restartAll(deployment);
     } catch (error) {
       this.#onProblem((error as Error).message);
@@ -153,14 +165,16 @@ class Proof {
   }
 }
 
-function readArguments(): { readonly steps: number; readonly seed: number } | undefined {
+function readArguments(): Options | undefined {
   try {
-    const { values } = parseArgs({
-      options: { steps: { type: 'string' }, seed: { type: 'string' } },
-    });
+    const text = { type: 'string' } as const;
+    const { values } = parseArgs({ options: { steps: text, seed: text, replicas: text } });
+    const replicasMax = Number(values.replicas ?? REPLICAS_MAX);
+    const isInRange = replicasMax >= FIRST_REPLICAS && replicasMax <= REPLICAS_MAX;
+    if (!Number.isInteger(replicasMax) || !isInRange) return undefined;
     const { steps = '50', seed = String(randomInt(2 ** 31)) } = values;
     const areValid = /^[1-9]\d*$/.test(steps) && /^\d+$/.test(seed);
-    return areValid ? { steps: Number(steps), seed: Number(seed) } : undefined;
+    return areValid ? { steps: Number(steps), seed: Number(seed), replicasMax } : undefined;
   } catch {
     return undefined;
   }
@@ -181,7 +195,7 @@ async function main(): Promise<number> {
   const logs = join(directory, 'logs');
   mkdirSync(logs);
   console.log(`seed ${options.seed}, ${options.steps} steps, logs in ${logs}`);
-  const problems = await new Proof(logs, options.seed).run(createProject(directory), options.steps);
+  const problems = await new Proof(logs, options.seed).run(createProject(directory), options);
   for (const problem of problems.slice(0, PROBLEMS_SHOWN)) console.log(problem);
   console.log(problems.length === 0 ? 'nothing found' : `${problems.length} PROBLEMS`);
   return problems.length === 0 ? EXIT.fine : EXIT.found;

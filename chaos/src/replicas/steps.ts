@@ -6,12 +6,17 @@ export type Step =
   | { readonly kind: 'kill'; readonly address: 'same' | 'new' };
 
 export const FIRST_REPLICAS = 3;
-const SIZES = [1, 3, 20, 2, 3];
+export const REPLICAS_MAX = 20;
 /** Fewer replicas tolerate no crash. */
 const KILL_REPLICAS_MIN = 3;
 
-/** Random steps. Scalings cycle through SIZES, and the first deploy of three rotates the secret. */
-export function planSteps(count: number, random: RandomSource): readonly Step[] {
+/** Random steps. Scalings cycle through `sizes`; the first deploy of three rotates the secret. */
+export function planSteps(
+  count: number,
+  replicasMax: number,
+  random: RandomSource,
+): readonly Step[] {
+  const sizes = [1, 3, replicasMax, 2, 3];
   let replicas = FIRST_REPLICAS;
   let scalings = 0;
   let hasRotated = false;
@@ -19,7 +24,7 @@ export function planSteps(count: number, random: RandomSource): readonly Step[] 
     const kinds = ['deploy', 'scale', 'kill'] as const;
     const kind = random.pick(replicas < KILL_REPLICAS_MIN ? kinds.slice(0, 2) : kinds);
     if (kind === 'kill') return { kind, address: random.pick(['same', 'new'] as const) };
-    if (kind === 'scale') return { kind, replicas: (replicas = SIZES[scalings++ % SIZES.length]!) };
+    if (kind === 'scale') return { kind, replicas: (replicas = sizes[scalings++ % sizes.length]!) };
     if (hasRotated || replicas !== FIRST_REPLICAS) return { kind };
     hasRotated = true;
     return { kind: 'rotate' };

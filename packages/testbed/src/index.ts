@@ -41,6 +41,8 @@ export {
 export { removeDirectory, wipeData } from './directories.ts';
 export { ManagedProcess, type Signal } from './managed-process.ts';
 export { poll } from './poll.ts';
+export { Replica } from './replica.ts';
+export { withReplicas, type Member, type MemberPlace, type ReplicaSet } from './replica-set.ts';
 export { runToEnd, ServerProcess, type CommandResult } from './server-process.ts';
 export { ServerSet } from './server-set.ts';
 export { TestServer, type TreeDigest } from './test-server.ts';

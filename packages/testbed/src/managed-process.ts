@@ -21,7 +21,7 @@ export interface ProcessOptions extends SpawnOptions {
   readonly onProblem?: (text: string) => void;
 }
 
-/** A program that can be killed, stopped, paused and restarted: the base of servers and replicas. */
+/** A program that can be killed, paused and restarted: the base of servers and replicas. */
 export class ManagedProcess {
   readonly name: string;
   readonly #command: Command | (() => Command);

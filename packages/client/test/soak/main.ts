@@ -1,15 +1,19 @@
 // `npm run proof -- soak`: injects faults for a given time, then reports the result.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { Replica } from '@bellwether/testbed';
 import { Client } from '../../src/client.ts';
 import { Ensemble } from '../servers/ensemble.ts';
 import { LocalJudge } from '../../src/testing/judge.ts';
 import { findLeftovers, judgeTheEnd } from '../../src/testing/leftovers.ts';
-import type { WorkerReport } from './messages.ts';
 import { Nemesis, STRIKES } from './nemesis.ts';
 import { parseOptions, USAGE, type SoakOptions } from './options.ts';
 import { seededRandom } from './random.ts';
-import { WorkerProcess } from './worker-process.ts';
+import type { Tasks, WorkerReport } from './worker.ts';
 
+const PROGRAM = fileURLToPath(new URL('worker.js', import.meta.url));
+const WORKER = [process.execPath, '--expose-gc', '--enable-source-maps', PROGRAM] as const;
+const EXIT_MS_MAX = 10_000;
 const SERVERS = 3;
 const SESSION_TIMEOUT_MS = 4_000;
 const PAUSE_MS = 250;
@@ -20,7 +24,6 @@ const EPOCH_MS = 60_000;
  * until every client has had a turn.
  */
 const RECOVERY_MS_MAX = 150_000;
-const SETTLE = { ask: 'settle', withinMs: RECOVERY_MS_MAX } as const;
 /** The allowed heap growth between the first and the last measurement. */
 const HEAP_GROWTH_BYTES_MAX = 12 * 1024 * 1024;
 
@@ -33,7 +36,7 @@ class Soak {
   readonly #options: SoakOptions;
   readonly #judge = new LocalJudge();
   readonly #ensemble: Ensemble;
-  readonly #workers: readonly WorkerProcess[];
+  readonly #workers: readonly Replica<Tasks>[];
   readonly #nemesis: Nemesis;
   readonly #reports: WorkerReport[][] = [];
   readonly #wrong: string[] = [];
@@ -42,10 +45,11 @@ class Soak {
     const { clients, workers, seed } = options;
     this.#options = options;
     this.#ensemble = ensemble;
-    this.#workers = Array.from({ length: workers }, () => new WorkerProcess(this.#judge));
-    const tell = (ask: 'cut' | 'heal') => (client: number) => {
+    const settings = { name: 'a worker', parentTasks: this.#judge, stopMsMax: EXIT_MS_MAX };
+    this.#workers = Array.from({ length: workers }, () => new Replica<Tasks>(WORKER, settings));
+    const tell = (task: 'cut' | 'heal') => (client: number) => {
       const index = Math.floor(client / workers);
-      void this.#workers[client % workers]!.ask({ ask, index });
+      void this.#workers[client % workers]!.ask(task, index);
     };
     this.#nemesis = new Nemesis({
       strikes: STRIKES,
@@ -75,7 +79,7 @@ class Soak {
   }
 
   kill(): void {
-    for (const worker of this.#workers) worker.kill();
+    for (const worker of this.#workers) worker.signal('SIGKILL');
   }
 
   async #play(): Promise<void> {
@@ -85,7 +89,8 @@ class Soak {
     const starts = this.#workers.map((worker, at) => {
       const indexes = all.filter((index) => index % workers === at);
       const options = { ...common, indexes, servers: this.#ensemble.connectString };
-      return worker.ask({ ask: 'play', options });
+      worker.start();
+      return worker.ask('play', options);
     });
     await Promise.all(starts);
     await this.#lookAtAll();
@@ -97,11 +102,11 @@ class Soak {
     const stuck = await this.#waitForProgress();
     this.#wrong.push(...stuck);
     if (stuck.length === 0)
-      this.#wrong.push(...(await this.#askAll<readonly string[]>(SETTLE)).flat());
+      this.#wrong.push(...(await this.#askAll('settle', RECOVERY_MS_MAX)).flat());
     const recoveryMs = Math.round(performance.now() - startedMs);
-    this.#wrong.push(...(await this.#askAll<readonly string[]>({ ask: 'problems' })).flat());
+    this.#wrong.push(...(await this.#askAll('problems')).flat());
     this.#wrong.push(...this.#judge.referee.violations.splice(0));
-    const reports = await this.#askAll<WorkerReport>({ ask: 'report' });
+    const reports = await this.#askAll('report');
     this.#reports.push(reports);
     const megabytes = reports.map(({ heapBytes }) => (heapBytes / 2 ** 20).toFixed(1)).join(' ');
     const sessions = reports.reduce((sum, report) => sum + report.sessions, 0);
@@ -135,7 +140,7 @@ class Soak {
 
   async #progress(): Promise<Progress> {
     const { workers } = this.#options;
-    const all = await this.#askAll<readonly (readonly [string, number])[][]>({ ask: 'progress' });
+    const all = await this.#askAll('progress');
     const progress = new Map<string, number>();
     for (const [at, players] of all.entries()) {
       for (const [index, roles] of players.entries()) {
@@ -146,14 +151,14 @@ class Soak {
     return progress;
   }
 
-  #askAll<Answer>(question: Parameters<WorkerProcess['ask']>[0]): Promise<Answer[]> {
-    return Promise.all(this.#workers.map((worker) => worker.ask<Answer>(question)));
+  #askAll<Task extends keyof Tasks>(task: Task, ...args: Parameters<Tasks[Task]>) {
+    return Promise.all(this.#workers.map((worker) => worker.ask(task, ...args)));
   }
 
   /** Stops the roles, checks what they left behind, and closes the clients. */
   async #end(): Promise<void> {
-    await this.#askAll({ ask: 'rest' });
-    this.#wrong.push(...(await this.#askAll<readonly string[]>({ ask: 'problems' })).flat());
+    await this.#askAll('rest');
+    this.#wrong.push(...(await this.#askAll('problems')).flat());
     const client = await Client.connect(this.#ensemble.connectString);
     try {
       this.#wrong.push(...(await judgeTheEnd(client, this.#judge)));
@@ -161,11 +166,13 @@ class Soak {
     } finally {
       await client.close();
     }
-    const reports = await this.#askAll<WorkerReport>({ ask: 'report' });
+    const reports = await this.#askAll('report');
     this.#reports.push(reports);
     this.#wrong.push(...this.#judgeLeaks(reports));
-    const ended = await Promise.all(this.#workers.map((worker) => worker.close()));
-    if (ended.includes(false)) this.#wrong.push('a worker did not exit after closing its clients');
+    await this.#askAll('close');
+    await Promise.all(this.#workers.map((worker) => worker.exitAfter('closing its clients')));
+    if (this.#workers.some(({ exitCode }) => exitCode !== 0))
+      this.#wrong.push('a worker did not exit after closing its clients');
   }
 
   async #untilNone(find: () => Promise<readonly string[]>): Promise<readonly string[]> {
@@ -228,7 +235,8 @@ async function main(): Promise<number> {
     `${system.name}, ${SERVERS} servers; ${clients} clients in ${workers} processes; ${minutes} min`,
   );
   say(
-    `to reproduce: npm run proof -- soak --seed ${seed} --minutes ${minutes} --clients ${clients}`,
+    `to reproduce: npm run proof -- soak --seed ${seed} --minutes ${minutes} ` +
+      `--clients ${clients} --workers ${workers}`,
   );
   const ensemble = await Ensemble.start(system, SERVERS);
   const soak = new Soak(options, ensemble);

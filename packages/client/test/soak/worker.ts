@@ -1,7 +1,7 @@
 // A process that runs some of the clients. `main.ts` starts it and controls it by messages.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TaskChannel } from '@bellwether/testbed/tasks';
 import type { Judge } from '../../src/testing/judge.ts';
-import type { FromWorker, Question, ToWorker, WorkerOptions, WorkerReport } from './messages.ts';
 import { Player } from '../../src/testing/player.ts';
 import { CutRuntime } from '../servers/cut-runtime.ts';
 import { seededRandom } from './random.ts';
@@ -17,29 +17,37 @@ const JUDGED = [
   'passed',
 ] as const satisfies readonly (keyof Judge)[];
 
+export interface WorkerOptions {
+  readonly servers: string;
+  /** Indexes of its clients. */
+  readonly indexes: readonly number[];
+  readonly clients: number;
+  readonly sessionTimeoutMs: number;
+  readonly pauseMs: number;
+  readonly seed: number;
+}
+
+/** A worker's resource usage after a garbage collection. */
+export interface WorkerReport {
+  readonly heapBytes: number;
+  /** Counts of sockets, timers and other resources, by type. */
+  readonly resources: Readonly<Record<string, number>>;
+  readonly watches: number;
+  readonly pendingRequests: number;
+  readonly listeners: number;
+  readonly sessions: number;
+}
+
 interface Played {
   readonly player: Player;
   readonly runtime: CutRuntime;
 }
 
 let played: readonly Played[] = [];
-const judged = new Map<number, (result: unknown) => void>();
-let calls = 0;
-
-function tell(message: FromWorker): void {
-  process.send?.(message);
-}
-
-function callJudge(method: keyof Judge, args: readonly unknown[]): Promise<unknown> {
-  return new Promise((resolve) => {
-    const id = ++calls;
-    judged.set(id, resolve);
-    tell({ type: 'judge', id, method, args });
-  });
-}
+const players = (): Player[] => played.map(({ player }) => player);
 
 const judge = Object.fromEntries(
-  JUDGED.map((method) => [method, (...args: readonly unknown[]) => callJudge(method, args)]),
+  JUDGED.map((method) => [method, (...args: []) => main.ask(method, ...args)]),
 ) as unknown as Judge;
 
 function play({ indexes, seed, ...common }: WorkerOptions): void {
@@ -69,43 +77,29 @@ async function report(): Promise<WorkerReport> {
   };
 }
 
-async function answer(question: Question): Promise<unknown> {
-  const players = played.map(({ player }) => player);
-  switch (question.ask) {
-    case 'play':
-      return play(question.options);
-    case 'cut':
-    case 'heal':
-      return played[question.index]?.runtime[question.ask]();
-    case 'progress':
-      return players.map(({ progress }) => [...progress]);
-    case 'problems':
-      return players.flatMap(({ problems }) => problems);
-    case 'settle':
-      return (await Promise.all(players.map((player) => player.settle(question.withinMs)))).flat();
-    case 'report':
-      return report();
-    case 'rest':
-      return Promise.all(players.map((player) => player.rest()));
-    case 'close':
-      await Promise.all(players.map(({ client }) => client.close()));
-      // Only this channel may still keep the process alive.
-      setImmediate(() => process.disconnect());
-      return;
-    default:
-      return question satisfies never;
-  }
-}
+const TASKS = {
+  play,
+  report,
+  cut: (index: number) => played[index]?.runtime.cut(),
+  heal: (index: number) => played[index]?.runtime.heal(),
+  /** Steps by client and role. */
+  progress: () => players().map(({ progress }) => [...progress]),
+  problems: () => players().flatMap(({ problems }) => problems),
+  settle: async (withinMs: number) =>
+    (await Promise.all(players().map((player) => player.settle(withinMs)))).flat(),
+  /** Stops the roles, but keeps the clients open. */
+  rest: () => Promise.all(players().map((player) => player.rest())),
+  /** Closes the clients, after which the process must exit on its own. */
+  async close(): Promise<void> {
+    await Promise.all(players().map(({ client }) => client.close()));
+    // Only this channel may still keep the process alive.
+    setImmediate(() => process.disconnect());
+  },
+};
 
-process.on('message', (message: ToWorker) => {
-  if (message.type === 'judged') {
-    judged.get(message.id)?.(message.result);
-    judged.delete(message.id);
-    return;
-  }
-  const { id, question } = message;
-  void answer(question).then((result) => tell({ type: 'answer', id, result }));
-});
+export type Tasks = typeof TASKS;
+
+const main = new TaskChannel<Judge>(process, TASKS);
 process.on('disconnect', () => {
   // The main process has exited.
   if (played.some(({ player }) => player.client.state !== 'closed')) process.exit(1);
