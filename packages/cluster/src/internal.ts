@@ -8,7 +8,8 @@ export { Cluster } from './cluster.ts';
 export type { PendingWork } from './cluster.ts';
 export type { ReadOptions } from './embedding/calls.ts';
 export type { ClusterEvents } from './embedding/notifier.ts';
-export { newIncarnation, type MakeConsensus } from './embedding/assembly.ts';
+export type { MakeConsensus } from './embedding/assembly.ts';
+export { newIncarnation } from './incarnation.ts';
 export {
   jsonCodec,
   jsonRestore,

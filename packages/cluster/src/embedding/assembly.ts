@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import { withDefaults } from '@bellwether/basics';
 import type { GroupId } from '@bellwether/storage';
 import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.ts';
@@ -12,6 +11,7 @@ import { StateMachineService } from '../state-machine-service.ts';
 import { isDurable } from '../state-machine.ts';
 import { ConsensusClient } from '../channel/consensus-client.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
+import { newIncarnation } from '../incarnation.ts';
 import { callsWith, type Calls } from './calls.ts';
 import { LeaderTermKeeper } from './leader-term.ts';
 import { EMBEDDING_LIMITS } from './limits.ts';
@@ -43,9 +43,6 @@ export type MakeConsensus = (options: ConsensusOptions, onEvent: OnEvent) => Con
 
 export const ownConsensus: MakeConsensus = (options, onEvent) =>
   new ConsensusClient(options, onEvent);
-
-/** Returns a random number that distinguishes this run of the node from earlier ones. */
-export const newIncarnation = (): number => randomInt(1, 2 ** 32 - 1);
 
 const warn = (text: string): void => process.emitWarning(text, 'SnapshotWarning');
 const warnOfData = (text: string): void => process.emitWarning(text, 'ClusterDataWarning');
