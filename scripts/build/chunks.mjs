@@ -21,6 +21,8 @@ const USES = {
 const CHUNKS = {
   limits: ['ahead', 'library'],
   ahead: ['ahead'],
+  basics: ['client', 'cluster'],
+  core: ['server', 'admin', 'cluster'],
   protocol: ['server', 'client'],
   common: ['server', 'admin', 'library'],
   engine: ['server', 'cluster'],

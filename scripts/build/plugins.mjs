@@ -69,12 +69,15 @@ export const DIRECT_BUILTINS = {
         isBuiltin(name) ? `globalThis.process.getBuiltinModule('${name}')` : call,
       ),
   },
-  renderChunk: (code) =>
-    code
-      .replace(/^import "node:.*";\n/gm, '')
-      .replace(/^import \{(.*)\} from ("node:.*");$/gm, (_line, names, from) => {
-        return `const {${names.replaceAll(' as ', ': ')}} = process.getBuiltinModule(${from});`;
-      }),
+  generateBundle(_options, files) {
+    for (const chunk of Object.values(files).filter(({ type }) => type === 'chunk')) {
+      chunk.code = chunk.code
+        .replace(/^import "node:.*";\n/gm, '')
+        .replace(/^import \{(.*)\} from ("node:.*");$/gm, (_line, names, from) => {
+          return `const {${names.replaceAll(' as ', ': ')}} = process.getBuiltinModule(${from});`;
+        });
+    }
+  },
 };
 
 /** A single character outside Latin-1 makes V8 store the whole file with two bytes per character. */
