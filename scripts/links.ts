@@ -24,6 +24,16 @@ export function checkLinks(root: string): readonly string[] {
   });
 }
 
+/** Finds only the broken links, for a copy of the manual that has no sources beside it. */
+export function checkPageLinks(root: string): readonly string[] {
+  return filesBelow(root, '.md').flatMap((page) =>
+    linksIn(proseOf(readFileSync(page, 'utf8'))).flatMap(({ target, line }) => {
+      const problem = problemOfLink(page, target);
+      return problem === undefined ? [] : [`${relative(root, page)}:${line}: ${problem}`];
+    }),
+  );
+}
+
 /** Blanks out code blocks, preserving line numbers. */
 function proseOf(text: string): string {
   return text.replaceAll(/^```[\s\S]*?^```/gm, (code) => code.replaceAll(/[^\n]/g, ''));

@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { output, ROOT } from './manifests.ts';
-import { CONSUMERS, PROGRAMS, TYPED_WITHOUT_SIMULATOR, withBellwetherAlone } from './programs.ts';
-import { EmptyProject, tarballOf } from './project.ts';
+import { PROGRAMS, withBellwetherAlone } from './programs.ts';
+import { tarballOf } from './prepared.ts';
+import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
 describe('one tarball, installed with `npm i -g` where no registry can be reached', () => {
@@ -30,16 +31,6 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
     expect(await output('npm', ['ls', '--all', ...GLOBAL], directory)).not.toContain('UNMET');
   });
 
-  it('has the license of everything that it brings', () => {
-    const bundled = join(directory, 'lib', 'node_modules', 'bellwether', 'node_modules');
-    const entries = readdirSync(bundled, { recursive: true, encoding: 'utf8' });
-    const packages = entries.filter((path) => /^(@[^/]+\/)?[^@./][^/]*$/.test(path));
-    expect(packages).toContain('@bellwether/client');
-    expect(packages).toContain('zod');
-    const licensed = (name: string): boolean => entries.includes(`${name}/LICENSE`);
-    expect(packages.filter((name) => !licensed(name))).toEqual([]);
-  });
-
   it('is a command, and a cluster that its client can use', async () => {
     expect(await output(command, ['--version'], directory)).toMatch(/^0\.3\.0/);
     const port = String(await freePort());
@@ -55,16 +46,6 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
     const licenses = await (await fetch(new URL('LICENSES.md', pages))).text();
     expect(licenses).toMatch(/preact[^]*uplot/i);
   });
-
-  it('is a library', async () => {
-    project.write('embedded.mjs', PROGRAMS['embedded.mjs']);
-    expect(await project.run('embedded.mjs')).toBe('42 42\n');
-  });
-
-  it.each(CONSUMERS)('has types by the rules of $name', async (consumer) => {
-    project.write(consumer.file, withBellwetherAlone(TYPED_WITHOUT_SIMULATOR));
-    await project.compile(consumer, ROOT);
-  });
 });
 
 it('the empty project of docs/guides/embedding.md, made by the commands of the page', async () => {
@@ -78,18 +59,4 @@ it('the empty project of docs/guides/embedding.md, made by the commands of the p
   await output('sh', ['-ec', commands], directory, { npm_config_offline: 'true' });
   project.write('accounts/embedded.js', PROGRAMS['embedded.mjs']);
   expect(await project.run('accounts/embedded.js')).toBe('42 42\n');
-});
-
-it('the client, installed alone where no registry can be reached', async () => {
-  const project = new EmptyProject();
-  onTestFinished(() => project.remove());
-  const offline = ['--offline', '--cache', join(project.directory, 'cache')];
-  await project.install(...offline, tarballOf('@bellwether/client'));
-  project.write(
-    'names.mjs',
-    `import { Client } from '@bellwether/client';
-    import { Lock } from '@bellwether/client/recipes';
-    console.log(Client.name, Lock.name);`,
-  );
-  expect(await project.run('names.mjs')).toBe('Client Lock\n');
 });

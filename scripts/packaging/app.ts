@@ -1,7 +1,6 @@
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePortBlock, findFreePorts, ServerProcess } from '@bellwether/testbed';
-import { inject } from 'vitest';
 import { ROOT } from './manifests.ts';
 import { EmptyProject } from './project.ts';
 import { freePort } from './servers.ts';
@@ -26,20 +25,19 @@ export class App extends EmptyProject {
   #address = '';
 
   /** Next.js does not follow links out of its project, so the app lives where the tools are. */
-  constructor() {
-    super({}, inject('prepared').tools);
+  constructor(tools: string) {
+    super({}, tools);
   }
 
   async setUp(): Promise<void> {
     cpSync(join(ROOT, 'scripts/packaging/testdata/app'), this.directory, { recursive: true });
-    this.copyInstalled('bellwether');
+    await this.copyInstalled('bellwether');
     await this.npx('bellwether', 'certificates', '--out=certs', '--node=localhost', '--client=app');
     const port = await freePort();
     const peers = [{ id: 1, host: 'localhost', port: port + 1, clientPort: port }];
     const tls = { key: 'certs/node-localhost.pem', ca: 'certs/ca.pem', clients: { port } };
     this.write('node.yaml', JSON.stringify({ nodeId: 1, dataDir: 'server', peers, tls }));
-    const command = join(this.directory, 'node_modules', '.bin', 'bellwether');
-    this.#server = new ServerProcess([command, 'serve', join(this.directory, 'node.yaml')]);
+    this.#server = new ServerProcess([this.command, 'serve', join(this.directory, 'node.yaml')]);
     await this.#server.waitForOutput(/serving=true/);
     this.#address = `localhost:${port}`;
   }

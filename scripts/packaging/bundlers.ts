@@ -56,3 +56,29 @@ export async function bundleWithWebpack(project: EmptyProject, bundle: Bundle): 
 async function expectSilence({ directory }: EmptyProject, program: string): Promise<void> {
   expect(await output(process.execPath, ['-e', program], directory)).toBe('');
 }
+
+/** The minified bundle of a program. */
+export async function minified(project: EmptyProject, program: string): Promise<string> {
+  project.write('entry.mjs', program);
+  const built = await rolldown({
+    input: join(project.directory, 'entry.mjs'),
+    platform: 'node',
+    logLevel: 'silent',
+  });
+  const { output: chunks } = await built.generate({ minify: true });
+  return chunks.map((chunk) => ('code' in chunk ? chunk.code : '')).join('');
+}
+
+const CLIENT_BYTES_MAX = 100_000;
+
+/** A bundle of `Client` is within its limit, and has no recipes. Takes the two entry points. */
+export async function expectClientToBeSmall(
+  project: EmptyProject,
+  client: string,
+  recipes: string,
+): Promise<void> {
+  const code = await minified(project, `export { Client } from '${client}';`);
+  expect(await minified(project, `export * from '${recipes}';`)).toContain('fencingToken');
+  expect(code).not.toContain('fencingToken');
+  expect(Buffer.byteLength(code)).toBeLessThan(CLIENT_BYTES_MAX);
+}

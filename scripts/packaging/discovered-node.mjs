@@ -1,11 +1,13 @@
-// A user's program for discovery.test.ts: one replica with a counter, driven over standard input.
+// A user's program for failover.ts: one replica with a counter, driven over standard input.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
 import { ClusterHost, joinCluster, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
 import { openDatabase } from 'bellwether/sqlite';
 
 const { kind, ...options } = JSON.parse(process.argv[2]);
-const read = (name) => readFileSync(new URL(`keys/${name}`, import.meta.url), 'utf8');
+const read = (name) => readFileSync(new URL(`certs/${name}`, import.meta.url), 'utf8');
 const pem = read('node-app.test.pem');
 const settings = { ...options, tls: { material: { key: pem, cert: pem, ca: [read('ca.pem')] } } };
 const WITHOUT_TIMEOUT = { timeoutMs: Infinity };
@@ -27,23 +29,37 @@ class Counter {
   }
 }
 
+const isLeader = ({ leadership }) => leadership.role === 'leader';
+
 async function startApp() {
   const app = await joinCluster(settings);
-  return (amount) => app.counter('orders').add(amount);
+  const server = createServer(app.handler).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return {
+    add: (amount) => app.counter('orders').add(amount),
+    async isLeader() {
+      const metrics = await fetch(`http://127.0.0.1:${server.address().port}/metrics`);
+      return /^bellwether_is_leader 1$/m.test(await metrics.text());
+    },
+  };
 }
 
 async function startGroup() {
   const host = await ClusterHost.start({ ...settings, stateMachineFor: () => new Counter() });
   const group = await host.group('orders', undefined, WITHOUT_TIMEOUT);
-  return (amount) => group.propose(amount, WITHOUT_TIMEOUT);
+  return {
+    add: (amount) => group.propose(amount, WITHOUT_TIMEOUT),
+    isLeader: () => isLeader(group),
+  };
 }
 
 async function startDatabase(place) {
   const db = await openDatabase({ ...place, migrations: ['CREATE TABLE orders (amount INTEGER)'] });
-  return async (amount) => {
+  const add = async (amount) => {
     await db.run('INSERT INTO orders VALUES (?)', amount);
     return (await db.get('SELECT sum(amount) AS sum FROM orders')).sum;
   };
+  return { add, isLeader: () => isLeader(db.cluster) };
 }
 
 const START = {
@@ -53,9 +69,10 @@ const START = {
   'sqlite-group': async () =>
     startDatabase({ clusterHost: await ClusterHost.start(settings), name: 'orders' }),
 };
-const add = await START[kind]();
+const replica = await START[kind]();
 console.log('joined');
 for await (const line of createInterface(process.stdin)) {
-  console.log(`added ${line}: ${String(await add(Number(line)))}`);
+  const [n, question, amount] = line.split(' ');
+  console.log(`answer ${n}: ${String(await replica[question](Number(amount)))}`);
 }
 process.exit();

@@ -2,9 +2,11 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { output, ROOT } from './manifests.ts';
+import { prepared } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
+const tools = await prepared('tools');
 const project = new EmptyProject({ private: true, jest: { testMatch: ['**/fakes-jest.cjs'] } });
 const { directory } = project;
 
@@ -15,11 +17,11 @@ const COMMANDS = {
   '@sinonjs/fake-timers': ['fakes-sinon.cjs'],
 };
 
-beforeAll(() => {
+beforeAll(async () => {
   cpSync(new URL('testdata/host', import.meta.url), directory, { recursive: true });
-  project.copyInstalled('bellwether');
-  project.link('jest');
-  project.link('@sinonjs/fake-timers');
+  await project.copyInstalled('bellwether');
+  project.link('jest', tools);
+  project.link('@sinonjs/fake-timers', tools);
   project.link('vitest', ROOT);
   project.write('vitest.config.mjs', `export default { test: { include: ['fakes-vitest.mjs'] } };`);
 });

@@ -3,15 +3,17 @@ import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { output } from './manifests.ts';
+import { prepared } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 
+const tools = await prepared('tools');
 const project = new EmptyProject({ private: true });
 const { directory } = project;
 
-beforeAll(() => {
+beforeAll(async () => {
   cpSync(new URL('testdata/host', import.meta.url), directory, { recursive: true });
-  project.copyInstalled('bellwether');
-  project.link('pm2');
+  await project.copyInstalled('bellwether');
+  project.link('pm2', tools);
 });
 afterAll(() => project.remove());
 

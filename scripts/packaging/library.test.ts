@@ -10,7 +10,7 @@ const children: ChildProcess[] = [];
 const PATIENTLY = { timeout: 30_000 };
 
 beforeAll(async () => {
-  project.copyInstalled('bellwether');
+  await project.copyInstalled('bellwether');
   await project.npx('bellwether', 'certificates', '--out', 'keys', '--node', 'localhost');
   project.write('node.js', readFileSync(new URL('library-node.mjs', import.meta.url), 'utf8'));
 });

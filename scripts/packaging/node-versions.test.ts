@@ -1,39 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  findFreePortBlock,
-  findFreePorts,
-  NameServer,
-  ServerProcess,
-  signalNode,
-} from '@bellwether/testbed';
+import { findFreePortBlock, findFreePorts, ServerProcess } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { expectServersToSurvive, prepareFailovers } from './failover.ts';
 import { output, ROOT } from './manifests.ts';
 import { PROGRAMS } from './programs.ts';
 import { EmptyProject } from './project.ts';
 
 /** Versions of the npm package `node`; NODE_VERSIONS=22.12,25 tries others. */
 const VERSIONS = (process.env['NODE_VERSIONS'] ?? '22,24,latest').split(',');
-const IDS = [1, 2, 3];
 const SOON = { timeout: 60_000, interval: 200 };
-
-/** Creates a sequential znode under a lock, over TLS; prints the number of such znodes. */
-const WRITER = `
-const { readFileSync } = require('node:fs');
-const { Client } = require('bellwether/client');
-const { Lock } = require('bellwether/recipes');
-
-async function main() {
-  const own = readFileSync('certs/client-app.pem');
-  const tls = { ca: readFileSync('certs/ca.pem'), key: own, cert: own };
-  const client = await Client.connect(process.argv[2], { tls });
-  await new Lock(client, '/lock').use(() => client.create('/write-' + process.pid, ''));
-  const { children } = await client.getChildren('/');
-  console.log(children.filter((name) => name.startsWith('write-')).length);
-  await client.close();
-}
-main();
-`;
 
 /** The fakes come first, so the library has to find the real timers in the internals of Node.js. */
 const UNDER_FAKES = `
@@ -62,49 +38,19 @@ Promise.all(ports.map(join)).then(async ([one, two]) => {
 
 const project = new EmptyProject();
 const runtimes = new Map(VERSIONS.map((version) => [version, new EmptyProject()]));
-const COMMAND = join(project.directory, 'node_modules', 'bellwether', 'bin', 'bellwether.cjs');
-let names: NameServer;
 
 beforeAll(async () => {
-  names = await NameServer.start();
-  for (const id of IDS) names.addresses.set(`db${id}.test`, ['127.0.0.1']);
-  project.copyInstalled('all');
+  await project.copyInstalled('all');
   await Promise.all([...runtimes].map(([version, runtime]) => runtime.install(`node@${version}`)));
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
-  project.write('writer.cjs', WRITER);
   project.write('replicas.cjs', REPLICAS);
   project.write('under-fakes.cjs', UNDER_FAKES);
   project.write('sqlite.mjs', readFileSync(new URL('sqlite-replica.mjs', import.meta.url), 'utf8'));
 }, 360_000);
 
 afterAll(() => {
-  names.close();
   for (const each of [project, ...runtimes.values()]) each.remove();
 });
-
-/** Three nodes with host names, TLS and a named group. */
-async function layOutCluster(name: string) {
-  const ports = await findFreePorts(3 * IDS.length);
-  const portOf = (id: number, kind: number): number => ports[kind * IDS.length + id - 1]!;
-  const peers = IDS.map((id) => {
-    return { id, host: `db${id}.test`, port: portOf(id, 0), clientPort: portOf(id, 1) };
-  });
-  for (const { id, host, clientPort } of peers) {
-    const tls = {
-      key: `certs/node-${host}.pem`,
-      ca: 'certs/ca.pem',
-      clients: { port: clientPort },
-    };
-    const groups = id === 1 ? [{ name: 'named', port: portOf(id, 2), nodes: [1] }] : [];
-    const settings = { nodeId: id, dataDir: `${name}-${id}`, peers, tls, groups };
-    project.write(`${name}-${id}.yaml`, JSON.stringify(settings));
-  }
-  return {
-    servers: peers.map(({ host, clientPort }) => `${host}:${clientPort}`).join(','),
-    group: `db1.test:${portOf(1, 2)}`,
-    fileOf: (id: number): string => join(project.directory, `${name}-${id}.yaml`),
-  };
-}
 
 const nodeOf = (version: string): string =>
   join(runtimes.get(version)!.directory, 'node_modules', 'node', 'bin', 'node');
@@ -112,18 +58,7 @@ const nodeOf = (version: string): string =>
 describe.each(VERSIONS)('on Node.js %s', (version) => {
   const node = nodeOf(version);
   const run = (...args: readonly string[]): Promise<string> =>
-    output(node, args, project.directory, { BELLWETHER_DNS: names.place });
-
-  function serve(file: string): ServerProcess {
-    const server = new ServerProcess([node, COMMAND, 'serve', file], {
-      BELLWETHER_DNS: names.place,
-    });
-    onTestFinished(async ({ task }) => {
-      await server.end('SIGTERM');
-      if (task.result?.state === 'fail') console.error(server.output);
-    });
-    return server;
-  }
+    output(node, args, project.directory);
 
   it('is that version', async () => {
     const own = await run('--version');
@@ -131,27 +66,9 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
     expect(own).toMatch(version === 'latest' ? /^v(2[5-9]|[3-9]\d)\./ : `v${version}.`);
   });
 
-  it('a cluster starts with TLS, survives its leader, and takes it back', async () => {
-    const hosts = IDS.map((id) => `db${id}.test`);
-    await run(COMMAND, 'certificates', '--out=certs', '--node', ...hosts, '--client=app');
-    const { servers, group, fileOf } = await layOutCluster(`node-${version}`);
-    const nodes = IDS.map((id) => serve(fileOf(id)));
-    const asClient = [`--server=${servers}`, '--ca=certs/ca.pem', '--cert=certs/client-app.pem'];
-    const health = (): Promise<string> => run(COMMAND, 'health', '--json', ...asClient);
-    await nodes[0]!.waitForOutput(/event=groupOpened/);
-    await expect.poll(health, SOON).toContain('"well"');
-    expect(await run('writer.cjs', servers)).toBe('1\n');
-    await expect(run(COMMAND, 'status', ...asClient.slice(0, 2))).rejects.toThrow('--cert FILE');
-
-    const leader = (JSON.parse(await health()) as { leader: { node: number } }).leader.node;
-    signalNode(nodes[leader - 1]!.pid!, 'SIGKILL');
-    await nodes[leader - 1]!.waitForEnd();
-    expect(await run('writer.cjs', servers)).toBe('2\n');
-    nodes.push(serve(fileOf(leader)));
-    await expect.poll(health, SOON).toContain('"well"');
-    expect(await run('writer.cjs', group)).toBe('1\n');
-    // Such as the deprecation warnings of a newer Node.js.
-    expect(nodes.map((each) => each.output).join('')).not.toMatch(/\(node:\d+\)/);
+  it('three servers survive a killed leader and a restart', async (context) => {
+    await prepareFailovers(project, node);
+    await expectServersToSurvive(project, context, node);
   });
 
   it('replicas with a secret share a map', async () => {

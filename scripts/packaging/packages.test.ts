@@ -1,21 +1,22 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { rolldown } from 'rolldown';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { expectClientToBeSmall, minified } from './bundlers.ts';
 import { manifestOf, output, PACKAGES, ROOT, type Exports, type Manifest } from './manifests.ts';
 import { ALL_PAGES, expectImportsToResolve } from './pages.ts';
 import { CONSUMERS, MIXED_PROGRAM, PROGRAMS, TYPED_PROGRAM } from './programs.ts';
+import { prepared, tarballOf } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
 /** The TypeScript version that most users have. It is installed with the tools. */
 const OTHER_TYPESCRIPT = '5.9';
-const { tools } = inject('prepared');
 
+const [tools] = await Promise.all([prepared('tools'), prepared('all')]);
 const project = new EmptyProject();
 
-beforeAll(() => {
-  project.copyInstalled('all');
+beforeAll(async () => {
+  await project.copyInstalled('all');
   project.linkPeers();
   for (const [name, program] of Object.entries(PROGRAMS)) project.write(name, program);
 });
@@ -53,17 +54,19 @@ describe.each(PACKAGES)('the package %s', (directory) => {
     const files = all.filter((file) => !file.startsWith('node_modules'));
     const ofTopLevel = files.filter((file) => !file.includes('/'));
     const commands = manifest.bin === undefined ? [] : ['bin'];
-    if (manifest.name === 'bellwether') commands.push('bundle', 'pages');
+    const isOneBuild = manifest.name === 'bellwether';
+    const own = isOneBuild ? ['CHANGELOG.md', 'bundle', 'deploy', 'docs', 'pages'] : ['src'];
     if (manifest.name === '@bellwether/cluster') commands.push('bundle');
     expect(ofTopLevel.sort()).toEqual(
-      ['LICENSE', 'README.md', ...commands, 'cjs', 'dist', 'package.json', 'src'].sort(),
+      ['LICENSE', 'README.md', ...commands, 'cjs', 'dist', 'package.json', ...own].sort(),
     );
     expect(files.filter((file) => /\.tsbuildinfo$|tsconfig|\.test\./.test(file))).toEqual([]);
     for (const file of promisedBy(manifest)) expect(files).toContain(file.replace('./', ''));
     const built = files.filter((file) => file.startsWith('dist/') && file.endsWith('.js'));
     const sources = built.map((file) => file.replace('dist/', 'src/').replace(/js$/, 'ts'));
-    expect(sources.filter((file) => !files.includes(file))).toEqual([]);
-    for (const file of files.filter((name) => /\.(js|ts|json|md)$/.test(name))) {
+    const from = isOneBuild ? join(ROOT, 'packages', directory) : installed();
+    expect(sources.filter((file) => !existsSync(join(from, file)))).toEqual([]);
+    for (const file of files.filter((name) => /\.(c?js|c?ts|json|md)$/.test(name))) {
       expect(readFileSync(join(installed(), file), 'utf8')).not.toContain(ROOT);
     }
   });
@@ -77,10 +80,6 @@ function promisedBy({ exports, bin = {} }: Manifest): readonly string[] {
 }
 
 describe('in an empty project', () => {
-  it.each(['mjs', 'cjs'])('a program (.%s) is a cluster itself', async (extension) => {
-    expect(await project.run(`embedded.${extension}`)).toBe('42 42\n');
-  });
-
   it.each(['mjs', 'cjs'])('a program (.%s) simulates its state machine', async (extension) => {
     expect(await project.run(`simulation.${extension}`)).toBe('2\n');
   });
@@ -96,10 +95,6 @@ describe('in an empty project', () => {
 
   it('errors are known to the copies that bellwether brings, and to the others', async () => {
     expect(await project.run('copies.mjs')).toBe('two copies: true\n2 seeds\n');
-  });
-
-  it('import and require give the same classes', async () => {
-    expect(await project.run('same.mjs')).toBe('true true true\n');
   });
 
   it('every entry point has a CommonJS build with the same exports', async () => {
@@ -121,13 +116,6 @@ describe('in an empty project', () => {
   it('the commands say what they are', async () => {
     expect(await project.npx('bellwether', '--version')).toMatch(/^0\.3\.0/);
     expect(await project.npx('bellwether-simulate', '--help')).toMatch(/^simulate:/);
-  });
-
-  it('a program finds the command beside the resolved package', async () => {
-    const program = "console.log(new URL('cli.js', import.meta.resolve('bellwether')).pathname)";
-    project.write('resolves.mjs', program);
-    const command = (await project.run('resolves.mjs')).trim();
-    expect(await output(process.execPath, [command, '--version'], ROOT)).toMatch(/^0\.3\.0/);
   });
 
   it('whatever the pages import is there', async () => {
@@ -169,25 +157,22 @@ describe('a strict TypeScript project', () => {
   });
 });
 
-describe('a bundle', () => {
-  async function bundle(program: string): Promise<string> {
-    project.write('entry.mjs', program);
-    const built = await rolldown({
-      input: join(project.directory, 'entry.mjs'),
-      platform: 'node',
-      logLevel: 'silent',
-    });
-    const { output: chunks } = await built.generate({ minify: true });
-    return chunks.map((chunk) => ('code' in chunk ? chunk.code : '')).join('');
-  }
+it('a bundle of a part of the client holds that part', async () => {
+  const helper = await minified(project, `export { joinPath } from '@bellwether/client';`);
+  expect(helper.length).toBeLessThan(2_000);
+  await expectClientToBeSmall(project, '@bellwether/client', '@bellwether/client/recipes');
+});
 
-  it('of a part of the client holds that part', async () => {
-    const recipes = await bundle(`export * from '@bellwether/client/recipes';`);
-    const client = await bundle(`export { Client } from '@bellwether/client';`);
-    const helper = await bundle(`export { joinPath } from '@bellwether/client';`);
-    expect(helper.length).toBeLessThan(2_000);
-    expect(recipes).toContain('fencingToken');
-    expect(client).not.toContain('fencingToken');
-    expect(client.length).toBeLessThan(100_000);
-  });
+it('the client, installed alone where no registry can be reached', async () => {
+  const alone = new EmptyProject();
+  onTestFinished(() => alone.remove());
+  const offline = ['--offline', '--cache', join(alone.directory, 'cache')];
+  await alone.install(...offline, tarballOf('@bellwether/client'));
+  alone.write(
+    'names.mjs',
+    `import { Client } from '@bellwether/client';
+    import { Lock } from '@bellwether/client/recipes';
+    console.log(Client.name, Lock.name);`,
+  );
+  expect(await alone.run('names.mjs')).toBe('Client Lock\n');
 });

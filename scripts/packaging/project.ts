@@ -9,12 +9,12 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { inject } from 'vitest';
-import { npmInstall, output, ROOT, tarballName } from './manifests.ts';
+import { npmInstall, output, ROOT } from './manifests.ts';
+import { prepared } from './prepared.ts';
 import type { Consumer } from './programs.ts';
 
 /** The optional peer dependencies of `bellwether`. */
-export const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'kysely'];
+const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'kysely'];
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {
@@ -28,6 +28,11 @@ export class EmptyProject {
     this.write('package.json', JSON.stringify(manifest));
   }
 
+  /** The installed command `bellwether`. */
+  get command(): string {
+    return join(this.directory, 'node_modules', '.bin', 'bellwether');
+  }
+
   write(name: string, content: string): void {
     writeFileSync(join(this.directory, name), content);
   }
@@ -37,8 +42,8 @@ export class EmptyProject {
   }
 
   /** Copies what npm has installed from the tarball of `bellwether`, or from all tarballs. */
-  copyInstalled(which: 'bellwether' | 'all'): void {
-    const from = join(inject('prepared')[which], 'node_modules');
+  async copyInstalled(which: 'bellwether' | 'all'): Promise<void> {
+    const from = join(await prepared(which), 'node_modules');
     cpSync(from, join(this.directory, 'node_modules'), { recursive: true, verbatimSymlinks: true });
   }
 
@@ -47,7 +52,7 @@ export class EmptyProject {
    *
    * @param place that project's directory
    */
-  link(name: string, place = inject('prepared').tools): void {
+  link(name: string, place: string): void {
     const link = join(this.directory, 'node_modules', name);
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(join(place, 'node_modules', name), link);
@@ -56,7 +61,8 @@ export class EmptyProject {
   /** Links the checkout's copies. It has no better-sqlite3 if Node.js has a driver itself. */
   linkPeers(names: readonly string[] = SQLITE_PEERS): void {
     for (const name of names) {
-      if (existsSync(join(ROOT, 'node_modules', name))) this.link(name, ROOT);
+      const isIn = (place: string): boolean => existsSync(join(place, 'node_modules', name));
+      if (isIn(ROOT) && !isIn(this.directory)) this.link(name, ROOT);
     }
   }
 
@@ -100,7 +106,3 @@ export class EmptyProject {
     rmSync(this.directory, { recursive: true, force: true });
   }
 }
-
-/** What `npm pack` has made of a package before the tests began. */
-export const tarballOf = (name: string): string =>
-  join(inject('prepared').tarballs, tarballName(name));

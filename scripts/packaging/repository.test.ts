@@ -1,12 +1,10 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { bundleWithRolldown } from './bundlers.ts';
+import { afterAll, beforeAll, describe } from 'vitest';
+import { testContents, testFailovers, testPrograms } from './installed.ts';
 import { output, ROOT, tarballName } from './manifests.ts';
-import { blocksOf, expectClientPagesToRun, expectImportsToResolve, USER_PAGES } from './pages.ts';
-import { PROGRAMS, TYPED_WITHOUT_SIMULATOR, CONSUMERS, withBellwetherAlone } from './programs.ts';
+import { blocksOf } from './pages.ts';
 import { EmptyProject } from './project.ts';
-import { freePort, serve } from './servers.ts';
 
 const repository = new EmptyProject({});
 
@@ -57,42 +55,9 @@ describe.each([
   beforeAll(() => install(project.directory));
   afterAll(() => project.remove());
 
-  it('is the command', async () => {
-    expect(await project.npx('bellwether', '--version')).toMatch(/^0\.3\.0/);
-    expect(await output('npm', ['ls', '--all'], project.directory)).not.toContain('UNMET');
-  });
-
-  it('is the library, with types', async () => {
-    project.write('embedded.mjs', PROGRAMS['embedded.mjs']);
-    expect(await project.run('embedded.mjs')).toBe('42 42\n');
-    for (const consumer of CONSUMERS.filter(({ checks }) => checks === 'all')) {
-      project.write(consumer.file, withBellwetherAlone(TYPED_WITHOUT_SIMULATOR));
-      await project.compile(consumer, ROOT);
-    }
-  });
-
-  it('has the CommonJS build, and can be bundled', async () => {
-    project.write('embedded.cjs', PROGRAMS['embedded.cjs']);
-    const args = ['--no-experimental-require-module', 'embedded.cjs'];
-    expect(await output(process.execPath, args, project.directory)).toBe('42 42\n');
-    const elsewhere = new EmptyProject();
-    onTestFinished(() => elsewhere.remove());
-    project.write('embedded.mjs', PROGRAMS['embedded.mjs']);
-    const file = join(elsewhere.directory, 'bundle.mjs');
-    await bundleWithRolldown(project, { entry: 'embedded.mjs', format: 'esm', file });
-    expect(await elsewhere.run('bundle.mjs')).toBe('42 42\n');
-  });
-
-  it('has everything that the pages import', async () => {
-    project.linkPeers();
-    await expectImportsToResolve(project, USER_PAGES);
-  });
-
-  it('runs the programs of client.md and recipes.md', async () => {
-    const port = await freePort();
-    project.write('node.yaml', JSON.stringify({ nodeId: 1, dataDir: 'data', client: { port } }));
-    const command = join(project.directory, 'node_modules', '.bin', 'bellwether');
-    await serve(command, ['serve', 'node.yaml'], project.directory, /serving=true/);
-    await expectClientPagesToRun(project, `127.0.0.1:${port}`);
-  });
+  describe('its contents', () => testContents(project));
+  describe("in a user's program", () => testPrograms(project));
+  // tarball.test.ts does the same with a tarball.
+  if (install === installByUrl)
+    describe('through a killed leader and a restart', () => testFailovers(project));
 });

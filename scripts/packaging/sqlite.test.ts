@@ -1,15 +1,16 @@
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
 import { output, ROOT } from './manifests.ts';
 import { CONSUMERS } from './programs.ts';
-import { EmptyProject, SQLITE_PEERS, tarballOf } from './project.ts';
+import { prepared, tarballOf } from './prepared.ts';
+import { EmptyProject } from './project.ts';
 
 const PROGRAM = readFileSync(new URL('testdata/sqlite/main.ts', import.meta.url), 'utf8');
 const PRINTED = '1,2,3 SQLITE_CONSTRAINT_UNIQUE numbers\n';
-const { tools, bellwether } = inject('prepared');
 
+const tools = await prepared('tools');
 const project = new EmptyProject();
 
 function newProject(): EmptyProject {
@@ -19,9 +20,9 @@ function newProject(): EmptyProject {
 }
 
 beforeAll(async () => {
-  project.copyInstalled('bellwether');
+  await project.copyInstalled('bellwether');
   project.linkPeers();
-  for (const name of ['esbuild', 'webpack']) project.link(name);
+  for (const name of ['esbuild', 'webpack']) project.link(name, tools);
   project.write('main.ts', PROGRAM);
   const esbuild = join(tools, 'node_modules', '.bin', 'esbuild');
   for (const [format, file] of Object.entries({ esm: 'main.mjs', cjs: 'main.cjs' })) {
@@ -36,12 +37,6 @@ beforeAll(async () => {
 afterAll(() => project.remove());
 
 const compiled = (): string => readFileSync(join(project.directory, 'main.mjs'), 'utf8');
-
-it('installing bellwether installs none of the optional peers', () => {
-  for (const modules of ['node_modules', 'node_modules/bellwether/node_modules']) {
-    expect(SQLITE_PEERS.filter((name) => existsSync(join(bellwether, modules, name)))).toEqual([]);
-  }
-});
 
 it.each([
   ['import', ['main.mjs']],
@@ -94,17 +89,4 @@ it('finds its peers under pnpm, and works with the newest Kysely and Node.js', a
   expect(await user.run('main.mjs', join(bin, 'node'))).toBe(PRINTED);
   user.write('main.mts', PROGRAM);
   await user.compile({ ...CONSUMERS[0]!, file: 'main.mts', checks: 'own' }, ROOT);
-});
-
-it('the library and the command work without the SQLite package', async () => {
-  const without = newProject();
-  without.copyInstalled('bellwether');
-  const home = join(without.directory, 'node_modules', 'bellwether');
-  rmSync(join(home, 'node_modules', '@bellwether', 'sqlite'), { recursive: true });
-  without.write('main.mjs', "console.log(typeof (await import('bellwether')).joinCluster)");
-  expect(await without.run('main.mjs')).toBe('function\n');
-  const bundle = join(home, 'bundle');
-  const loadsDriver = (name: string): boolean =>
-    /(node:|better-)sqlite/.test(readFileSync(join(bundle, name), 'utf8'));
-  expect(readdirSync(bundle).filter(loadsDriver)).toEqual([]);
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { output, ROOT } from './manifests.ts';
 import { blocksOf } from './pages.ts';
+import { prepared } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 
 /** The runners' default of 5 s is too short for a busy machine. */
@@ -71,12 +72,13 @@ await server.killLeader();
 await server.stop();
 if (JSON.stringify(listeners()) !== before) console.log('listeners were added:', listeners());`;
 
+const tools = await prepared('tools');
 const project = new EmptyProject();
 const { directory } = project;
 
-beforeAll(() => {
-  project.copyInstalled('bellwether');
-  project.link('jest');
+beforeAll(async () => {
+  await project.copyInstalled('bellwether');
+  project.link('jest', tools);
   project.link('vitest', ROOT);
   const accounts = blocksOf('docs/guides/embedding.md', 'js').filter((code) =>
     code.startsWith('// accounts.js\n'),

@@ -5,10 +5,11 @@ import { App, BUNDLED_RESULT, SCENARIO_RESULT } from './app.ts';
 import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
 import { output } from './manifests.ts';
 import { blocksOf } from './pages.ts';
+import { prepared } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 import { freePort, serve } from './servers.ts';
 
-const app = new App();
+const app = new App(await prepared('tools'));
 
 beforeAll(() => app.setUp());
 afterAll(() => app.tearDown());
