@@ -91,11 +91,11 @@ describe.concurrent('a database keeps its rows', { timeout: 120_000 }, () => {
     await expect(ClusterHost.start({ ...FIXED, dataDir })).rejects.toThrow(`${from} belongs to`);
 
     const fixed = setUp(test);
-    await recoverDatabase({ from, to: fixed.dataDir, clusterId: 'bellwether-sqlite' });
+    await recoverDatabase({ from: [from], to: fixed.dataDir, clusterId: 'bellwether-sqlite' });
     expect(await fixed.visit(FIXED)).toBe(2);
     const clusterId = 'bellwether-sqlite.restored';
     await expect(fixed.visit(options)).rejects.toThrow(clusterId);
-    await recoverDatabase({ from: fixed.dataDir, inPlace: true, clusterId });
+    await recoverDatabase({ from: [fixed.dataDir], inPlace: true, clusterId });
     expect(await fixed.visit(options)).toBe(3);
   });
 

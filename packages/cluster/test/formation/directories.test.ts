@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { lockFile, RealFileSystem, writeIdentity } from '@bellwether/storage';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { checkFixedDirectory } from '../../src/formation/data-ownership.ts';
 import { ReplicaDirectories } from '../../src/formation/replica-directories.ts';
 import { temporaryDirectory } from '../support.ts';
@@ -88,6 +88,14 @@ describe('replicas that share a dataDir', () => {
     const { start } = dataDirWith({ '.': {}, 7400: {}, 9002: {} });
     const folders = await Promise.all([11, 12, 13, 14, 15].map((id) => start({}, recordOf(id))));
     expect(folders.sort()).toEqual(['.', '7400', '7402', '7404', '9002']);
+  });
+
+  it('exclude each other with lock files where there are no abstract sockets', async () => {
+    const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+    onTestFinished(() => platform.mockRestore());
+    const { at, start } = dataDirWith({ 7400: {} });
+    expect([await start(), await start()]).toEqual(['7400', '7402']);
+    expect(readdirSync(at('7400'))).toContain('.replica.lock');
   });
 
   it('never create two clusters', async () => {

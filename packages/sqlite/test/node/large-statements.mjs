@@ -39,6 +39,6 @@ await db.get('PRAGMA integrity_check');
 const directory = openConnection(':memory:').query('PRAGMA temp_store_directory')[0]?.[0] ?? '';
 await countAndClose(db);
 
-await recoverDatabase({ from: at("it's data"), to: at('recovered') });
+await recoverDatabase({ from: [at("it's data")], to: at('recovered') });
 await countAndClose(await openDatabase({ dataDir: at('recovered') }));
 console.log(JSON.stringify({ directory, rows }));

@@ -1,12 +1,13 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { provideTemporaryFiles } from '../../src/files/temporary-files.ts';
 import { execFile as execSql, queryFile, temporaryDirectory } from './support.ts';
 
-const PROGRAM = join(import.meta.dirname, 'large-statements.mjs');
+const PROGRAM = fileURLToPath(new URL('large-statements.mjs', import.meta.url));
 const NAMESPACE = ['--map-root-user', '--mount'];
 const canMount = spawnSync('unshare', [...NAMESPACE, 'mount', '--rbind', '/', '/']).status === 0;
 
@@ -40,6 +41,15 @@ describe("SQLite's temporary files", { timeout: 120_000 }, () => {
       directory: expect.stringContaining(`${places.VOLUME}/it's data/`) as string,
       rows: [1000, 1000, 1000],
     });
+  });
+
+  it("stay in the system's directory if that is on the same disk", (test) => {
+    const data = temporaryDirectory();
+    const system = statSync(process.env['TMPDIR'] ?? '/var/tmp', { throwIfNoEntry: false });
+    test.skip(system?.dev !== statSync(data).dev, '/var/tmp is on another disk');
+    execSql(':memory:', "PRAGMA temp_store_directory = ''");
+    test.onTestFinished(provideTemporaryFiles(join(data, 'default')));
+    expect(queryFile(':memory:', 'PRAGMA temp_store_directory')).toEqual([]);
   });
 
   it('stay in the directory that the program has chosen', (test) => {
