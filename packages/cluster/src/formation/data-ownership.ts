@@ -11,6 +11,8 @@ export interface DataOwner {
   readonly name: string;
   /** `joinCluster`; a durable state machine, such as a database; any other. */
   readonly product: 'app' | 'durable' | 'other';
+  /** True if several replicas of one cluster may be given this `dataDir`. */
+  readonly isShared?: boolean;
 }
 
 type Replicas = readonly StoredReplica[];
@@ -64,17 +66,20 @@ export function rivalsText({ dataDir, name }: DataOwner, replicas: Replicas): st
 
 /**
  * For a node that has no data. Data under another name may be its own from before a renaming,
- * unless another product wrote it, this process uses it, or its first start has not completed.
+ * unless another product wrote it, this process uses it in a shared `dataDir`, or its first start
+ * has not completed.
  *
  * @throws ClusterError DATA_DIR_FAILED
  */
-export function checkNotRenamed({ name, product }: DataOwner, others: Replicas): void {
+export function checkNotRenamed({ name, product, isShared }: DataOwner, others: Replicas): void {
+  const isSharedByProgram = ({ path, number }: StoredReplica): boolean =>
+    (isShared === true || number !== undefined) && lockHolder(path) === process.pid;
   const isUnrelated = ({ clusterId }: StoredReplica): boolean => {
     const cluster = others.filter((it) => it.clusterId === clusterId);
     if (cluster.some(({ isRestored }) => isRestored)) return false;
     return (
       product === (cluster.some((it) => it.hasStateFolders) ? 'app' : 'durable') ||
-      cluster.some(({ path }) => lockHolder(path) === process.pid) ||
+      cluster.some(isSharedByProgram) ||
       cluster.every(({ record }) => record?.start === 'founds')
     );
   };

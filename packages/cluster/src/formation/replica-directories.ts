@@ -24,8 +24,6 @@ export interface ReplicaDirectory {
 }
 
 interface DirectoriesOptions extends DataOwner {
-  /** True if several replicas of one cluster may be given this `dataDir`. */
-  readonly isShared: boolean;
   /** True if the replica answers at its folder's port. */
   readonly answers: (replica: StoredReplica) => Promise<boolean>;
   readonly onWarning: (text: string) => void;
