@@ -32,7 +32,8 @@ class Counter {
 const isLeader = ({ leadership }) => leadership.role === 'leader';
 
 async function startApp() {
-  const app = await joinCluster(settings);
+  // A busy machine must not end a session, which would leave an addition indeterminate.
+  const app = await joinCluster({ ...settings, sessionTimeoutMs: 30_000 });
   const server = createServer(app.handler).listen(0, '127.0.0.1');
   await once(server, 'listening');
   return {

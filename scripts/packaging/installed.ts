@@ -1,7 +1,7 @@
 /* The tests that hold for `bellwether` however it was installed. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkPageLinks } from '../links.ts';
 import { bundleWithRolldown } from './bundlers.ts';
 import { expectReplicasToSurvive, expectServersToSurvive, prepareFailovers } from './failover.ts';
@@ -121,8 +121,10 @@ export function testFailovers(project: EmptyProject): void {
 
   it('three servers', (context) => expectServersToSurvive(project, context));
 
-  it.runIf(process.platform === 'linux').concurrent.for(['app', 'group', 'sqlite', 'sqlite-group'])(
-    'three replicas (%s)',
-    (kind, context) => expectReplicasToSurvive(project, context, kind),
-  );
+  const isLinux = process.platform === 'linux';
+  describe.runIf(isLinux)('three replicas', () => {
+    it.concurrent.for(['app', 'group', 'sqlite', 'sqlite-group'])('%s', (kind, context) =>
+      expectReplicasToSurvive(project, context, kind),
+    );
+  });
 }
