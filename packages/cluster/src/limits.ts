@@ -177,6 +177,8 @@ export const LIMITS = {
    * the CPU to elect a leader.
    */
   consensusLostMs: 25,
+  /** The longest further wait for its exit code or signal, which the report names. */
+  consensusExitMsMax: 1_000,
   /** Minimum read buffer for the channel between a node's two processes. */
   channelReadBytes: 256 * KIB,
   /**

@@ -1,4 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { LIMITS } from '../limits.ts';
@@ -51,6 +52,14 @@ export class ConsensusChild {
   get stream(): Socket | undefined {
     return (this.#child.stdio as ChildProcess['stdio'] | undefined)?.[SERVICE_FD] as unknown as
       Socket | undefined;
+  }
+
+  /** Its channel closes before its exit is reported. Resolves with `ending`, or after a limit. */
+  async waitForEnding(): Promise<string | undefined> {
+    const signal = AbortSignal.timeout(LIMITS.consensusExitMsMax);
+    if (this.#ending === undefined)
+      await once(this.#child, 'exit', { signal }).catch(() => undefined);
+    return this.#ending;
   }
 
   kill(): void {

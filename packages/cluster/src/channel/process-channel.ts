@@ -4,7 +4,7 @@ import { afterInput } from '../transport/input.ts';
 import { readToService, writeToConsensus } from './channel-frames.ts';
 import type { Begin } from './channel-frames.ts';
 import { ChannelSocket } from './channel-socket.ts';
-import { takeConsensusChild } from './consensus-child.ts';
+import { takeConsensusChild, type ConsensusChild } from './consensus-child.ts';
 import { EarlyRestore } from './early-restore.ts';
 import { EventLoop } from './event-loop.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
@@ -33,7 +33,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
 
   open(handlers: ChannelHandlers): void {
     const child = takeConsensusChild();
-    const onLost = (): void => this.#onLost(handlers, child.ending);
+    const onLost = (): void => void this.#onLost(handlers, child);
     const stopShrinking = shrinkWhenIdle();
     const onClose = (): void => {
       stopShrinking();
@@ -106,9 +106,9 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     this.#pace.onAsked(() => handlers.onMessage({ type: 'nextSnapshotChunk' }));
   }
 
-  /** @param ending describes the process's exit, if known */
-  #onLost(handlers: ChannelHandlers, ending = 'is gone'): void {
+  async #onLost(handlers: ChannelHandlers, child: ConsensusChild): Promise<void> {
     if (this.#hasStopped || this.#isTerminated) return handlers.onExit();
+    const ending = (await child.waitForEnding()) ?? 'is gone';
     const text = `the node's consensus process ${ending}`;
     handlers.onError(new ClusterError('CONSENSUS_FAILED', text));
   }
