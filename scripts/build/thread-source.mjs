@@ -31,10 +31,15 @@ function startThread(options) {
   return new Worker(SOURCE, { ...options, eval: true });
 }
 `;
-  for (const directory of [dirname(CLUSTER_THREAD), BUNDLE])
-    mkdirSync(directory, { recursive: true });
-  writeFileSync(CLUSTER_THREAD, `${code}export { startThread };\n`);
-  // As CommonJS, one copy serves both module formats.
+  for (const file of [CLUSTER_THREAD, join(BUNDLE, 'start-thread.js')]) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(
+      file,
+      `${code}export { startThread };
+`,
+    );
+  }
+  // Rollup reads only ES modules, and Jest only CommonJS.
   writeFileSync(join(BUNDLE, 'start-thread.cjs'), `${code}exports.startThread = startThread;\n`);
   writeFileSync(join(BUNDLE, 'start-thread-on-demand.js'), ON_DEMAND);
 }

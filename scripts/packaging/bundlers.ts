@@ -22,7 +22,10 @@ export async function bundleWithRolldown(project: EmptyProject, bundle: Bundle):
     checks: { pluginTimings: false },
     onLog: (_level, { message }) => void warnings.push(message),
   });
-  await built.write({ file, format, minify: true });
+  const { output: chunks } = await built.write({ file, format, minify: true });
+  // Rollup could not read these without a plugin.
+  const commonJs = chunks[0].moduleIds.filter((id) => /node_modules.bellwether.*\.cjs$/.test(id));
+  expect(commonJs).toEqual([]);
   expect(warnings).toEqual([]);
 }
 
