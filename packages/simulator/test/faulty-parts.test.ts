@@ -1,5 +1,6 @@
 /*
  * Injects deliberate bugs between a node and its environment, to prove that the checks detect them.
+ * seeds-3.test.ts and seeds-5.test.ts are the control, without bugs.
  */
 import type { PeerMessage, Transport } from '@bellwether/cluster/internal';
 import { ConsensusDriver } from '@bellwether/cluster/internal';
@@ -13,9 +14,14 @@ import { Register, registerApplication, runSeed as simulate, Violation } from '.
 
 const SEEDS_MAX = 40;
 
-/** Runs seeds until one fails, and returns the check that failed. */
-function caughtBy(options: Omit<SimulationOptions, 'seed'>): string {
-  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+/**
+ * Runs seeds until one fails, and returns the check that failed.
+ *
+ * @param firstSeed one that is likely to show a rare bug; the others follow if it does not
+ */
+function caughtBy(options: Omit<SimulationOptions, 'seed'>, firstSeed = 1): string {
+  const seeds = Array.from({ length: SEEDS_MAX }, (_, at) => at + 1);
+  for (const seed of new Set([firstSeed, ...seeds])) {
     const { failure } = simulate({ safetyMs: 4000, ...options, seed });
     if (failure === undefined) continue;
     const { error } = failure;
@@ -95,7 +101,7 @@ describe('a simulated cluster detects', { timeout: 120_000 }, () => {
   });
 
   it('a disk that lies about its flushes', () => {
-    const caught = caughtBy({ experiments: { fileSystem: lyingDisk } });
+    const caught = caughtBy({ experiments: { fileSystem: lyingDisk } }, 4);
     expect(caught).toMatch(/persistedBeforeSent|is damaged at offset/);
   });
 
@@ -135,7 +141,7 @@ describe('a simulated cluster detects', { timeout: 120_000 }, () => {
       if (isVote && state.role === 'follower') state.vote = 0;
       step.call(this, message);
     });
-    const caught = caughtBy({ nodes: 5, safetyMs: 6000 });
+    const caught = caughtBy({ nodes: 5, safetyMs: 6000 }, 23);
     expect(caught).toMatch(/electionSafety|persistedBeforeSent|one vote in a term/);
   });
 
@@ -156,9 +162,5 @@ describe('a simulated cluster detects', { timeout: 120_000 }, () => {
       ++services % 3 === 0 ? new WrongRegister() : new Register();
     const application = registerApplication(createService);
     expect(caughtBy({ application, conditions: IDEAL_CONDITIONS })).toBe('replicasAgree');
-  });
-
-  it('no violation in a correct cluster', () => {
-    expect(caughtBy({})).toBe(`nothing, in ${SEEDS_MAX} seeds`);
   });
 });

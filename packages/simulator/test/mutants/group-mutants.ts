@@ -52,7 +52,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     patch(
       `${HOST}/group-transport.ts`,
       'const ledTerm = this.#ledTerm();',
-      'const ledTerm = this.#ledTerm() || (this.#toldTerm ?? 0);',
+      'const ledTerm = this.#ledTerm() || (this.#announcedTerm ?? 0);',
     ),
   ),
   ofGroups(

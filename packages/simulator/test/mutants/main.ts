@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { CANARY, HARMLESS, MUTANTS } from './catalogue.ts';
+import { recordSeed, seedsFor } from './known-seeds.ts';
 import type { Mutant } from './mutant.ts';
 import { type Catch, type Verdict, Workbench } from './workbench.ts';
 
@@ -10,15 +11,18 @@ const USAGE = `Puts known bugs into a copy of the packages, one at a time, and l
   npm run proof -- mutants --only NAME[,NAME...]
 
   --only NAMES     test only these bugs
+  --shard K/N      test the canary and every Nth bug, starting with the Kth
   --seeds N        run at most N seeds per bug, instead of the bug's own limit
   --rate N         run N seeds per bug, and report how many reveal it
   --faults NAMES   with --rate: inject only these faults
   --jobs N         bugs to test in parallel (default: the number of cores)
   --list           list the bugs
 
+REWRITE=1 records the seed that reveals each bug, which later runs try first.
 Exits with 1 if a bug or the canary survives, or if a harmless variant fails.`;
 
 const PROGRESS_INTERVAL_MS = 10_000;
+const REWRITES = process.env['REWRITE'] === '1';
 
 interface Row {
   readonly mutant: Mutant;
@@ -51,7 +55,7 @@ function lineOf(row: Row): string {
 function outcomeOf({ mutant, verdict }: Row): string {
   switch (verdict.kind) {
     case 'caught':
-      return verdict.by;
+      return `${verdict.by} at seed ${verdict.seed}`;
     case 'stuck':
       return 'NOT CAUGHT: a seed does not terminate';
     case 'unbuilt':
@@ -68,7 +72,7 @@ function rateLine({ name }: Mutant, seeds: number, found: readonly Catch[]): str
   const counts = new Map<string, number>();
   for (const { by } of found) counts.set(by, (counts.get(by) ?? 0) + 1);
   const by = [...counts].map(([what, count]) => `${what} ${count}`).join(', ');
-  const first = found[0] === undefined ? '' : `, first ${found[0].seed}`;
+  const first = found.length === 0 ? '' : `, first ${Math.min(...found.map(({ seed }) => seed))}`;
   return `  ${name.padEnd(34)} ${found.length}/${seeds}${first}: ${by}`;
 }
 
@@ -98,10 +102,10 @@ async function tryOne(workbench: Workbench, mutant: Mutant, seedsMax: number): P
   if (why !== undefined) {
     return { mutant, verdict: { kind: 'unbuilt', seeds: 0, why }, seconds: secondsNow() };
   }
-  const verdict = await workbench.run(mutant, seedsMax, (seed) => {
+  const verdict = await workbench.run(mutant, seedsFor(mutant.name, seedsMax), (count) => {
     if (performance.now() - toldMs < PROGRESS_INTERVAL_MS) return;
     toldMs = performance.now();
-    process.stderr.write(`  ${mutant.name}: ${seed} seeds have passed\n`);
+    process.stderr.write(`  ${mutant.name}: ${count} seeds have passed\n`);
   });
   return { mutant, verdict, seconds: secondsNow() };
 }
@@ -126,6 +130,7 @@ async function tryAll(
   await forEach(mutants, jobs, async (workbench, mutant) => {
     const row = await tryOne(workbench, mutant, seeds ?? mutant.seedsMax);
     rows.push(row);
+    if (REWRITES && row.verdict.kind === 'caught') recordSeed(mutant.name, row.verdict.seed);
     say(lineOf(row));
   });
   const wrong = rows.filter((row) => !isRight(row));
@@ -141,7 +146,9 @@ async function rateAll(
 ): Promise<number> {
   await forEach(mutants, jobs, async (workbench, mutant) => {
     await workbench.build(mutant);
-    say(rateLine(mutant, seeds, await workbench.runAll(mutant, seeds, faults)));
+    say(
+      rateLine(mutant, seeds, await workbench.runAll(mutant, seedsFor(mutant.name, seeds), faults)),
+    );
   });
   return 0;
 }
@@ -156,6 +163,12 @@ function chosen(only: string | undefined): readonly Mutant[] {
   });
 }
 
+function shardOf(mutants: readonly Mutant[], shard: string): readonly Mutant[] {
+  const [, position = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(shard)?.map(Number) ?? [];
+  if (position < 1 || position > count) throw new Error(`--shard ${shard}: give K/N, such as 2/8`);
+  return mutants.filter((mutant, at) => mutant === CANARY || at % count === position - 1);
+}
+
 const numberOf = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : Number(text);
 
@@ -164,6 +177,7 @@ async function main(args: readonly string[]): Promise<number> {
     args: [...args],
     options: {
       only: { type: 'string' },
+      shard: { type: 'string', default: '1/1' },
       seeds: { type: 'string' },
       rate: { type: 'string' },
       faults: { type: 'string' },
@@ -172,7 +186,7 @@ async function main(args: readonly string[]): Promise<number> {
       help: { type: 'boolean' },
     },
   });
-  const mutants = chosen(values.only);
+  const mutants = shardOf(chosen(values.only), values.shard);
   const jobs = numberOf(values.jobs) ?? availableParallelism();
   const seeds = numberOf(values.rate);
   const faults = values.faults?.split(',');

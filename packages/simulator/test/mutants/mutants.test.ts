@@ -1,7 +1,7 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { CANARY, HARMLESS, MUTANTS } from './catalogue.ts';
-import type { Mutant } from './mutant.ts';
-import { originalSource, patchedSources, type Verdict, Workbench } from './workbench.ts';
+import { seedsFor } from './known-seeds.ts';
+import { originalSource, patchedSources } from './workbench.ts';
 
 const ALL = [CANARY, ...HARMLESS, ...MUTANTS];
 
@@ -21,27 +21,7 @@ describe('the catalogue of bugs', () => {
   );
 });
 
-describe('the bench', { timeout: 120_000 }, () => {
-  // Shared, as in a real run: each mutant replaces the previous one.
-  let workbench: Workbench;
-  beforeAll(() => void (workbench = new Workbench()), 120_000);
-  afterAll(() => workbench.remove());
-
-  async function tryMutant(mutant: Mutant, seedsMax = mutant.seedsMax): Promise<Verdict> {
-    await workbench.build(mutant);
-    return workbench.run(mutant, seedsMax, () => {});
-  }
-
-  it('finds the canary with the first seed', async () => {
-    expect(await tryMutant(CANARY)).toMatchObject({ kind: 'caught', seeds: 1 });
-  });
-
-  it('finds nothing where nothing is wrong', async () => {
-    expect(await tryMutant(HARMLESS[0]!, 3)).toEqual({ kind: 'survived', seeds: 3 });
-  });
-
-  it('finds a segment whose name is not flushed, which takes some seeds', async () => {
-    const mutant = MUTANTS.find(({ name }) => name === 'segment-name-not-flushed')!;
-    expect(await tryMutant(mutant)).toMatchObject({ kind: 'caught' });
-  });
+it('a known seed changes the order of the seeds, but not their range', () => {
+  for (const { name } of ALL) expect(seedsFor(name, 3).sort((a, b) => a - b)).toEqual([1, 2, 3]);
+  expect(MUTANTS.some(({ name, seedsMax }) => seedsFor(name, seedsMax)[0] !== 1)).toBe(true);
 });

@@ -29,7 +29,7 @@ function nameOf(error: Error): string {
 
 /** The runner's input, passed as JSON. */
 export interface Task {
-  readonly seedsMax: number;
+  readonly seeds: readonly number[];
   readonly application: ApplicationName;
   readonly until: 'first' | 'all';
   /** Names of the enabled faults. Default: all. */
@@ -48,7 +48,7 @@ function runOne(seed: number, task: Task): Report {
 }
 
 function run(task: Task): void {
-  for (let seed = 1; seed <= task.seedsMax; seed++) {
+  for (const seed of task.seeds) {
     const report = runOne(seed, task);
     writeSync(1, `${JSON.stringify(report)}\n`);
     if (report.kind === 'caught' && task.until === 'first') return;

@@ -9,15 +9,15 @@ import { promisify } from 'node:util';
 import { applyPatch, type Mutant } from './mutant.ts';
 import type { Report, Task } from './runner.ts';
 
-const ROOT = rootAbove(dirname(fileURLToPath(import.meta.url)));
+export const ROOT = rootAbove(dirname(fileURLToPath(import.meta.url)));
 const RUNNER = join(ROOT, 'packages/simulator/test/mutants/runner.ts');
 const COPIED = new Set(['src', 'dist', 'package.json']);
 /** A seed takes a fraction of a second; one that takes this long is in an endless loop. */
 const SEED_SECONDS_MAX = 300;
 
-/** The result of testing a mutant. */
+/** The result of testing a mutant, and the number of seeds that it took. */
 export type Verdict =
-  | { readonly kind: 'caught'; readonly seeds: number; readonly by: string; readonly why: string }
+  | (Catch & { readonly seeds: number })
   | { readonly kind: 'survived'; readonly seeds: number }
   | { readonly kind: 'stuck'; readonly seeds: number };
 
@@ -85,33 +85,33 @@ export class Workbench {
     }
   }
 
-  /** Runs seeds until one reveals the bug. `onSeed` is called for each seed that passes. */
+  /** Runs seeds until one reveals the bug. `onPassed` is called after each that does not. */
   async run(
     { application = 'register', faults }: Mutant,
-    seedsMax: number,
-    onSeed: (seed: number) => void,
+    order: readonly number[],
+    onPassed: (count: number) => void,
   ): Promise<Verdict> {
-    const child = this.#spawn({ seedsMax, application, faults, until: 'first' });
+    const child = this.#spawn({ seeds: order, application, faults, until: 'first' });
     let seeds = 0;
     for await (const report of reportsOf(child)) {
       if (report === 'stuck') return { kind: 'stuck', seeds: seeds + 1 };
-      seeds = report.seed;
+      seeds += 1;
       if (report.kind === 'caught') return { ...report, seeds };
-      onSeed(seeds);
+      onPassed(seeds);
     }
-    if (seeds === seedsMax) return { kind: 'survived', seeds };
-    throw new Error(`the runner ended with ${child.exitCode} after seed ${seeds}`);
+    if (seeds === order.length) return { kind: 'survived', seeds };
+    throw new Error(`the runner ended with ${child.exitCode} after ${seeds} seeds`);
   }
 
   /** Runs all seeds, and returns those that revealed the bug. */
   async runAll(
     mutant: Mutant,
-    seedsMax: number,
+    seeds: readonly number[],
     faults = mutant.faults,
   ): Promise<readonly Catch[]> {
     const { application = 'register' } = mutant;
     const found: Catch[] = [];
-    const task = { seedsMax, application, until: 'all', faults } as const;
+    const task = { seeds, application, until: 'all', faults } as const;
     for await (const report of reportsOf(this.#spawn(task))) {
       if (report !== 'stuck' && report.kind === 'caught') found.push(report);
     }
