@@ -1,58 +1,70 @@
-import { defineConfig } from 'vitest/config';
-import { COMMON } from './vitest.common.config.ts';
+// `--mode` selects a suite of scripts/suites.ts. Without it, any test file can be named.
+import { defineConfig, type TestUserConfig } from 'vitest/config';
+import { findFiles, findSuites, ISOLATED, TESTS, without } from './scripts/suites.ts';
 
-const ALL = [
-  '{packages/*,bench,chaos,scripts,interop/crosscheck}/test/**/*.test.ts',
-  'examples/**/*.test.ts',
-];
+const ROOT = import.meta.dirname;
 
-/**
- * Test files share a process and its modules, because starting one and loading them takes longer
- * than most tests. These get a process each: they replace modules, or change or measure what belongs
- * to the whole process, such as its environment, timers, umask, threads or name cache.
- */
-export const ISOLATED = [
-  'chaos/test/mutants.test.ts',
-  'packages/basics/test/{names,timers}.test.ts',
-  'packages/bellwether/test/cli/{keys,server-option}.test.ts',
-  'packages/bellwether/test/condition/systemd.test.ts',
-  'packages/bellwether/test/config/secured-ensembles.test.ts',
-  'packages/bellwether/test/dev/screen.test.ts',
-  'packages/bellwether/test/{discovery,fuzz,node,testing}/*.test.ts',
-  'packages/bellwether/test/e2e/{private-files,security-matrix,tls}.test.ts',
-  'packages/bellwether/test/interop/{bad-links,containers,discovery}.test.ts',
-  'packages/bellwether/test/log/logger.test.ts',
-  'packages/bellwether/test/server/{failed-reports,report-costs}.test.ts',
-  'packages/client/test/{name-servers,node-runtime}.test.ts',
-  'packages/cluster/test/embedding/{divergence,failures,holds,leading}.test.ts',
-  'packages/cluster/test/embedding/{restart-by-name,snapshot-check,waiting}.test.ts',
-  'packages/cluster/test/{io-thread,news,snapshot-pace,tcp-transport}.test.ts',
-  'packages/coordination/test/{watch-cost,znodes-limit}.test.ts',
-  'packages/sqlite/test/node/checks.test.ts',
-  'packages/testbed/test/network.test.ts',
-];
+const COMMON: TestUserConfig = {
+  pool: 'forks',
+  testTimeout: 20_000,
+  hookTimeout: 20_000,
+  teardownTimeout: 5_000,
+  // The deadline only ends a wait that would never end; a busy machine can miss vitest's 1 s.
+  expect: { poll: { timeout: 15_000 } },
+  // Node.js loads and runs the built packages faster than vitest's own loader does.
+  server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
+};
 
-// vitest requires a default export.
-export default defineConfig({
-  test: {
+/** The suites that have a setup of their own. */
+const PROOFS: Readonly<Record<string, TestUserConfig>> = {
+  packages: {
+    maxWorkers: 2,
+    globalSetup: ['scripts/packaging/pack.ts'],
+    testTimeout: 120_000,
+    hookTimeout: 240_000,
+  },
+  browser: { maxWorkers: 1, hookTimeout: 40_000 },
+  deploy: {
+    maxWorkers: 1,
+    // Each step of a proof begins where the one before has ended.
+    bail: 1,
+    reporters: ['verbose'],
+    testTimeout: 400_000,
+    hookTimeout: 600_000,
+  },
+};
+
+function projectsFor(files: readonly string[], maxWorkers = 2): TestUserConfig {
+  const shared = without(files, findFiles(ROOT, ISOLATED));
+  const each: TestUserConfig = {
     ...COMMON,
     setupFiles: ['scripts/test/seed-properties.ts'],
+    // Tests provoke warnings on purpose. The events are still emitted.
+    execArgv: ['--no-warnings'],
     // Node.js parses that file at every start, which triples the cost of an empty process.
     env: { NODE_EXTRA_CA_CERTS: '' },
-    maxWorkers: 2,
-    testTimeout: 20_000,
-    hookTimeout: 20_000,
+  };
+  return {
+    maxWorkers,
+    globalSetup: ['scripts/test/use-bundle.ts'],
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'shared',
-          include: ALL,
-          exclude: [...ISOLATED, '**/node_modules/**'],
-          isolate: false,
-        },
-      },
-      { extends: true, test: { name: 'isolated', include: ISOLATED } },
+      { test: { ...each, name: 'shared', include: shared, isolate: false } },
+      { test: { ...each, name: 'isolated', include: without(files, shared) } },
     ],
-  },
+  };
+}
+
+// vitest requires a default export.
+export default defineConfig(({ mode }) => {
+  if (mode === 'test') return { test: { ...COMMON, ...projectsFor(findFiles(ROOT, TESTS)) } };
+  const suites = findSuites(ROOT);
+  const files = suites.get(mode);
+  if (files === undefined) {
+    throw new Error(`unknown suite "${mode}": choose one of ${[...suites.keys()].join(', ')}`);
+  }
+  // Integration tests wait for a third of their time, which a third worker fills on two cores.
+  const workers = mode === 'integration' ? 3 : 2;
+  const own =
+    mode in PROOFS ? { ...PROOFS[mode], include: [...files] } : projectsFor(files, workers);
+  return { test: { ...COMMON, reporters: ['./scripts/test/reporter.ts'], ...own } };
 });

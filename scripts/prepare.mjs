@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { updateBundle } from './build/index.mjs';
 import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
-import { provideSqliteDriver } from './sqlite-driver.mjs';
 
 const NODE_MIN = [20, 19];
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -32,7 +31,6 @@ try {
     build();
     buildPages();
   }
-  if (process.argv.includes('--sqlite')) provideSqliteDriver('quick');
   // Tests start hundreds of servers, so they use the bundle (BUILT_COMMAND in packages/testbed).
   if (process.argv.includes('--one-piece')) await updateBundle();
 } catch (error) {

@@ -1,8 +1,7 @@
 /*
- * Builds the image of deploy/Containerfile, and tests a failover among three containers. Needs
+ * Builds the image of deploy/Containerfile, and runs the tests that start it. Needs
  * Linux, root and Debian's buildah. Only the packages of a minimal Debian are fetched, by
- * mmdebstrap; BASE=IMAGE selects another base image with Node.js. Arguments go to vitest, to run
- * other tests of the image.
+ * mmdebstrap; BASE=IMAGE selects another base image with Node.js. Arguments go to vitest.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
@@ -55,8 +54,7 @@ try {
     CONTAINER_ROOT: run('buildah', 'mount', container),
     CONTAINER_VARIABLES: run('buildah', 'inspect', '--type', 'image', '--format', variables, IMAGE),
   };
-  const tests = process.argv.slice(2);
-  const args = ['vitest', 'run', ...(tests.length > 0 ? tests : ['interop/containers.test.ts'])];
+  const args = ['vitest', 'run', ...process.argv.slice(2)];
   process.exitCode =
     spawnSync('npx', args, { stdio: 'inherit', env: { ...env, ...given } }).status ?? 1;
 } finally {

@@ -1,5 +1,6 @@
 // Gives a checkout an SQLite driver where Node.js has none: `node scripts/sqlite-driver.mjs`, with
-// `--optimized` for benchmarks. Plain JavaScript, as prepare.mjs.
+// `--optimized` for benchmarks. With `--no-compile` it exits with 1 rather than compile one. Plain
+// JavaScript, as prepare.mjs.
 //
 // better-sqlite3 is a project of its own in sqlite-driver/, linked into node_modules. As a
 // devDependency it would be compiled whenever a user installs Bellwether from git, and again after
@@ -10,8 +11,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { install } from './install.mjs';
 
-const script = fileURLToPath(import.meta.url);
-const root = dirname(dirname(script));
+const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const project = join(root, 'scripts', 'sqlite-driver');
 const driver = join(project, 'node_modules', 'better-sqlite3');
 /** Says how the binding was built. A new installation removes it. */
@@ -72,13 +72,14 @@ function buildSqliteDriver(build) {
   if (isBuilt(build)) return true;
   rmSync(stamp, { force: true });
   const isPrebuilt = download();
+  if (!isPrebuilt && process.argv.includes('--no-compile')) process.exit(1);
   if (!isPrebuilt) compile(build);
   writeFileSync(stamp, stampOf(isPrebuilt ? 'optimized' : build));
   return true;
 }
 
 /** Builds the driver, and makes the checkout's packages resolve it. */
-export function provideSqliteDriver(build) {
+function provideSqliteDriver(build) {
   if (!buildSqliteDriver(build)) return;
   const link = join(root, 'node_modules', 'better-sqlite3');
   mkdirSync(dirname(link), { recursive: true });
@@ -86,8 +87,6 @@ export function provideSqliteDriver(build) {
   symlinkSync(relative(dirname(link), driver), link, 'junction');
 }
 
-if (process.argv[1] === script) {
-  const build = process.argv.includes('--optimized') ? 'optimized' : 'quick';
-  if (process.argv.includes('--no-link')) buildSqliteDriver(build);
-  else provideSqliteDriver(build);
-}
+const build = process.argv.includes('--optimized') ? 'optimized' : 'quick';
+if (process.argv.includes('--no-link')) buildSqliteDriver(build);
+else provideSqliteDriver(build);

@@ -5,6 +5,7 @@
  * @property {string} summary One line for the list of choices.
  * @property {readonly (readonly string[])[]} before Preparation; each step is arguments of `node`.
  * @property {readonly string[]} command Arguments of `node`; the user's arguments follow them.
+ * @property {{ suite: string, filters: readonly string[] }} [tests] The test files that it runs.
  */
 
 const INSTALL = ['scripts/prepare.mjs', '--install-only'];
@@ -12,18 +13,25 @@ const BUILD = ['scripts/prepare.mjs'];
 const BUNDLE = ['scripts/prepare.mjs', '--one-piece'];
 const SQLITE_DRIVER = ['scripts/sqlite-driver.mjs'];
 const INSTALL_PACKAGE = ['packages/testbed/dist/install-main.js'];
+const FOR_TESTS = [BUNDLE, SQLITE_DRIVER, INSTALL_PACKAGE];
+
+const VITEST = ['node_modules/vitest/vitest.mjs', 'run'];
+const VITEST_WITH_IMAGE = ['scripts/proof-container.mjs'];
 
 const compile = (project) => ['node_modules/typescript/bin/tsc', '-p', project];
 const testTools = (name) => compile(`packages/${name}/test/tsconfig.tools.json`);
-const vitest = (config) => [
-  'node_modules/vitest/vitest.mjs',
-  'run',
-  '--config',
-  `vitest.${config}.config.ts`,
-];
 
 /** @returns {Task} */
 const task = (summary, before, ...command) => ({ summary, before, command });
+
+/**
+ * Runs the files of a suite of scripts/suites.ts whose paths contain a filter, or all.
+ * @returns {Task}
+ */
+const tests = (summary, before, runner, suite, ...filters) => ({
+  ...task(summary, before, ...runner, '--mode', suite, ...filters),
+  tests: { suite, filters },
+});
 
 /** @type {Readonly<Record<string, Readonly<Record<string, Task>>>>} */
 const GROUPS = {
@@ -47,17 +55,26 @@ const GROUPS = {
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
   },
   proof: {
-    interop: task(
+    integration: tests(
+      'the tests that every CI run adds to npm test',
+      FOR_TESTS,
+      VITEST,
+      'integration',
+    ),
+    long: tests('the long tests, which CI runs in slices', FOR_TESTS, VITEST, 'long'),
+    interop: tests(
       'third-party clients and their test suites, where installed',
       [BUNDLE, INSTALL_PACKAGE],
-      ...vitest('interop'),
+      VITEST,
+      'interop',
     ),
-    packages: task(
+    packages: tests(
       'the installed package in empty projects, bundlers and frameworks',
       [BUILD, SQLITE_DRIVER],
-      ...vitest('packages'),
+      VITEST,
+      'packages',
     ),
-    browser: task('the dashboard and playground in Chromium', [BUILD], ...vitest('browser')),
+    browser: tests('the dashboard and playground in Chromium', [BUNDLE], VITEST, 'browser'),
     crosscheck: task(
       'the same random requests to Bellwether and ZooKeeper',
       [BUILD],
@@ -90,29 +107,32 @@ const GROUPS = {
       [BUILD, testTools('client')],
       'packages/client/test/dist/test/soak/main.js',
     ),
-    upgrade: task(
+    upgrade: tests(
       'a rolling upgrade from the previous commit, or from EARLIER',
       [BUNDLE],
-      ...vitest('deploy'),
+      VITEST,
+      'deploy',
       'two-versions',
     ),
-    lifecycle: task(
+    lifecycle: tests(
       'one cluster through upgrade, failures, resizing and restore (Linux, root)',
       [BUILD],
-      ...vitest('deploy'),
+      VITEST,
+      'deploy',
       'lifecycle',
     ),
-    container: task(
+    container: tests(
       'a failover among three containers (Linux, root, buildah)',
       [BUILD],
-      'scripts/proof-container.mjs',
+      VITEST_WITH_IMAGE,
+      'long',
+      'interop/containers',
     ),
-    chart: task(
+    chart: tests(
       'the Helm chart (.ci/deploy installs the tools)',
       [BUILD],
-      'scripts/proof-container.mjs',
-      '--config',
-      'vitest.deploy.config.ts',
+      VITEST_WITH_IMAGE,
+      'deploy',
       'deploy/chart-',
     ),
   },
@@ -139,6 +159,9 @@ const GROUPS = {
     ),
   },
 };
+
+/** @public For scripts/verify.ts. */
+export const PROOFS = GROUPS.proof;
 
 /**
  * The task that runs when no name is given.

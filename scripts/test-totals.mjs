@@ -1,8 +1,9 @@
 // Prints each failure with its message, then "N passed, N failed", from vitest's JSON reports, given
-// as the arguments. Exit code 0 only when at least one test ran and none failed. Plain JavaScript,
+// as the arguments. A file `*.cause` has the outcome of another step of CI, which counts as one test.
+// Exit code 0 only when at least one test ran and none failed. Plain JavaScript,
 // so that it works when nothing was built.
 import { readFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { basename, relative } from 'node:path';
 
 const FAILURES_SHOWN_MAX = 20;
 const MESSAGE_LINES_MAX = 12;
@@ -23,8 +24,16 @@ function failuresIn({ name, status, message, assertionResults }) {
   }));
 }
 
+function totalsOfStep(file) {
+  const message = readFileSync(file, 'utf8').trim();
+  const [passed, skipped] = ['passed', 'skipped'].map((word) => Number(message.startsWith(word)));
+  const failures = passed + skipped > 0 ? [] : [{ name: basename(file, '.cause'), message }];
+  return { passed, failures, skipped };
+}
+
 function totalsOf(file) {
   try {
+    if (file.endsWith('.cause')) return totalsOfStep(file);
     const report = JSON.parse(readFileSync(file, 'utf8'));
     return {
       passed: report.numPassedTests,

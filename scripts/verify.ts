@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { checkCiCoverage, type Inventory } from './ci-coverage.ts';
 import { checkCircles } from './circles.ts';
 import { checkLinks } from './links.ts';
 import { checkStructure } from './structure.ts';
@@ -19,6 +20,11 @@ interface Step {
 }
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
+
+// Plain JavaScript, which the compiler does not copy to dist/.
+const { PROOFS } = (await import(new URL('../tasks.mjs', import.meta.url).href)) as {
+  readonly PROOFS: Inventory['proofs'];
+};
 
 /** Runs a program from node_modules with this Node.js. */
 function tool(script: string, ...args: readonly string[]): () => Outcome {
@@ -80,6 +86,11 @@ const STEPS: readonly Step[] = [
     name: 'links of pages',
     advice: 'a page or a heading has moved',
     run: check(checkLinks),
+  },
+  {
+    name: 'tests in CI',
+    advice: 'see scripts/suites.ts and .ci/slices',
+    run: check(() => checkCiCoverage(root, PROOFS)),
   },
   {
     name: 'unused code',

@@ -17,7 +17,15 @@ describe('a suite', () => {
 it('passes', () => {});
 `;
 
-it("CI's summary shows the error of a hook inside a suite", () => {
+const SKIPPING = `
+describe.skip('a suite (skipped: no java (any version))', () => {
+  it('one', () => {});
+  it('two', () => {});
+});
+it('three', ({ skip }) => skip('it needs root'));
+`;
+
+it("the summaries show the reasons for skipped tests, and the error of a suite's hook", () => {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-totals-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const node = (script: string, ...args: readonly string[]) =>
@@ -26,16 +34,28 @@ it("CI's summary shows the error of a hook inside a suite", () => {
       encoding: 'utf8',
     });
   writeFileSync(join(directory, 'hook.test.mjs'), FAILING_HOOK);
+  writeFileSync(join(directory, 'skips.test.mjs'), SKIPPING);
 
-  const reporter = `--reporter=${join(ROOT, 'scripts', 'json-reporter.mjs')}`;
-  const options = ['--globals', reporter, '--outputFile.json=report.json'];
-  node('node_modules/vitest/vitest.mjs', 'run', ...options);
-  const { stdout, status } = node('scripts/test-totals.mjs', 'report.json');
+  const reporters = ['json-reporter.mjs', 'test/reporter.ts'].map(
+    (file) => `--reporter=${join(ROOT, 'scripts', file)}`,
+  );
+  const options = ['--globals', ...reporters, '--outputFile.json=report.json'];
+  const run = node('node_modules/vitest/vitest.mjs', 'run', ...options);
+  expect(run.stdout.match(/^skipped .*/gm)?.sort()).toEqual([
+    'skipped 1 in hook.test.mjs: after a failure',
+    'skipped 1 in skips.test.mjs: it needs root',
+    'skipped 2 in skips.test.mjs: no java (any version)',
+  ]);
+  writeFileSync(join(directory, 'a.cause'), 'passed\n');
+  writeFileSync(join(directory, 'b.cause'), 'timed out\n');
+  const { stdout, status } = node('scripts/test-totals.mjs', 'report.json', 'a.cause', 'b.cause');
 
   expect(stdout.split('\n')).toEqual([
     'FAILED hook.test.mjs',
     '  the cause of the failure',
-    '1 passed, 1 failed, 1 skipped',
+    'FAILED b',
+    '  timed out',
+    '2 passed, 2 failed, 4 skipped',
     '',
   ]);
   expect(status).toBe(1);

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { refusalAsPeer, type PeerRules } from '../src/transport/peer-identity.ts';
 
@@ -8,7 +8,7 @@ const BOTH = { extensions: ['extendedKeyUsage = serverAuth,clientAuth'] };
 const CLIENT = { onlyFor: 'clientAuth' };
 const MEMBERS = ['db1.example', 'db2.example', 'zk-0.zk.team1.svc', '10.0.0.1'];
 
-describe.skipIf(reason !== undefined)(`the certificate of a caller ${reason ?? ''}`, () => {
+describe.skipIf(reason !== undefined)(titled('the certificate of a caller', reason), () => {
   const authorities = new Map<string, CertificateAuthority>();
   function issue(hosts: readonly string[], terms: object = {}, by = 'company CA'): X509Certificate {
     if (!authorities.has(by)) authorities.set(by, new CertificateAuthority(by));

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { InstallSnapshot } from '@bellwether/raft';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SecurityOptions } from '../src/transport/peer-security.ts';
 import { SecureSockets, type SecureSocketError } from '../src/transport/secure-socket.ts';
@@ -117,36 +117,39 @@ describe('secure sockets', () => {
   });
 });
 
-describe.skipIf(whyNoCertificates() !== undefined)('secure sockets and certificates', () => {
-  const issue = (authority: CertificateAuthority, ca = [authority.certificate]) => ({
-    tls: { material: { ...authority.issue(['replica.example']), ca }, checkNames: false },
-  });
+describe.skipIf(whyNoCertificates() !== undefined)(
+  titled('secure sockets and certificates', whyNoCertificates()),
+  () => {
+    const issue = (authority: CertificateAuthority, ca = [authority.certificate]) => ({
+      tls: { material: { ...authority.issue(['replica.example']), ca }, checkNames: false },
+    });
 
-  it('refuse a server that presents a certificate instead of using the secret', async () => {
-    const own = new CertificateAuthority().issue([HOST]);
-    const port = await listen((socket) =>
-      socket.once('data', () => {
-        socket.pause().write(Uint8Array.of(0x53, 0));
-        new TLSSocket(socket, { isServer: true, ...own }).on('error', () => undefined);
-      }),
-    );
-    const connecting = new SecureSockets({ secrets: [OLD] }).connect(HOST, port);
-    await expect(connecting).rejects.toThrow('did not prove that it has the secret');
-  });
+    it('refuse a server that presents a certificate instead of using the secret', async () => {
+      const own = new CertificateAuthority().issue([HOST]);
+      const port = await listen((socket) =>
+        socket.once('data', () => {
+          socket.pause().write(Uint8Array.of(0x53, 0));
+          new TLSSocket(socket, { isServer: true, ...own }).on('error', () => undefined);
+        }),
+      );
+      const connecting = new SecureSockets({ secrets: [OLD] }).connect(HOST, port);
+      await expect(connecting).rejects.toThrow('did not prove that it has the secret');
+    });
 
-  it('accept one certificate for all nodes, and deny that of another CA', async () => {
-    const [ours, theirs] = [new CertificateAuthority(), new CertificateAuthority('another CA')];
-    const shared = issue(ours);
-    expect(await meet(shared, shared)).toEqual(['hello', 'hello']);
-    const stranger = issue(theirs, [ours.certificate, theirs.certificate]);
-    const denied = [
-      expect.stringMatching(/^denied: .*not signed by a CA/),
-      expect.stringMatching(/^denied/),
-    ];
-    expect(await meet(stranger, shared)).toEqual(denied);
-    expect(await meet(shared, stranger)).toEqual(denied);
-  });
-});
+    it('accept one certificate for all nodes, and deny that of another CA', async () => {
+      const [ours, theirs] = [new CertificateAuthority(), new CertificateAuthority('another CA')];
+      const shared = issue(ours);
+      expect(await meet(shared, shared)).toEqual(['hello', 'hello']);
+      const stranger = issue(theirs, [ours.certificate, theirs.certificate]);
+      const denied = [
+        expect.stringMatching(/^denied: .*not signed by a CA/),
+        expect.stringMatching(/^denied/),
+      ];
+      expect(await meet(stranger, shared)).toEqual(denied);
+      expect(await meet(shared, stranger)).toEqual(denied);
+    });
+  },
+);
 
 describe('peers with a shared secret', () => {
   it('connect during a rotation, and stream snapshots', async () => {

@@ -33,3 +33,8 @@ export function isInstalled(program: string): boolean {
   const directories = (process.env['PATH'] ?? '').split(delimiter);
   return directories.some((directory) => existsSync(join(directory, program)));
 }
+
+/** Adds the reason why a test is skipped, if it is, to its title, where the reporter finds it. */
+export function titled(title: string, whySkipped: string | undefined): string {
+  return whySkipped === undefined ? title : `${title} (skipped: ${whySkipped})`;
+}

@@ -9,6 +9,7 @@ import {
   findPortsInARow,
   Network,
   removeDirectory,
+  titled,
   whyNoNetworks,
 } from '../src/index.ts';
 
@@ -43,7 +44,7 @@ it('resolves the names of a deployment until the last one is destroyed', async (
 
 const missing = whyNoNetworks();
 
-it.skipIf(missing !== undefined)(`keeps the names of networks apart ${missing ?? ''}`, async () => {
+it.skipIf(missing !== undefined)(titled('keeps the names of networks apart', missing), async () => {
   const all = await Promise.all([deploy(), deploy(Network.create(1)), deploy(Network.create(1))]);
   const names = all.map((deployment) => deployment.hostOf(1));
   for (const [at, name] of names.entries()) await expectAddress(name, all[at]!.addressOf(1));

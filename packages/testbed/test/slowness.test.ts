@@ -17,6 +17,7 @@ import {
   Network,
   runLater,
   SlowDisk,
+  titled,
   whyNoCpuQuotas,
   whyNoDelays,
   whyNoNetworks,
@@ -33,7 +34,7 @@ const ROUND_TRIP = `
   socket.on('error', () => console.log(performance.now() - began));`;
 
 const noDelays = whyNoNetworks() ?? whyNoDelays();
-describe.skipIf(noDelays)(`a delayed link ${noDelays ?? ''}`, () => {
+describe.skipIf(noDelays)(titled('a delayed link', noDelays), () => {
   it('is slow in the given direction only, until it is healed', async () => {
     const network = Network.create(3);
     onTestFinished(() => network.destroy());
@@ -53,7 +54,7 @@ describe.skipIf(noDelays)(`a delayed link ${noDelays ?? ''}`, () => {
 });
 
 const noSlowDisks = whyNoSlowDisks();
-describe.skipIf(noSlowDisks)(`a slow disk ${noSlowDisks ?? ''}`, () => {
+describe.skipIf(noSlowDisks)(titled('a slow disk', noSlowDisks), () => {
   it('takes the given time once per flush, and leaves nothing behind', () => {
     const parent = mkdtempSync(join(tmpdir(), 'bellwether-slow-'));
     const disk = new SlowDisk(parent, 0);
@@ -82,7 +83,7 @@ describe.skipIf(noSlowDisks)(`a slow disk ${noSlowDisks ?? ''}`, () => {
 });
 
 const noQuotas = whyNoCpuQuotas();
-describe.skipIf(noQuotas)(`a CPU quota ${noQuotas ?? ''}`, () => {
+describe.skipIf(noQuotas)(titled('a CPU quota', noQuotas), () => {
   it('throttles a busy process', () => {
     const quota = new CpuQuota(0.2);
     onTestFinished(() => quota.remove());

@@ -3,14 +3,17 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { expect, onTestFinished, test } from 'vitest';
 import { askAdmin } from '../../src/remote/admin/ask-admin.ts';
 import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 test.skipIf(whyNoCertificates() !== undefined)(
-  "an admin server on loopback is reached over HTTPS, and must have the node's certificate",
+  titled(
+    "an admin server on loopback is reached over HTTPS, and must have the node's certificate",
+    whyNoCertificates(),
+  ),
   async () => {
     const authority = new CertificateAuthority();
     const server = createServer(authority.issue(['db1.test']), ({ method, url }, response) => {

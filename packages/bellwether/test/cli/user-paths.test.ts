@@ -5,7 +5,7 @@ import { renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { BUILT_COMMAND, SmallDisk, whyNoNetworks } from '@bellwether/testbed';
+import { BUILT_COMMAND, SmallDisk, titled, whyNoNetworks } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { AuditFile } from '../../src/zookeeper/audit/audit-file.ts';
 import { sampleBackup, startWithAdmin } from '../moving/backup-support.ts';
@@ -59,18 +59,21 @@ describe.skipIf(process.platform === 'win32')('a data directory', () => {
     expect(again.err).toContain('is not empty');
   });
 
-  test.skipIf(whyNoNetworks() !== undefined)('may be a mount point (needs root)', async () => {
-    const at = workplace();
-    mkdirSync(at('volume'));
-    const disk = new SmallDisk(at('volume'), 2 ** 22);
-    onTestFinished(() => disk.remove());
-    disk.fill();
-    expect((await outcomeOf('restore', at('sample'), '--to', at('volume'))).code).toBe(1);
-    disk.empty();
-    expect(readdirSync(at('volume'))).toEqual([]);
-    await done('restore', at('sample'), '--to', at('volume'));
-    await done('inspect', at('volume'));
-  });
+  test.skipIf(whyNoNetworks() !== undefined)(
+    titled('may be a mount point (needs root)', whyNoNetworks()),
+    async () => {
+      const at = workplace();
+      mkdirSync(at('volume'));
+      const disk = new SmallDisk(at('volume'), 2 ** 22);
+      onTestFinished(() => disk.remove());
+      disk.fill();
+      expect((await outcomeOf('restore', at('sample'), '--to', at('volume'))).code).toBe(1);
+      disk.empty();
+      expect(readdirSync(at('volume'))).toEqual([]);
+      await done('restore', at('sample'), '--to', at('volume'));
+      await done('inspect', at('volume'));
+    },
+  );
 });
 
 describe.skipIf(process.platform === 'win32')('a backup', () => {

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { titled } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import { readBlocks } from './blocks.ts';
 
@@ -13,7 +14,10 @@ print([database.execute(statement, {'token': token}).rowcount for token in (5, 5
 const hasSqlite = spawnSync('python3', ['-c', 'import sqlite3']).status === 0;
 
 it.skipIf(!hasSqlite)(
-  'the SQL of docs/guides/recipes.md refuses a holder that was overtaken',
+  titled(
+    'the SQL of docs/guides/recipes.md refuses a holder that was overtaken',
+    hasSqlite ? undefined : 'no python3 with sqlite3',
+  ),
   () => {
     const statements = readBlocks().filter(({ language }) => language === 'sql');
     const input = JSON.stringify(statements.map(({ code }) => code));

@@ -1,7 +1,12 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CertificateAuthority, findFreePorts, whyNoCertificates } from '@bellwether/testbed';
+import {
+  CertificateAuthority,
+  findFreePorts,
+  titled,
+  whyNoCertificates,
+} from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { withCluster } from '../interop/cluster-fixture.ts';
@@ -41,7 +46,7 @@ it.skipIf(zkCli.missing !== undefined)(
 );
 
 it.skipIf(noCertificates !== undefined)(
-  `docs/operating/security.md hands over by HTTPS ${noCertificates ?? ''}`,
+  titled('docs/operating/security.md hands over by HTTPS', noCertificates),
   async () => {
     const authority = new CertificateAuthority();
     const { key, cert } = authority.issue(['127.0.0.1']);

@@ -1,11 +1,10 @@
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, titled } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { serverCommand } from '../interop/server-command.ts';
 import { TestNode } from '../interop/test-node.ts';
+import { outcomeOf } from '../support/outcome.ts';
 import { readBlocks, type Block } from './blocks.ts';
 import { Programs } from './programs.ts';
 import { commandsIn, tryCommand, type TestServer } from './shell.ts';
@@ -84,7 +83,7 @@ describe('every block of the pages', () => {
   });
 
   for (const block of blocks) {
-    if (block.notRun !== undefined) it.skip(`${block.place}: ${block.notRun}`);
+    if (block.notRun !== undefined) it.skip(titled(block.place, 'marked "not run" in their pages'));
     else it(block.place, () => tryBlock(block));
   }
 
@@ -109,15 +108,14 @@ describe('every block of the pages', () => {
     }
   }
 
-  function tryConfiguration({ code, language }: Block): void {
+  async function tryConfiguration({ code, language }: Block): Promise<void> {
     // A page may show some settings only.
     const whole = /^nodeId:|^dataDir=/m.test(code) ? code : `nodeId: 1\ndataDir: d\n${code}`;
     const ours = whole.replace(/(?<=^dataDir[=:] ?)\S+/m, join(directory, 'data'));
     const file = join(directory, language === 'yaml' ? 'page.yaml' : 'page.cfg');
     writeFileSync(file, ours);
-    const [program, ...args] = serverCommand(file);
-    const { status, stderr } = spawnSync(program, [...args, '--check'], { encoding: 'utf8' });
-    expect(status, stderr).toBe(0);
+    const outcome = await outcomeOf('serve', file, '--check');
+    expect(outcome.code, outcome.err).toBe(0);
   }
 });
 

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { withCluster } from './cluster-fixture.ts';
-import { AGENTS, agents, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { AGENTS, agents, titleOf } from './requirements.ts';
 
 interface Reading {
   readonly values: Readonly<Record<string, unknown>>;
@@ -20,7 +20,7 @@ async function readingsOf(servers: readonly string[]): Promise<readonly Readings
     .map((line) => JSON.parse(line) as Readings);
 }
 
-describe.skipIf(!RUNS_ALL || agents.missing !== undefined)(titleOfLong(agents), () => {
+describe.skipIf(agents.missing !== undefined)(titleOf(agents), () => {
   it('read a leader and a follower, and complain of nothing', { timeout: 60_000 }, () =>
     withCluster(async (cluster) => {
       const leader = await cluster.waitForLeader();

@@ -8,7 +8,6 @@ import { COMPARED, shapeOf, type RecordedShapes, type Shape } from '../admin/fie
 import { TestClient } from '../server/support/test-client.ts';
 import { findMissingAdminServer, findReferenceClasspath } from './java.ts';
 import { poll } from './poll.ts';
-import { RUNS_ALL } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 const RECORDED = fileURLToPath(new URL('../admin/testdata/zookeeper-3.9.3.json', import.meta.url));
@@ -16,7 +15,7 @@ const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const START_MS_MAX = 60_000;
 const EPHEMERAL = 1;
 
-const missing = RUNS_ALL ? findMissingAdminServer() : 'npm run proof -- interop runs it';
+const missing = findMissingAdminServer();
 const title = missing === undefined ? '' : ` (skipped: ${missing})`;
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -25,11 +25,9 @@ const FIRST_COUNTERS = ['proposal_count', 'watch_bytes'];
 /** Values that ZooKeeper 3.8 lacks, or reports only once it has samples. */
 const NEWER_VALUES = ['sum_', 'cnt_', 'avg_', 'min_', 'max_'];
 
-/** A standalone server with one session, an ephemeral and a watch. */
 interface Standalone {
   readonly port: number;
   readonly process: ServerProcess;
-  readonly client: TestClient;
 }
 
 async function startStandalone(
@@ -54,10 +52,14 @@ async function startStandalone(
     const answer = await askFourLetterWord(`127.0.0.1:${port}`, 'srvr');
     return answer?.includes('Mode:') === true ? true : undefined;
   });
-  const client = await TestClient.open(port!);
+  return { port: port!, process };
+}
+
+/** The session sends no pings, so it is opened only once both servers run. */
+async function addEphemeralAndWatch({ port }: Standalone): Promise<void> {
+  const client = await TestClient.open(port);
   await client.create('/e', 'x', EPHEMERAL);
   await client.getData('/e', true);
-  return { port: port!, process, client };
 }
 
 function zooKeeper(configFile: string): readonly [string, ...string[]] {
@@ -98,6 +100,7 @@ describe.skipIf(missing !== undefined || SERVER === 'zookeeper')(
         startStandalone(join(directory, 'ours'), serverCommand),
         startStandalone(join(directory, 'theirs'), zooKeeper),
       ]);
+      await Promise.all([ours, theirs].map(addEphemeralAndWatch));
     }, 2 * START_MS_MAX);
 
     afterAll(async () => {

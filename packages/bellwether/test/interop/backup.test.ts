@@ -13,7 +13,6 @@ import { treeLines } from '../moving/tree-lines.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { RawClient } from './raw-client.ts';
-import { RUNS_ALL } from './requirements.ts';
 import type { TestNode } from './test-node.ts';
 
 const LONG = { timeout: 600_000 };
@@ -55,7 +54,7 @@ async function timed(node: TestNode, ...args: readonly string[]): Promise<void> 
   );
 }
 
-describe.skipIf(!RUNS_ALL)('backups of real nodes', LONG, () => {
+describe('backups of real nodes', LONG, () => {
   it('are exact at their zxid while a client writes at another node', () =>
     withCluster(async (cluster) => {
       const [asked, other] = await cluster.followers();
@@ -162,9 +161,7 @@ describe.skipIf(!RUNS_ALL)('backups of real nodes', LONG, () => {
     }, WITH_ADMIN));
 });
 
-const release = RUNS_ALL
-  ? findReleases().find(({ version }) => version.startsWith('3.9'))
-  : undefined;
+const release = findReleases().find(({ version }) => version.startsWith('3.9'));
 
 describe.skipIf(release === undefined)(
   'the curl commands of docs/reference/admin-api.md',

@@ -13,9 +13,8 @@ import { ApacheServer, findReleases } from '../moving/apache-server.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { TestCluster } from './cluster-fixture.ts';
 import { RawClient } from './raw-client.ts';
-import { RUNS_ALL } from './requirements.ts';
 
-const release = RUNS_ALL ? findReleases().at(-1) : undefined;
+const release = findReleases().at(-1);
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const SUPER = 'root:secret';
 const OFFLINE = ['main', 'kafka', 'solr'];

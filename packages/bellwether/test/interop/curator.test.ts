@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withCluster } from './cluster-fixture.ts';
-import { curator, curatorClasspath, PROGRAMS, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { curator, curatorClasspath, PROGRAMS, titleOf } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 const SOURCES = join(PROGRAMS, 'curator', 'src', 'interop');
@@ -43,7 +43,7 @@ const EXPECTED = [
   '27 recipes passed, 0 failed',
 ];
 
-describe.skipIf(!RUNS_ALL || curator.missing !== undefined)(titleOfLong(curator), () => {
+describe.skipIf(curator.missing !== undefined)(titleOf(curator), () => {
   let classes: string;
 
   beforeAll(() => {

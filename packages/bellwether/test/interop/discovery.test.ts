@@ -7,16 +7,15 @@ import { publish, SERVICE, useNameServer } from '../discovery/records.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { poll } from './poll.ts';
-import { RUNS_ALL } from './requirements.ts';
 import { SERVER } from './server-command.ts';
 import { TestNode, THIS_MACHINE } from './test-node.ts';
 
 useNameServer();
 
-const title = `nodes and clients that know one name${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
+const title = 'nodes and clients that know one name';
 
 // Other systems have one address on loopback.
-describe.runIf(process.platform === 'linux' && RUNS_ALL && SERVER === 'bellwether')(title, () => {
+describe.runIf(process.platform === 'linux' && SERVER === 'bellwether')(title, () => {
   it('bootstrap a cluster, and follow it to other addresses', { timeout: 180_000 }, async () => {
     const [port = 0, peerPort] = await findFreePorts(2);
     const directory = scratchDirectory({ password: 'secret\n' });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { PRODUCTION, TRAIT_NAMES, whyNot } from '@bellwether/testbed';
+import { PRODUCTION, titled, TRAIT_NAMES, whyNot } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import { outcomeOf } from '../support/outcome.ts';
 import { GROUP } from './cluster-config.ts';
@@ -8,13 +8,13 @@ import { withCluster } from './cluster-fixture.ts';
 import { SERVER } from './server-command.ts';
 import { Writers } from './writers.ts';
 
-const isInstalled = process.env['npm_lifecycle_event'] === 'test';
+const isInstalled = process.env['npm_lifecycle_event'] === 'proof';
 const missing = isInstalled
   ? TRAIT_NAMES.map(whyNot).find(Boolean)
-  : 'only npm test installs the package';
+  : 'only npm run proof installs the package';
 
 it.skipIf(missing !== undefined || SERVER !== 'bellwether')(
-  `a cluster in the whole production-like environment restarts from its snapshots ${missing ?? ''}`,
+  titled('a cluster in the whole production-like environment restarts from its snapshots', missing),
   { timeout: 120_000 },
   () =>
     withCluster(async (cluster) => {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { readBlocks } from '../docs/blocks.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
-import { haproxy, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { haproxy, titleOf } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 import type { TestNode } from './test-node.ts';
 
@@ -25,7 +25,7 @@ function configFor(cluster: TestCluster, health: readonly number[], doors: reado
   return file;
 }
 
-describe.skipIf(!RUNS_ALL || haproxy.missing !== undefined)(titleOfLong(haproxy), () => {
+describe.skipIf(haproxy.missing !== undefined)(titleOf(haproxy), () => {
   it(
     'routes clients to serving nodes, and writers to the leader',
     { timeout: 90_000 },

@@ -42,7 +42,15 @@ export function findMissingAdminServer(): string | undefined {
   return findMissingPrograms(['java']);
 }
 
+const probed = new Map<string, boolean>();
+
+/** Runs the program, once: macOS has a `java` in the PATH even without Java. */
+function works(program: string): boolean {
+  if (!probed.has(program)) probed.set(program, spawnSync(program, ['-version']).status === 0);
+  return probed.get(program)!;
+}
+
 export function findMissingPrograms(programs: readonly string[]): string | undefined {
-  const missing = programs.find((program) => spawnSync(program, ['-version']).status !== 0);
+  const missing = programs.find((program) => !works(program));
   return missing === undefined ? undefined : `${missing} is not in the PATH`;
 }

@@ -6,7 +6,7 @@ import { findFreePorts, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { CertificateFiles } from './certificate-files.ts';
 import { KafkaBrokers } from './kafka.ts';
-import { kafka, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { kafka, titleOf } from './requirements.ts';
 import { serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
 
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 120_000;
 const HOST = '127.0.0.1';
 const isMissing = kafka.missing !== undefined || whyNoCertificates() !== undefined;
 
-describe.skipIf(!RUNS_ALL || isMissing)(titleOfLong(kafka), () => {
+describe.skipIf(isMissing)(titleOf(kafka), () => {
   it(
     'connects over TLS with a certificate, and protects its znodes',
     async () => {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { withCluster } from './cluster-fixture.ts';
 import { KafkaBrokers } from './kafka.ts';
 import { RawClient } from './raw-client.ts';
-import { kafka, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { kafka, titleOf } from './requirements.ts';
 import { poll } from './poll.ts';
 
 const TEST_TIMEOUT_MS = 240_000;
@@ -34,7 +34,7 @@ async function withBrokers(
   }
 }
 
-describe.skipIf(!RUNS_ALL || kafka.missing !== undefined)(titleOfLong(kafka), () => {
+describe.skipIf(kafka.missing !== undefined)(titleOf(kafka), () => {
   it(
     'creates topics, produces and consumes while the leader below it is killed, and elects a controller',
     () =>

@@ -17,7 +17,7 @@ import {
   unexpectedTests,
   type KazooOutcome,
 } from './kazoo-outcomes.ts';
-import { kazooSuite, kazooSuitePython, PROGRAMS, RUNS_ALL, titleOfLong } from './requirements.ts';
+import { kazooSuite, kazooSuitePython, PROGRAMS, titleOf } from './requirements.ts';
 import { SERVER } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
 
@@ -113,9 +113,9 @@ function record(outcomes: readonly KazooOutcome[]): void {
   writeFileSync(REFERENCE_FILE, `${JSON.stringify(makeReference(server, outcomes), null, 2)}\n`);
 }
 
-const isSkipped = !RUNS_ALL || kazooSuite.missing !== undefined;
+const isSkipped = kazooSuite.missing !== undefined;
 
-describe.skipIf(isSkipped)(titleOfLong(kazooSuite), () => {
+describe.skipIf(isSkipped)(titleOf(kazooSuite), () => {
   const reference = readReference();
   const differences = SERVER === 'bellwether' ? readDifferences() : {};
 

@@ -11,7 +11,6 @@ import { treeLines } from '../moving/tree-lines.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { poll } from './poll.ts';
 import { RawClient } from './raw-client.ts';
-import { RUNS_ALL } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 const IDS = [1, 2, 3];
@@ -93,7 +92,7 @@ class Machines {
   }
 }
 
-const releases = RUNS_ALL ? findReleases() : [];
+const releases = findReleases();
 
 describe.skipIf(releases.length === 0)(
   'the steps of docs/migrating/import.md',

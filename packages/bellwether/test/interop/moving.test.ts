@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { titled } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { ApacheServer, findReleases } from '../moving/apache-server.ts';
 import { startNodes } from '../moving/own-node.ts';
@@ -12,7 +13,7 @@ import { scratchDirectory } from '../support/scratch.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { RawClient } from './raw-client.ts';
-import { kazoo, kazooPython, RUNS_ALL } from './requirements.ts';
+import { kazoo, kazooPython } from './requirements.ts';
 import { ServerProcess } from './server-process.ts';
 
 const MOVER = fileURLToPath(new URL('./kazoo_mover.py', import.meta.url));
@@ -21,7 +22,7 @@ const REQUESTS = 4_000;
 const SEED = Date.now() % 2 ** 31;
 
 /** The installed one, and those that Maven has fetched: see interop/zookeeper/pom.xml. */
-const releases = RUNS_ALL ? findReleases() : [];
+const releases = findReleases();
 
 describe.skipIf(releases.length === 0)('a ZooKeeper ensemble that is imported', () => {
   it.each(releases)(
@@ -51,7 +52,10 @@ describe.skipIf(releases.length === 0)('a ZooKeeper ensemble that is imported', 
   );
 
   it.skipIf(kazoo.missing !== undefined)(
-    'a kazoo client keeps its session and its lock, and sequence numbers continue',
+    titled(
+      'a kazoo client keeps its session and its lock, and sequence numbers continue',
+      kazoo.missing,
+    ),
     async () => {
       const data = join(scratchDirectory(), 'zookeeper');
       const apache = await ApacheServer.start(releases.at(-1)!, data);
@@ -72,7 +76,7 @@ describe.skipIf(releases.length === 0)('a ZooKeeper ensemble that is imported', 
   );
 });
 
-describe.skipIf(!RUNS_ALL)('an import that one of three initial members has', () => {
+describe('an import that one of three initial members has', () => {
   const { directory, expected } = RECORDED.at(-1)!;
 
   async function giveToFirst(cluster: TestCluster): Promise<void> {
@@ -126,8 +130,13 @@ describe.skipIf(!RUNS_ALL)('an import that one of three initial members has', ()
       for (const node of empty) node.start();
       await cluster.waitUntilServing();
       first!.start();
-      await poll('it stops', 30_000, () => Promise.resolve(first!.exitCode ?? undefined));
-      expect(first!.output).toContain('leads a cluster without it');
+      await expect
+        .poll(() => first!.output)
+        .toMatch(/this node has the data of import .*event=historyConflict/);
+      const health = async () => (await outcomeOf('health', '--server', cluster.connectString)).out;
+      await expect.poll(health).toContain('have different histories and reject each other');
+      expect(await first!.mode()).toBeUndefined();
+      await first!.stop();
       const { out } = await outcomeOf('inspect', first!.dataDirectory, '--json');
       expect(JSON.parse(out)).toMatchObject({ ephemerals: expected.ephemerals });
     }),

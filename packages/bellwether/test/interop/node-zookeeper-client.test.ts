@@ -7,8 +7,8 @@ import zookeeper, {
   type Transaction,
 } from 'node-zookeeper-client';
 import { describe, expect, it } from 'vitest';
-import { withCluster } from './cluster-fixture.ts';
 import { SERVER } from './server-command.ts';
+import { sharedCluster } from './shared-cluster.ts';
 
 const { EPHEMERAL, EPHEMERAL_SEQUENTIAL, PERSISTENT, PERSISTENT_SEQUENTIAL } = zookeeper.CreateMode;
 const TEST_TIMEOUT_MS = 60_000;
@@ -132,6 +132,8 @@ function outcomeOf(transaction: Transaction): Promise<string> {
     transaction.commit((error) => resolve(error ? error.getName() : 'done'));
   });
 }
+
+const withCluster = sharedCluster();
 
 describe('node-zookeeper-client', () => {
   it(

@@ -6,7 +6,12 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { Client, type TlsOptions } from '@bellwether/client';
-import { CertificateAuthority, type Certified, whyNoCertificates } from '@bellwether/testbed';
+import {
+  CertificateAuthority,
+  titled,
+  type Certified,
+  whyNoCertificates,
+} from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { withCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
@@ -118,7 +123,7 @@ class Writes {
 const noCertificates = whyNoCertificates();
 
 it.skipIf(noCertificates !== undefined)(
-  `certificates are renewed under writes: none fails, and the leader stays ${noCertificates ?? ''}`,
+  titled('certificates are renewed under writes: none fails, and the leader stays', noCertificates),
   async () => {
     const renewals = new Renewals();
     const { tls, config } = renewals;

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isInstalled } from '@bellwether/testbed';
+import { isInstalled, titled } from '@bellwether/testbed';
 import { findMissingJava, findMissingPrograms } from './java.ts';
 
 /** Our programs that drive third-party clients. */
@@ -23,16 +23,15 @@ export interface Requirement {
   readonly howToGet: string;
 }
 
-/** Whether the long suites run too, which `npm run proof -- interop` asks for. */
-export const RUNS_ALL = process.env['INTEROP'] === 'all';
-
 function isThere(file: string, variable: string): string | undefined {
   return existsSync(file) ? undefined : `${file} does not exist, ${variable} is not set`;
 }
 
-/** A python3 that can import all of these modules. */
+/** A python3 that has all of these modules. Importing them would take a second. */
 function findPython(candidates: readonly string[], modules: string): string | undefined {
-  return candidates.find((program) => spawnSync(program, ['-c', `import ${modules}`]).status === 0);
+  const probe = 'import importlib.util as u, sys; assert all(map(u.find_spec, sys.argv[1:]))';
+  const args = ['-c', probe, ...modules.split(', ')];
+  return candidates.find((program) => spawnSync(program, args).status === 0);
 }
 
 /** A distribution's python3 has the distribution's kazoo, which another one in the PATH may hide. */
@@ -110,13 +109,13 @@ export const kafka: Requirement = {
 export const prometheus = requirement(
   'Prometheus',
   'prometheus',
-  spawnSync('promtool', ['--version']).status === 0 ? undefined : 'promtool is not in the PATH',
+  isInstalled('promtool') ? undefined : 'promtool is not in the PATH',
 );
 
 export const haproxy = requirement(
   'HAProxy',
   'haproxy',
-  spawnSync('haproxy', ['-v']).status === 0 ? undefined : 'haproxy is not in the PATH',
+  isInstalled('haproxy') ? undefined : 'haproxy is not in the PATH',
 );
 
 export const systemd = requirement(
@@ -147,27 +146,7 @@ function requirement(
   return { name, missing, howToGet: `apt-get install ${debianPackages}` };
 }
 
-/** All of them, in the order in which they are reported. */
-export const REQUIREMENTS: readonly Requirement[] = [
-  java,
-  zkCli,
-  cliMt,
-  kazoo,
-  kazooSuite,
-  curator,
-  kafka,
-  prometheus,
-  haproxy,
-  systemd,
-  agents,
-];
-
-/** The title of a suite: why it is skipped, if it is. */
-export function titleOf({ name, missing }: Requirement): string {
-  return missing === undefined ? name : `${name} (skipped: ${missing})`;
-}
-
-/** The same for a suite that only runs when all are asked for. */
-export function titleOfLong(needed: Requirement): string {
-  return RUNS_ALL ? titleOf(needed) : `${needed.name} (skipped: npm run proof -- interop runs it)`;
+/** The title of a suite: why it is skipped and how to enable it, if it is. */
+export function titleOf({ name, missing, howToGet }: Requirement): string {
+  return titled(name, missing && `${missing}; get it with ${howToGet}`);
 }

@@ -3,10 +3,9 @@ import { describe, expect, it } from 'vitest';
 import type { StopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { withCluster } from './cluster-fixture.ts';
-import { RUNS_ALL } from './requirements.ts';
 import { SERVER } from './server-command.ts';
 
-const title = `a rolling restart${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
+const title = 'a rolling restart';
 
 /** Writes until `isOver`, and retries writes that lost their connection. */
 async function writeUntil(client: Client, isOver: () => boolean): Promise<number> {
@@ -29,7 +28,7 @@ async function check(...args: readonly string[]): Promise<StopVerdict> {
   return verdict;
 }
 
-describe.skipIf(SERVER === 'zookeeper' || !RUNS_ALL)(title, () => {
+describe.skipIf(SERVER === 'zookeeper')(title, () => {
   it('goes as fast as upgrade-check lets it, while a client writes', { timeout: 90_000 }, () =>
     withCluster(async (cluster) => {
       const client = await Client.connect(cluster.connectString);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClientOptions } from '@bellwether/client';
-import { findFreePorts, whyNoCertificates } from '@bellwether/testbed';
+import { findFreePorts, titled, whyNoCertificates } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Caller, callByJava, callByKazoo, callByOwn, makePrivate } from './callers.ts';
 import { CertificateFiles } from './certificate-files.ts';
@@ -52,10 +52,10 @@ const VISITS: readonly Visit[] = [
 /** kazoo does not know this error code. */
 const KAZOO_VISITS = VISITS.filter(({ outcome }) => outcome !== 'needs SASL');
 
-const titled = (visits: readonly Visit[], outcomes: readonly string[]): readonly string[] =>
+const withTitles = (visits: readonly Visit[], outcomes: readonly string[]): readonly string[] =>
   visits.map(({ to, as: name = 'nobody' }, i) => `${to}: ${name}: ${outcomes[i] ?? 'nothing'}`);
 const expectedOf = (visits: readonly Visit[]): readonly string[] =>
-  titled(
+  withTitles(
     visits,
     visits.map(({ outcome }) => outcome),
   );
@@ -69,7 +69,7 @@ const kazooSasl: Requirement = {
 const noCertificates = whyNoCertificates();
 
 describe.skipIf(noCertificates !== undefined)(
-  `clients that log in by SASL, with users of a JAAS file ${noCertificates ?? ''}`,
+  titled('clients that log in by SASL, with users of a JAAS file', noCertificates),
   () => {
     let directory: string;
     let files: CertificateFiles;
@@ -133,7 +133,7 @@ describe.skipIf(noCertificates !== undefined)(
 
     it('our own', async () => {
       const outcomes = await callByOwn(VISITS.map(ownCaller));
-      expect(titled(VISITS, outcomes)).toEqual(expectedOf(VISITS));
+      expect(withTitles(VISITS, outcomes)).toEqual(expectedOf(VISITS));
     });
 
     it.skipIf(java.missing !== undefined)(
@@ -142,7 +142,7 @@ describe.skipIf(noCertificates !== undefined)(
         const jaas = write('clients.jaas', JAAS_OF_CLIENTS);
         const flags = [`-Djava.security.auth.login.config=${jaas}`];
         const outcomes = await callByJava(VISITS.map(javaCaller), directory, flags);
-        expect(titled(VISITS, outcomes)).toEqual(expectedOf(VISITS));
+        expect(withTitles(VISITS, outcomes)).toEqual(expectedOf(VISITS));
       },
       TIMEOUT_MS,
     );
@@ -151,7 +151,7 @@ describe.skipIf(noCertificates !== undefined)(
       titleOf(kazooSasl),
       async () => {
         const outcomes = await callByKazoo(KAZOO_VISITS.map(kazooCaller));
-        expect(titled(KAZOO_VISITS, outcomes)).toEqual(expectedOf(KAZOO_VISITS));
+        expect(withTitles(KAZOO_VISITS, outcomes)).toEqual(expectedOf(KAZOO_VISITS));
       },
       TIMEOUT_MS,
     );

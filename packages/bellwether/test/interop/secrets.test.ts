@@ -7,6 +7,7 @@ import {
   askFourLetterWord,
   findFreePorts,
   nodeProcesses,
+  titled,
   whyNoCertificates,
 } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
@@ -136,7 +137,7 @@ async function use(
 const noCertificates = whyNoCertificates();
 
 it.skipIf(noCertificates !== undefined)(
-  `no secret is in anything that a node writes ${noCertificates ?? ''}`,
+  titled('no secret is in anything that a node writes', noCertificates),
   async () => {
     const one = new Secretive();
     const { directory, files, written } = one;

@@ -1,8 +1,9 @@
 import { signalNode, type NodeFault, type NodeFaults } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
-import { withCluster, type TestCluster } from './cluster-fixture.ts';
+import type { TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { SERVER } from './server-command.ts';
+import { sharedCluster } from './shared-cluster.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
@@ -60,6 +61,8 @@ async function strike(cluster: TestCluster, fault: Fault): Promise<number> {
   expect(await leader.waitUntilServing()).toBe('follower');
   return Math.max(...writers.map(({ gapMsMax }) => gapMsMax));
 }
+
+const withCluster = sharedCluster();
 
 describe.skipIf(SERVER === 'zookeeper')('a stalled leader', () => {
   it.each<[NodeFault, string]>([

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ROOT } from '../docs/blocks.ts';
-import { RUNS_ALL, systemd, titleOfLong } from './requirements.ts';
+import { systemd, titleOf } from './requirements.ts';
 import { serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
 
@@ -22,7 +22,7 @@ const AS_JOURNAL = 'export JOURNAL_STREAM=$(stat -Lc %d:%i /proc/self/fd/2); exe
 /** The rating of systemd-analyze: 2.0, in tenths. */
 const EXPOSURE_MAX = 20;
 
-describe.skipIf(!RUNS_ALL || systemd.missing !== undefined)(titleOfLong(systemd), () => {
+describe.skipIf(systemd.missing !== undefined)(titleOf(systemd), () => {
   let directory: string;
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'bellwether-systemd-'))));
   afterEach(() => rmSync(directory, { recursive: true, force: true }));

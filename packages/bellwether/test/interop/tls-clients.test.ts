@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClientOptions } from '@bellwether/client';
-import { findFreePorts, isInstalled, whyNoCertificates } from '@bellwether/testbed';
+import { findFreePorts, isInstalled, titled, whyNoCertificates } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Caller, callByJava, callByKazoo, callByOwn, makePrivate } from './callers.ts';
 import { CertificateFiles, type Shown, STORE_PASSWORD } from './certificate-files.ts';
@@ -66,7 +66,7 @@ const noCertificates = whyNoCertificates();
 const hasKeytool = isInstalled('keytool');
 
 describe.skipIf(noCertificates !== undefined)(
-  `clients with and without certificates ${noCertificates ?? ''}`,
+  titled('clients with and without certificates', noCertificates),
   () => {
     let directory: string;
     let files: CertificateFiles;

@@ -4,7 +4,6 @@ import { CertificateAuthority } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
-import { RUNS_ALL } from './requirements.ts';
 import { SERVER } from './server-command.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
@@ -36,9 +35,9 @@ async function restartUnderWrites(cluster: TestCluster, node: TestNode, path: st
   expect(writer.failure).toBeUndefined();
 }
 
-const title = `an ensemble in clear${RUNS_ALL ? '' : ' (skipped: npm run proof -- interop runs it)'}`;
+const title = 'an ensemble in clear';
 
-describe.skipIf(SERVER === 'zookeeper' || !RUNS_ALL)(title, () => {
+describe.skipIf(SERVER === 'zookeeper')(title, () => {
   it('gets TLS by three rolling restarts, and no write fails', { timeout: 180_000 }, () =>
     withCluster(
       async (cluster) => {

@@ -1,10 +1,9 @@
-import { consensusProcess, isAlive, NodeFaults, signalProcess } from '@bellwether/testbed';
+import { consensusProcess, isAlive, signalProcess } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
-import { scratchDirectory } from '../support/scratch.ts';
-import { withCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { SERVER, serverCommand } from './server-command.ts';
 import { ServerProcess } from './server-process.ts';
+import { sharedCluster } from './shared-cluster.ts';
 import { SteadyWriter } from './steady-writer.ts';
 import type { TestNode } from './test-node.ts';
 
@@ -33,15 +32,15 @@ async function untilEnded(node: TestNode): Promise<void> {
   );
 }
 
-/** Why the leader was lost, as a node saw it. It is recorded a moment after there is another one. */
-function causeOfLoss(node: TestNode): Promise<string> {
-  return poll('the loss of the leader is recorded', END_DEADLINE_MS, async () => {
-    const { failovers } = JSON.parse((await node.fourLetterWord('fovr'))!) as {
-      readonly failovers: readonly { readonly cause: string }[];
-    };
-    return failovers.map(({ cause }) => cause).findLast((cause) => cause !== 'start');
-  });
+/** Why the leader was last lost, as a node saw it. It is recorded a moment after the election. */
+async function causeOfLoss(node: TestNode): Promise<string | undefined> {
+  const { failovers } = JSON.parse((await node.fourLetterWord('fovr'))!) as {
+    readonly failovers: readonly { readonly cause: string }[];
+  };
+  return failovers.at(-1)?.cause;
 }
+
+const withCluster = sharedCluster();
 
 describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
   'a node of two processes',
@@ -51,13 +50,13 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const other = cluster.nodes.find((node) => node !== leader)!;
-        const writer = await SteadyWriter.start(other, '/steady');
+        const writer = await SteadyWriter.start(other, '/service-killed');
         const { service, consensus } = processesOf(leader);
         process.kill(service, 'SIGKILL');
         await untilGone(consensus);
         await untilEnded(leader);
         for (const node of cluster.nodes.filter((it) => it !== leader)) {
-          expect(await causeOfLoss(node)).toBe('crash');
+          await expect.poll(() => causeOfLoss(node)).toBe('crash');
         }
         await writer.stop();
         expect(writer.failure).toBeUndefined();
@@ -69,9 +68,10 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
         const other = cluster.nodes.find((node) => node !== leader)!;
-        const writer = await SteadyWriter.start(other, '/steady');
+        const writer = await SteadyWriter.start(other, '/both-killed');
         await leader.kill();
-        expect(await causeOfLoss(await cluster.waitForLeader())).toBe('connection closed');
+        const next = await cluster.waitForLeader();
+        await expect.poll(() => causeOfLoss(next)).toBe('connection closed');
         await writer.stop();
         expect(writer.failure).toBeUndefined();
         leader.start();
@@ -121,20 +121,17 @@ describe.skipIf(SERVER !== 'bellwether' || process.platform !== 'linux')(
         expect(next.exitCode).toBe(0);
       }));
 
-    it('ends with its service, although its disk never answers', () => {
-      const faults = new NodeFaults(scratchDirectory());
-      const environmentOf = (id: number): NodeJS.ProcessEnv => faults.environmentOf(id);
-      return withCluster(
-        async (cluster) => {
-          const leader = await cluster.waitForLeader();
-          const { service, consensus } = processesOf(leader);
-          faults.begin(leader.id, 'diskStuck');
-          process.kill(service, 'SIGKILL');
-          await untilGone(consensus);
-        },
-        { environmentOf },
-      );
-    });
+    it('ends with its service, although its disk never answers', () =>
+      withCluster(async (cluster) => {
+        const { faults } = cluster.deployment;
+        const leader = await cluster.waitForLeader();
+        const { service, consensus } = processesOf(leader);
+        faults.begin(leader.id, 'diskStuck');
+        process.kill(service, 'SIGKILL');
+        await untilGone(consensus);
+        await untilEnded(leader);
+        faults.end(leader.id, 'diskStuck');
+      }));
 
     it('leaves no consensus behind when it was frozen before its service was killed', () =>
       withCluster(async (cluster) => {

@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { withCluster } from './cluster-fixture.ts';
 import { titleOf, zkCli } from './requirements.ts';
+import { sharedCluster } from './shared-cluster.ts';
 import { runZkCli } from './zkcli.ts';
 
 const TEST_TIMEOUT_MS = 60_000;
+
+const withCluster = sharedCluster();
 
 describe.skipIf(zkCli.missing !== undefined)(titleOf(zkCli), () => {
   it(

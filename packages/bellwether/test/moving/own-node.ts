@@ -1,10 +1,7 @@
 import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { findFreePorts } from '@bellwether/testbed';
+import { BUILT_COMMAND, findFreePorts } from '@bellwether/testbed';
 import { onTestFinished } from 'vitest';
 import { ServerProcess } from '../interop/server-process.ts';
-
-const CLI = fileURLToPath(new URL('../../dist/cli.js', import.meta.url));
 
 /** A node started as users start it. */
 export interface OwnNode {
@@ -36,7 +33,12 @@ export async function startNodes(
       ...(count > 1 ? ['peers:', ...members] : []),
     ];
     writeFileSync(config, `${lines.join('\n')}\n`);
-    const process = new ServerProcess([globalThis.process.execPath, CLI, 'serve', config]);
+    const process = new ServerProcess([
+      globalThis.process.execPath,
+      BUILT_COMMAND,
+      'serve',
+      config,
+    ]);
     onTestFinished(() => process.end('SIGKILL'));
     return { port: ports[i]!, process };
   });

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Client, type ClientError } from '@bellwether/client';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestServer } from '../server/support/test-server.ts';
 import { HOST, settingsWith } from './issued-files.ts';
@@ -8,7 +8,7 @@ import { HOST, settingsWith } from './issued-files.ts';
 const missing = whyNoCertificates();
 
 it.skipIf(missing !== undefined).each(['plaintext', 'TLS'])(
-  'a %s client waits for an election at a port that accepts both',
+  titled('a %s client waits for an election at a port that accepts both', missing),
   async (kind) => {
     const authority = new CertificateAuthority();
     const files = { ...authority.issue([HOST]), ca: authority.certificate };

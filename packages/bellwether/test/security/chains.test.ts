@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { certificateDaysLeft } from '../../src/node/reports/node-report.ts';
 import { Authority } from '../../src/tls/authority.ts';
@@ -14,7 +14,7 @@ import { HOST, identitiesAt, inDays, serverWith, writeFiles } from './issued-fil
 const missing = whyNoCertificates();
 const EXPIRED = { from: inDays(-9), to: inDays(-1) };
 
-describe.skipIf(missing !== undefined)(`chains of real issuers ${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(titled('chains of real issuers', missing), () => {
   let root: CertificateAuthority;
   let other: CertificateAuthority;
   let issuing: CertificateAuthority;

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { formatFinding } from '../../src/config/findings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
@@ -12,7 +12,7 @@ const missing = whyNoCertificates();
 const PAST = { from: inDays(-9), to: inDays(-1) };
 const YEAR = { to: inDays(365) };
 
-describe.skipIf(missing !== undefined)(`serve --check ${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(titled('serve --check', missing), () => {
   let root: CertificateAuthority;
   let issuing: CertificateAuthority;
   beforeAll(() => {

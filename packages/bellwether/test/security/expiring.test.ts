@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type ConnectionOptions } from 'node:tls';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import { healthText } from '../../src/remote/cluster-check/health-text.ts';
@@ -25,7 +25,7 @@ function metricsOf({ server }: TestServer): Record<string, number> {
   return Object.fromEntries(samples);
 }
 
-describe.skipIf(missing !== undefined)(`what expires ${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(titled('what expires', missing), () => {
   let authority: CertificateAuthority;
   beforeAll(() => void (authority = new CertificateAuthority()));
   const files = (host: string, terms: object = YEAR) => ({

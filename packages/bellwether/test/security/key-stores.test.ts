@@ -169,7 +169,8 @@ describe('an error is one sentence that names the file and the remedy', () => {
     );
   });
 
-  test.skipIf(process.getuid?.() === 0)('a file of another user', () => {
+  test('a file of another user', ({ skip }) => {
+    skip(process.getuid?.() === 0, 'root can read any file');
     const path = write('key.pem', storeText('ec.key'));
     chmodSync(path, 0);
     expect(errorOf({ keyStore: { path } })).toContain('permission denied');

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
-import { CertificateAuthority, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { expect, onTestFinished, test } from 'vitest';
 import { ownAddress } from '../../src/node/own-address.ts';
 import { askWord } from '../../src/remote/ask-word.ts';
@@ -16,7 +16,10 @@ test('a node with a plaintext port queries itself there', () => {
 });
 
 test.skipIf(whyNoCertificates() !== undefined)(
-  'a TLS-only node queries itself with its own keys, whatever name they certify',
+  titled(
+    'a TLS-only node queries itself with its own keys, whatever name they certify',
+    whyNoCertificates(),
+  ),
   async () => {
     const authority = new CertificateAuthority();
     const own = authority.issue(['db1.test']);

@@ -8,26 +8,17 @@ import { Player } from '../../src/testing/player.ts';
 import { seededRandom } from '../soak/random.ts';
 import { CutRuntime } from './cut-runtime.ts';
 import { Ensemble } from './ensemble.ts';
-import { SYSTEMS, titleOf } from './systems.ts';
+import { TESTED, titleOf } from './systems.ts';
 
 /*
  * A short version of the soak test (`npm run proof -- soak`): kills and pauses servers and
- * partitions clients for a few seconds. CLIENT_FAULTS_MS=60000 runs it longer, and also against
- * ZooKeeper.
+ * partitions clients for a few seconds. CLIENT_FAULTS_MS=60000 runs it longer.
  */
 
-const ASKED_FOR = process.env['CLIENT_FAULTS_MS'];
-const FAULTS_MS = Number(ASKED_FOR ?? 5_000);
+const FAULTS_MS = Number(process.env['CLIENT_FAULTS_MS'] ?? 5_000);
 const RECOVERY_MS_MAX = 30_000;
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENTS = 4;
-
-const [ours] = SYSTEMS;
-const TESTED = SYSTEMS.map((system) =>
-  system === ours || ASKED_FOR !== undefined
-    ? system
-    : { ...system, missing: system.missing ?? 'CLIENT_FAULTS_MS does not ask for it' },
-);
 
 describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
   '$title',

@@ -3,15 +3,10 @@ import { Client } from '../../src/client.ts';
 import { isClientError } from '../../src/errors.ts';
 import { Lock } from '../../src/recipes/index.ts';
 import { Ensemble, type TestServer } from './ensemble.ts';
-import { SYSTEMS, titleOf } from './systems.ts';
-
-/* CLIENT_FAULTS_MS, with any value, also runs this against ZooKeeper. */
+import { TESTED, titleOf } from './systems.ts';
 
 /** The goal is 1,000, with room for a busy machine. The session timeout alone takes 6,667. */
 const PAUSE_MS_MAX = 2_000;
-
-const [ours] = SYSTEMS;
-const TESTED = SYSTEMS.filter((one) => one === ours || 'CLIENT_FAULTS_MS' in process.env);
 
 describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
   '$title',
@@ -30,7 +25,7 @@ describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
       }
 
       // ZooKeeper takes `syncLimit` to replace a frozen leader.
-      it.each(system === ours ? ['follower', 'leader'] : ['follower'])(
+      it.each(system.name === 'Bellwether' ? ['follower', 'leader'] : ['follower'])(
         'is replaced with session, watch and lock, and reorders no write when it resumes: %s',
         async (role) => {
           const leader = await ensemble.leader();

@@ -6,7 +6,7 @@ import type { ClientError } from '../../src/errors.ts';
 import { Lock } from '../../src/recipes/lock.ts';
 import type { OneShotEvent } from '../../src/watches/events.ts';
 import { Ensemble } from './ensemble.ts';
-import { SYSTEMS, titleOf } from './systems.ts';
+import { TESTED, titleOf } from './systems.ts';
 
 const START_MS_MAX = 60_000;
 
@@ -16,7 +16,7 @@ const failure = (promise: Promise<unknown>): Promise<ClientError> =>
     (error: ClientError) => error,
   );
 
-describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
+describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
   '$title',
   ({ system }) => {
     if (system.missing !== undefined) {

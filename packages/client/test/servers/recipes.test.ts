@@ -27,7 +27,7 @@ import {
   type Leader,
 } from '../../src/recipes/index.ts';
 import { Ensemble } from './ensemble.ts';
-import { SYSTEMS, titleOf } from './systems.ts';
+import { TESTED, titleOf } from './systems.ts';
 
 const START_MS_MAX = 60_000;
 const LAYOUTS: readonly Layout[] = ['kazoo', 'curator'];
@@ -42,7 +42,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => (isClientError(error) ? error.code : String(error)),
   );
 
-describe.each(SYSTEMS.map((system) => ({ system, title: titleOf(system) })))(
+describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
   '$title',
   ({ system }) => {
     if (system.missing !== undefined) {

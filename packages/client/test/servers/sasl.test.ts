@@ -1,4 +1,4 @@
-import { CertificateAuthority, TlsFront, whyNoCertificates } from '@bellwether/testbed';
+import { CertificateAuthority, titled, TlsFront, whyNoCertificates } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import type { ClientError } from '../../src/errors.ts';
@@ -61,14 +61,17 @@ describe.skipIf(whyNoServer !== undefined)('authentication', () => {
     expect(await failureOf(client.exists('/'))).toMatchObject(REFUSED);
   });
 
-  it.skipIf(whyNoCertificates() !== undefined)('uses SASL over TLS too', async () => {
-    const authority = new CertificateAuthority();
-    const front = await TlsFront.start(single.server.port, authority.issue(['localhost']));
-    const tls = { ca: authority.certificate };
-    await provesItself(`localhost:${front.port}`, { tls });
-    const sasl = { username: 'ann', password: 'wrong' };
-    const refused = await failureOf(Client.connect(`localhost:${front.port}`, { sasl, tls }));
-    expect(refused).toMatchObject(REFUSED);
-    await front.stop();
-  });
+  it.skipIf(whyNoCertificates() !== undefined)(
+    titled('uses SASL over TLS too', whyNoCertificates()),
+    async () => {
+      const authority = new CertificateAuthority();
+      const front = await TlsFront.start(single.server.port, authority.issue(['localhost']));
+      const tls = { ca: authority.certificate };
+      await provesItself(`localhost:${front.port}`, { tls });
+      const sasl = { username: 'ann', password: 'wrong' };
+      const refused = await failureOf(Client.connect(`localhost:${front.port}`, { sasl, tls }));
+      expect(refused).toMatchObject(REFUSED);
+      await front.stop();
+    },
+  );
 });

@@ -1,8 +1,7 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { BUILT_COMMAND } from '@bellwether/testbed';
+import { BUILT_COMMAND, isInstalled, titled } from '@bellwether/testbed';
 
 /** These tests also run compiled, from another folder. */
 function findRoot(directory: string): string {
@@ -38,7 +37,7 @@ function bellwether(): System {
 }
 
 function zooKeeper(version: string, classpath: string | undefined, howToGet: string): System {
-  const hasJava = spawnSync('java', ['-version']).status === 0;
+  const hasJava = isInstalled('java');
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
   const options = ['-Xmx192m', '-XX:TieredStopAtLevel=1', '-Dzookeeper.extendedTypesEnabled=true'];
   return {
@@ -73,6 +72,10 @@ export const SYSTEMS: readonly System[] = [
   ...findOtherVersions(),
 ];
 
+/** INTEROP_SERVER=zookeeper runs the same tests against every Apache ZooKeeper that is here. */
+export const TESTED =
+  process.env['INTEROP_SERVER'] === 'zookeeper' ? SYSTEMS.slice(1) : SYSTEMS.slice(0, 1);
+
 export function titleOf({ name, missing }: System): string {
-  return missing === undefined ? name : `${name} (skipped: ${missing})`;
+  return titled(name, missing);
 }

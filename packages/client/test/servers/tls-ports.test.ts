@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import type { ClientOptions } from '../../src/options.ts';
 import { TestServer } from './ensemble.ts';
-import { SYSTEMS, type System } from './systems.ts';
+import { TESTED, type System } from './systems.ts';
 
 /** Debian's ZooKeeper lists only some of the jars that its TLS port needs. */
 const DEBIAN_JAR = '/usr/share/java/zookeeper.jar';
@@ -19,7 +19,7 @@ const DEBIAN_CLASSPATH = [
 const NETTY = '-Dzookeeper.serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory';
 
 /** Each server rejects clients in its own way. All use the same zoo.cfg. */
-describe.each(SYSTEMS.map((system) => [system.name, system] as const))(
+describe.each(TESTED.map((system) => [system.name, system] as const))(
   'TLS with %s',
   (_name, system) => {
     const missing = system.missing ?? whyNoCertificates();

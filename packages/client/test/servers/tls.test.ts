@@ -1,6 +1,7 @@
 import {
   CertificateAuthority,
   followFakeTimers,
+  titled,
   TlsFront,
   whyNoCertificates,
   type Certified,
@@ -19,7 +20,7 @@ const missing = whyNoServer ?? whyNoCertificates();
 const SOON_MS = 5_000;
 const EXPIRED = { to: new Date(Date.now() - 1_000) };
 
-describe.skipIf(missing !== undefined)(`TLS${missing === undefined ? '' : ` (${missing})`}`, () => {
+describe.skipIf(missing !== undefined)(titled('TLS', missing), () => {
   let single: SingleServer;
   let authority: CertificateAuthority;
   let localhost: Certified;

@@ -1,6 +1,11 @@
 import { join } from 'node:path';
 import { Cluster, ClusterHost, recoverCluster, type DiscoveryOptions } from '@bellwether/cluster';
-import { CertificateAuthority, findFreePortBlock, whyNoCertificates } from '@bellwether/testbed';
+import {
+  CertificateAuthority,
+  findFreePortBlock,
+  titled,
+  whyNoCertificates,
+} from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { Accounts, deposit, type Bank } from '../embedding/accounts.ts';
 import { temporaryDirectory, type AtEnd } from '../support.ts';
@@ -46,22 +51,25 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     expect(await Promise.all(after.map((it) => it.read({ account: 'ann' })))).toEqual([5, 5, 5]);
   });
 
-  it.skipIf(whyNoCertificates())('nodes may share one certificate', async (test) => {
-    const start = starter(test.onTestFinished);
-    const authority = new CertificateAuthority();
-    const material = { ...authority.issue(['shop.internal']), ca: [authority.certificate] };
-    const options = { discovery: await hosts(2), expectedReplicas: 1 };
-    const tls = { material, peerNames: ['shop.internal'] };
-    const first = await start('a', { ...options, tls });
-    await first.propose(deposit('ann', 5));
-    const foreign = { ...tls, material: { ...material, ...authority.issue(['blog.internal']) } };
-    await expect(start('x', { ...options, tls: foreign })).rejects.toMatchObject({
-      code: 'WRONG_SECRET',
-    });
-    const second = await start('b', { ...options, tls });
-    await first.stop();
-    expect(await second.propose(deposit('ann'))).toBe(6);
-  });
+  it.skipIf(whyNoCertificates())(
+    titled('nodes may share one certificate', whyNoCertificates()),
+    async (test) => {
+      const start = starter(test.onTestFinished);
+      const authority = new CertificateAuthority();
+      const material = { ...authority.issue(['shop.internal']), ca: [authority.certificate] };
+      const options = { discovery: await hosts(2), expectedReplicas: 1 };
+      const tls = { material, peerNames: ['shop.internal'] };
+      const first = await start('a', { ...options, tls });
+      await first.propose(deposit('ann', 5));
+      const foreign = { ...tls, material: { ...material, ...authority.issue(['blog.internal']) } };
+      await expect(start('x', { ...options, tls: foreign })).rejects.toMatchObject({
+        code: 'WRONG_SECRET',
+      });
+      const second = await start('b', { ...options, tls });
+      await first.stop();
+      expect(await second.propose(deposit('ann'))).toBe(6);
+    },
+  );
 
   it.for([1, 3])('a cluster is recovered into %d of three directories', async (count, test) => {
     const root = temporaryDirectory(test.onTestFinished);

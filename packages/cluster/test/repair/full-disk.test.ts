@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { SmallDisk, whyNoMounts } from '@bellwether/testbed';
+import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bank, deposit } from '../embedding/accounts.ts';
 import { counter, counterOn, site } from '../groups/hosts.ts';
@@ -17,7 +17,7 @@ function smallDisk(directory: string): SmallDisk {
   return disk;
 }
 
-describe.skipIf(obstacle)(`a full disk${obstacle ? ` (${obstacle})` : ''}`, () => {
+describe.skipIf(obstacle)(titled('a full disk', obstacle), () => {
   it('makes a leader hand over and wait, also at its next start', async () => {
     const { startAll, start, directory } = await bank(3);
     const disks = [1, 2, 3].map((id) => smallDisk(join(directory, `${id}`)));

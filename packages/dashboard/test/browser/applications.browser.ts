@@ -4,7 +4,7 @@ import { findFreePortBlock, Partner, whyNoCurator, whyNoKazoo } from '@bellwethe
 import { joinCluster } from 'bellwether';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { CHROMIUM } from './chromium.ts';
+import { NO_CHROMIUM } from './chromium.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { picture } from './pictures.ts';
 import { expectToFit, PHONE, type ViewOptions, Viewer } from './viewer.ts';
@@ -12,7 +12,7 @@ import { expectToFit, PHONE, type ViewOptions, Viewer } from './viewer.ts';
 const MARKUP = '<img src="x" onerror="document.title=1">';
 const PATIENTLY = { timeout: 15_000 };
 
-const missing = CHROMIUM === undefined ? 'no Chromium' : (whyNoCurator() ?? whyNoKazoo());
+const missing = NO_CHROMIUM ?? whyNoCurator() ?? whyNoKazoo();
 const title = `the dashboard of applications${missing ? ` (skipped: ${missing})` : ''}`;
 
 describe.skipIf(missing !== undefined)(title, () => {

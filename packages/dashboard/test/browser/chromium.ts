@@ -18,9 +18,5 @@ export const FLAGS = [
   '--disable-background-networking',
 ];
 
-/** Explains why the tests are skipped, if they are. */
-export function setup(): void {
-  if (CHROMIUM !== undefined) return;
-  console.log('\nskipped: Chromium was not found. Install it with: apt-get install chromium');
-  console.log('         or set its path: CHROMIUM=/path/to/chrome npm run proof -- browser\n');
-}
+export const NO_CHROMIUM =
+  CHROMIUM === undefined ? 'no Chromium: apt-get install chromium, or set CHROMIUM' : undefined;

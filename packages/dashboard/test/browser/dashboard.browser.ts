@@ -1,8 +1,9 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { Client } from '@bellwether/client';
+import { titled } from '@bellwether/testbed';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { CHROMIUM } from './chromium.ts';
+import { NO_CHROMIUM } from './chromium.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { picture } from './pictures.ts';
 import { expectToFit, PHONE, type ViewOptions, Viewer } from './viewer.ts';
@@ -13,7 +14,7 @@ const SCRIPT = '<script>document.title="hacked"</script>';
 /** A similar payload without slashes, for use as a znode name. */
 const IMAGE = '<script><img src="x" onerror="document.title=1">';
 
-describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
+describe.skipIf(NO_CHROMIUM)(titled('the dashboard', NO_CHROMIUM), () => {
   let viewer: Viewer;
   let cluster: DevCluster;
   let client: Client;

@@ -3,11 +3,9 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { findFreePortBlock } from '@bellwether/testbed';
+import { BUILT_COMMAND, findFreePortBlock } from '@bellwether/testbed';
 
-const CLI = fileURLToPath(new URL('../../../bellwether/dist/cli.js', import.meta.url));
 /** Three ports for each of three nodes, plus room for a fourth node. */
 const PORTS_NEEDED = 12;
 /** The health ports come before the first client port. */
@@ -23,7 +21,7 @@ export class DevCluster {
 
   private constructor(port: number, args: readonly string[]) {
     this.port = port;
-    const all = [CLI, 'dev', '--data', this.#directory, '--port', String(port), ...args];
+    const all = [BUILT_COMMAND, 'dev', '--data', this.#directory, '--port', String(port), ...args];
     this.#child = spawn(process.execPath, all, { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -47,7 +45,7 @@ export class DevCluster {
 
   /** Runs a command against the cluster, and resolves with its output. */
   async run(...args: readonly string[]): Promise<string> {
-    const all = [CLI, ...args, '--server', this.clients];
+    const all = [BUILT_COMMAND, ...args, '--server', this.clients];
     return (await promisify(execFile)(process.execPath, all)).stdout;
   }
 

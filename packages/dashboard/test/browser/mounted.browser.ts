@@ -1,13 +1,14 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { titled } from '@bellwether/testbed';
 import { joinCluster } from 'bellwether';
 import { chromium } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
-import { CHROMIUM, FLAGS } from './chromium.ts';
+import { CHROMIUM, FLAGS, NO_CHROMIUM } from './chromium.ts';
 
-test.skipIf(CHROMIUM === undefined)(
-  "shows an application's data and jobs under a prefix",
+test.skipIf(NO_CHROMIUM)(
+  titled("shows an application's data and jobs under a prefix", NO_CHROMIUM),
   async () => {
     const dashboard = { authorize: () => true };
     const app = await joinCluster({ name: 'shop', dashboard, log: false, closeOnSignals: false });

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { titled } from '@bellwether/testbed';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { CHROMIUM, FLAGS } from './chromium.ts';
+import { CHROMIUM, FLAGS, NO_CHROMIUM } from './chromium.ts';
 import { picture } from './pictures.ts';
 
 const BUILD = fileURLToPath(new URL('../../../../scripts/docs-playground.mjs', import.meta.url));
@@ -13,7 +14,7 @@ const SIZE = { width: 1200, height: 860 };
 const PHONE = { width: 390, height: 800 };
 
 /** Loaded from static files, without a server. */
-describe.skipIf(CHROMIUM === undefined)('the playground', () => {
+describe.skipIf(NO_CHROMIUM)(titled('the playground', NO_CHROMIUM), () => {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-playground-'));
   let browser: Browser;
   let page: Page;

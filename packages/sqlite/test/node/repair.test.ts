@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, truncateSync } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
-import { SmallDisk, whyNoMounts } from '@bellwether/testbed';
+import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../src/index.ts';
 import { countOf, execFile, fileIn, fill, layOutThree, NOTES, open, PATIENT } from './support.ts';
@@ -74,7 +74,7 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
 
 const noMounts = whyNoMounts();
 
-describe.skipIf(noMounts)(`a full disk${noMounts ? ` (skipped: ${noMounts})` : ''}`, () => {
+describe.skipIf(noMounts)(titled('a full disk', noMounts), () => {
   it('delays a write on that replica, and is never its result', async () => {
     const { dataDirOf, start } = await layOutThree();
     const states = `${dataDirOf(3)}/durable-state`;

@@ -10,10 +10,9 @@ import { scratchDirectory } from '../../support/scratch.ts';
 import { IDS, Site, started } from '../../takeover/site.ts';
 import { CertificateFiles } from '../certificate-files.ts';
 import { ConnectionLost, RawClient } from '../raw-client.ts';
-import { RUNS_ALL } from '../requirements.ts';
 import { ApacheEnsemble } from './apache-ensemble.ts';
 
-const releases = RUNS_ALL ? findReleases() : [];
+const releases = findReleases();
 const SEED = 21;
 
 async function takeOver(site: Site, old: ApacheEnsemble): Promise<void> {

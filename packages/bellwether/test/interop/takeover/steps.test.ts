@@ -9,18 +9,20 @@ import { findReleases } from '../../moving/apache-server.ts';
 import { DEADLINE_MS, IDS, Site, started } from '../../takeover/site.ts';
 import { poll } from '../poll.ts';
 import { RawClient } from '../raw-client.ts';
-import { java, kazoo, RUNS_ALL } from '../requirements.ts';
+import { java, kazoo } from '../requirements.ts';
 import type { ServerProcess } from '../server-process.ts';
 import { ApacheEnsemble } from './apache-ensemble.ts';
 import { HOLDERS, type Holder } from './holders.ts';
 
 const PAGE = new URL('../../../../../docs/migrating/takeover.md', import.meta.url);
 const PAUSE_MS_MAX = 3_000;
+/** The pause depends on the machine's load, and on up to 2 s of random back-off in Java's client. */
+const IS_TIMED = process.env['TAKEOVER_TIMED'] !== 'no';
 const ZNODES = Number(process.env['TAKEOVER_ZNODES'] ?? 10_000);
 /** Writes of each holder, before the takeover and after it. */
 const WRITES = 300;
 
-const releases = RUNS_ALL && (java.missing ?? kazoo.missing) === undefined ? findReleases() : [];
+const releases = (java.missing ?? kazoo.missing) === undefined ? findReleases() : [];
 const cases = releases.flatMap((release) =>
   (['SIGTERM', 'SIGKILL'] as const).map((signal) => ({ ...release, signal })),
 );
@@ -150,7 +152,7 @@ describe.skipIf(cases.length === 0)(
       );
       await outputOf(runStep(6, site));
       for (const node of nodes) expect(node.output).not.toMatch(/differs|fetching a new snapshot/);
-      expect(Math.max(...Object.values(pauses))).toBeLessThan(PAUSE_MS_MAX);
+      if (IS_TIMED) expect(Math.max(...Object.values(pauses))).toBeLessThan(PAUSE_MS_MAX);
     });
   },
 );

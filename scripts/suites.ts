@@ -1,0 +1,152 @@
+// Assigns the test files to suites. `vitest run --mode SUITE` runs one; CONTRIBUTING.md says which
+// suite a new test belongs in.
+import { globSync } from 'tinyglobby';
+
+/** Patterns for test files of a package, named by their paths below its `test/`, without the ending. */
+function tests(packageName: string, names: string): string[] {
+  const list = names.trim().split(/\s+/);
+  return list.map((name) => `packages/${packageName}/test/${name}.test.ts`);
+}
+
+/** The tests that need no setup of their own. Each is quick unless a list below names it. */
+export const TESTS = [
+  '{packages/*,examples/*,bench,chaos,scripts,interop/crosscheck}/test/**/*.test.ts',
+];
+
+/** Pure logic, a part of the quick tests. */
+const UNIT = [
+  'packages/{availability,coordination,protocol,raft,zookeeper-files}/test/**/*.test.ts',
+  ...tests('bellwether', 'config/* health/* metrics/* report/*'),
+  ...tests('client', 'recipes/* session/*'),
+  ...tests('cluster', 'detection/*'),
+  ...tests('dashboard', 'unit/*'),
+];
+
+/** One for each product: it kills the process of a leader. These are quick tests at any cost. */
+const FAILOVERS = [
+  'examples/kv-http/test/kv-http.test.ts',
+  ...tests('bellwether', 'app/crashes interop/failover'),
+  ...tests('sqlite', 'sql/kills'),
+];
+
+/** Every CI run has these after `npm test`. */
+const INTEGRATION = [
+  'examples/*/test/*.test.ts',
+  ...tests('availability', 'cluster-chain'),
+  ...tests(
+    'bellwether',
+    `app/data-directory app/handler app/map cli/user-paths deploy/* dev/dev-cluster
+     discovery/waiting docs/availability docs/durable-state docs/embedding docs/pages
+     docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup moving/import node/*
+     server/limits testing/*`,
+  ),
+  ...tests('client', 'servers/*'),
+  ...tests(
+    'cluster',
+    `backup/damage backup/library cluster durable/backups durable/replicas durable/restart
+     embedding/divergence embedding/failures embedding/frozen embedding/leading
+     embedding/outcomes embedding/restart embedding/snapshot-check embedding/versions
+     formation/discovery groups/cluster-host groups/lost-disks groups/warm-up membership-change
+     peer-tls repair/damaged-files repair/full-disk repair/rebuild`,
+  ),
+  ...tests('coordination', 'watch-cost'),
+  ...tests('dashboard', 'playground/stories'),
+  ...tests('simulator', 'cluster-time faulty-parts formation groups machine/* seeds-3'),
+  ...tests(
+    'sqlite',
+    `node/database node/import-backup node/repair node/temporary-files sql/property`,
+  ),
+  ...tests('storage', 'crash crash-exhaustive log-place shared-log'),
+];
+
+/** A slice of .ci/run or .ci/deploy must name each of these. */
+const LONG = [
+  'chaos/test/mutants.test.ts',
+  ...tests(
+    'bellwether',
+    `cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure
+     e2e/security-matrix fuzz/* interop/agents interop/apache-* interop/backup interop/bad-links
+     interop/c-client interop/consolidation interop/containers interop/curator interop/discovery
+     interop/haproxy interop/hostile-clients interop/java-leader-election interop/kafka*
+     interop/kazoo-suite interop/monitoring/prometheus interop/moving* interop/point-in-time
+     interop/relayed-link interop/renewal interop/rolling-restart interop/sasl-clients
+     interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
+     interop/takeover/* interop/tls-clients interop/tls-switch interop/zkcli moving/import-groups
+     takeover/takeover`,
+  ),
+  ...tests('client', 'servers/curator'),
+  ...tests(
+    'simulator',
+    `cut-links disasters failover-causes failover-reports leader-placement partial-failures
+     recipes/* seeds-5 slow-conditions`,
+  ),
+  ...tests('testbed', 'network slowness'),
+];
+
+/** The quick tests among these need an SQLite driver. */
+const SQLITE = tests('sqlite', '**/*');
+
+/** These have bounds on the time of a failover, which a third party's test suite would disturb. */
+const NOT_INTEROP = tests('bellwether', 'interop/crash-all interop/failover interop/graceful-stop');
+
+/**
+ * Test files share a process and its modules, because starting one and loading them takes longer
+ * than most tests. These get a process each: they replace modules, or change or measure what belongs
+ * to the whole process, such as its environment, timers, umask, threads or name cache.
+ */
+export const ISOLATED = [
+  'chaos/test/mutants.test.ts',
+  ...tests('basics', 'names timers'),
+  ...tests(
+    'bellwether',
+    `cli/keys cli/server-option condition/systemd config/secured-ensembles dev/screen discovery/*
+     e2e/private-files e2e/security-matrix e2e/tls fuzz/* interop/bad-links interop/containers
+     interop/discovery log/logger node/* server/failed-reports server/report-costs testing/*`,
+  ),
+  ...tests('client', 'name-servers node-runtime'),
+  ...tests(
+    'cluster',
+    `embedding/divergence embedding/failures embedding/holds embedding/leading
+     embedding/restart-by-name embedding/snapshot-check embedding/waiting io-thread news
+     snapshot-pace tcp-transport`,
+  ),
+  ...tests('coordination', 'watch-cost znodes-limit'),
+  ...tests('sqlite', 'node/checks'),
+  ...tests('testbed', 'network'),
+];
+
+/** `npm run verify` checks that each of these matches a file. */
+export const PATTERNS = [UNIT, FAILOVERS, INTEGRATION, LONG, SQLITE, NOT_INTEROP, ISOLATED].flat();
+
+/** The files of each suite, relative to the repository's root. */
+export type Suites = ReadonlyMap<string, readonly string[]>;
+
+export function findFiles(root: string, patterns: readonly string[]): string[] {
+  const ignore = ['**/{node_modules,dist,testdata}/**'];
+  return globSync(patterns, { cwd: root, ignore }).sort();
+}
+
+export function without(files: readonly string[], others: readonly string[]): string[] {
+  return files.filter((file) => !others.includes(file));
+}
+
+/** `quick`, `integration` and `long` partition TESTS. */
+export function findSuites(root: string): Suites {
+  const find = (...patterns: readonly string[]): string[] => findFiles(root, patterns);
+  const integration = without(find(...INTEGRATION), find(...FAILOVERS, ...LONG));
+  const long = find(...LONG);
+  const quick = without(find(...TESTS), [...integration, ...long]);
+  const withoutSqlite = without(quick, find(...SQLITE));
+  return new Map([
+    ['quick', quick],
+    ['integration', integration],
+    ['long', long],
+    ['unit', without(find(...UNIT), find(...ISOLATED, ...INTEGRATION))],
+    ['quick-sqlite', without(quick, withoutSqlite)],
+    ['quick-without-sqlite', withoutSqlite],
+    ['interop', without(find(...tests('bellwether', 'interop/**/*')), find(...NOT_INTEROP))],
+    ['packages', find('scripts/packaging/*.test.ts')],
+    ['browser', find('packages/dashboard/test/**/*.browser.ts')],
+    ['deploy', find('packages/bellwether/test/{deploy,lifecycle}/*.proof.ts')],
+  ]);
+}

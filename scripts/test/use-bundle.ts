@@ -1,0 +1,12 @@
+// The tests start over a thousand nodes. A bundled one starts in a third of the CPU time.
+import { join } from 'node:path';
+import type { TestProject } from 'vitest/node';
+import { updateBundle } from '../build/index.mjs';
+import { BUNDLE } from '../build/layout.mjs';
+
+/** Servers find the bundle through testbed's BUILT_COMMAND, and threads through the variable. */
+export async function setup(project: TestProject): Promise<void> {
+  await updateBundle();
+  project.onTestsRerun(updateBundle);
+  process.env['TEST_THREAD_MODULE'] = join(BUNDLE, 'start-thread.cjs');
+}
