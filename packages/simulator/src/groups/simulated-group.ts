@@ -84,7 +84,10 @@ export class SimulatedGroup {
       const digests = new Set(replicas.map((replica) => replica?.service.service.digest()));
       return digests.size === 1 ? [] : [`the states of group ${this.number} differ`];
     }
-    return nodes.map(({ id }, at) => `group ${this.number} on node ${id}: ${views[at]}`);
+    return nodes.map(({ id }, at) => {
+      const claim = replicas[at]?.group.transport.claimsToLead === true ? ', claims to lead' : '';
+      return `group ${this.number} on node ${id}: ${views[at]}${claim}`;
+    });
   }
 
   /** Only a leader's own reads depend on its lease alone. */
@@ -98,7 +101,10 @@ export class SimulatedGroup {
   #isDone(replica: Replica | undefined, wanted: readonly NodeId[]): boolean {
     if (replica === undefined) return false;
     const { leadership, pendingCommands, pendingReads } = replica.service;
-    const { voters, votersOutgoing } = replica.group.driver.core.membership;
+    const { driver, transport } = replica.group;
+    // A former leader that keeps its claim does not watch its successor.
+    if (transport.claimsToLead !== (driver.core.role === 'leader')) return false;
+    const { voters, votersOutgoing } = driver.core.membership;
     if (voters.length !== wanted.length || votersOutgoing.length > 0) return false;
     if (!wanted.every((id) => voters.includes(id))) return false;
     return leadership?.isServing === true && pendingCommands + pendingReads === 0;
