@@ -24,6 +24,7 @@ export { WallClocks, whyNoWallClocks } from './wall-clocks.ts';
 export {
   consensusProcess,
   isAlive,
+  isFrozen,
   nodeProcesses,
   signalNode,
   signalProcess,

@@ -39,6 +39,13 @@ export function isAlive(pid: number): boolean {
   return statOf(pid)[STATE_FIELD] !== 'Z';
 }
 
+/** SIGSTOP takes effect thread by thread. True once it has stopped a node, and outside Linux. */
+export function isFrozen(pid: number): boolean {
+  if (process.platform !== 'linux') return true;
+  const threads = nodeProcesses(pid).flatMap((each) => readdirSync(`/proc/${each}/task`));
+  return threads.every((thread) => statOf(Number(thread))[STATE_FIELD] === 'T');
+}
+
 /**
  * Signals all processes of a node, to freeze it or to simulate the loss of its machine. If only one
  * is killed, the other lives on for a moment and may transfer leadership.

@@ -1,3 +1,4 @@
+import { isFrozen } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import { isClientError } from '../../src/errors.ts';
@@ -41,6 +42,7 @@ describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
 
           frozen.signal('SIGSTOP');
           const startMs = performance.now();
+          await expect.poll(() => isFrozen(frozen.pid!), { interval: 5 }).toBe(true);
           const stale: unknown = await writer.setData(path, 'stale').catch((error) => error);
           await writer.setData(path, 'last');
           await event;

@@ -166,9 +166,10 @@ class Soak {
     } finally {
       await client.close();
     }
-    const reports = await this.#askAll('report');
-    this.#reports.push(reports);
-    this.#wrong.push(...this.#judgeLeaks(reports));
+    // The timer that watches for an overdue reply outlasts the last request for a moment.
+    const findLeaks = async () => this.#judgeLeaks(await this.#askAll('report'));
+    this.#wrong.push(...(await this.#untilNone(findLeaks)));
+    this.#reports.push(await this.#askAll('report'));
     await this.#askAll('close');
     await Promise.all(this.#workers.map((worker) => worker.exitAfter('closing its clients')));
     if (this.#workers.some(({ exitCode }) => exitCode !== 0))
