@@ -62,8 +62,9 @@ export default defineConfig(({ mode }) => {
   if (files === undefined) {
     throw new Error(`unknown suite "${mode}": choose one of ${[...suites.keys()].join(', ')}`);
   }
-  // Integration tests wait for a third of their time, which a third worker fills on two cores.
-  const workers = mode === 'integration' ? 3 : 2;
+  // Tests wait for a third of their time, which a third worker fills on two cores. The long ones
+  // keep the cores busy with several processes each.
+  const workers = mode === 'long' || mode === 'interop' ? 2 : 3;
   const own =
     mode in PROOFS ? { ...PROOFS[mode], include: [...files] } : projectsFor(files, workers);
   return { test: { ...COMMON, reporters: ['./scripts/test/reporter.ts'], ...own } };

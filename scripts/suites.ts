@@ -35,51 +35,60 @@ const INTEGRATION = [
   ...tests('availability', 'cluster-chain'),
   ...tests(
     'bellwether',
-    `app/data-directory app/handler app/map cli/user-paths deploy/* dev/dev-cluster
-     discovery/waiting docs/availability docs/durable-state docs/embedding docs/pages
-     docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup moving/import node/*
-     server/limits testing/*`,
+    `app/cron app/data-directory app/handler app/map app/singleton cli/user-paths deploy/*
+     dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
+     docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
+     moving/import node/* security/both-port security/renewed-keys server/limits
+     server/session-model testing/*`,
   ),
   ...tests('client', 'servers/*'),
   ...tests(
     'cluster',
-    `backup/damage backup/library cluster durable/backups durable/replicas durable/restart
-     embedding/divergence embedding/failures embedding/frozen embedding/leading
-     embedding/outcomes embedding/restart embedding/snapshot-check embedding/versions
-     formation/discovery groups/cluster-host groups/lost-disks groups/warm-up membership-change
-     peer-tls repair/damaged-files repair/full-disk repair/rebuild`,
+    `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
+     embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
+     embedding/snapshot-check embedding/tls embedding/versions formation/discovery
+     groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
+     peer-tls repair/damaged-files repair/full-disk repair/rebuild tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),
   ...tests('dashboard', 'playground/stories'),
-  ...tests('simulator', 'cluster-time faulty-parts formation groups machine/* seeds-3'),
+  ...tests(
+    'simulator',
+    `cluster-time faulty-parts formation groups running-repairs seeds-3 shrink`,
+  ),
   ...tests(
     'sqlite',
     `node/database node/import-backup node/repair node/temporary-files sql/property`,
   ),
-  ...tests('storage', 'crash crash-exhaustive log-place shared-log'),
+  ...tests('storage', 'crash log-place shared-log'),
+  ...tests('testbed', 'node-faults'),
 ];
 
 /** A slice of .ci/run or .ci/deploy must name each of these. */
 const LONG = [
   'chaos/test/mutants.test.ts',
+  'examples/{redis-cache,replicated-app,service-discovery,sharded-store,sqlite-app}/test/*.test.ts',
   ...tests(
     'bellwether',
     `cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure
      e2e/security-matrix fuzz/* interop/agents interop/apache-* interop/backup interop/bad-links
      interop/c-client interop/consolidation interop/containers interop/curator interop/discovery
-     interop/haproxy interop/hostile-clients interop/java-leader-election interop/kafka*
-     interop/kazoo-suite interop/monitoring/prometheus interop/moving* interop/point-in-time
-     interop/relayed-link interop/renewal interop/rolling-restart interop/sasl-clients
+     interop/haproxy interop/hostile-clients interop/ids-from-0 interop/java-leader-election
+     interop/kafka* interop/kazoo-suite interop/leader-placement interop/monitoring/prometheus
+     interop/moving* interop/point-in-time interop/recipe-commands interop/relayed-link
+     interop/renewal interop/rolling-restart interop/sasl-clients interop/scheduled-backups
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
-     interop/takeover/* interop/tls-clients interop/tls-switch interop/zkcli moving/import-groups
-     takeover/takeover`,
+     interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
+     interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover`,
   ),
   ...tests('client', 'servers/curator'),
+  ...tests('cluster', 'backup/library'),
   ...tests(
     'simulator',
-    `cut-links disasters failover-causes failover-reports leader-placement partial-failures
-     recipes/* seeds-5 slow-conditions`,
+    `cut-links disasters failover-causes failover-reports leader-placement machine/*
+     partial-failures recipes/* seeds-5 slow-conditions`,
   ),
+  ...tests('storage', 'crash-exhaustive'),
   ...tests('testbed', 'network slowness'),
 ];
 
