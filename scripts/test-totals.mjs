@@ -1,6 +1,6 @@
 // Prints each failure with its message, then "N passed, N failed", from vitest's JSON reports, given
-// as the arguments. A file `*.cause` has the outcome of another step of CI, which counts as one test.
-// Exit code 0 only when at least one test ran and none failed. Plain JavaScript,
+// as the arguments. A file `*.cause` has the outcome of another step of CI, which counts as one
+// test. Exit code 0 only when at least one test ran and none failed. Plain JavaScript,
 // so that it works when nothing was built.
 import { readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';

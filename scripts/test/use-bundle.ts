@@ -1,4 +1,4 @@
-// The tests start over a thousand nodes. A bundled one starts in a third of the CPU time.
+// The tests start hundreds of nodes. A bundled one starts in a third of the CPU time.
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { updateBundle } from '../build/index.mjs';

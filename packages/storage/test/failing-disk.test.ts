@@ -1,13 +1,13 @@
 import { mkdtempSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FailingDisk, whyNoFailingDisks } from '@bellwether/testbed';
+import { FailingDisk, whyNoFailingDisks, titled } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { LogStore, RealFileSystem } from '../src/index.ts';
 import { entriesOf, hard, readAll } from './harness.ts';
 
 const why = whyNoFailingDisks();
-const where = why === undefined ? 'a disk of the kernel’s' : `skipped, since ${why}: a disk`;
+const title = titled('a disk of the kernel’s that fails to write the end of a log', why);
 
 const openIn = (directory: string): LogStore =>
   LogStore.open({ fileSystem: new RealFileSystem(), directory, clusterId: 'flock', nodeId: 1 });
@@ -17,7 +17,7 @@ const flushed = (store: LogStore): Promise<Error | undefined> =>
 
 const closed = (store: LogStore): Promise<void> => new Promise((resolve) => store.close(resolve));
 
-describe.skipIf(why !== undefined)(`${where} that fails to write the end of a log`, () => {
+describe.skipIf(why !== undefined)(title, () => {
   it('loses nothing that the next start reports, even after a power cut', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'bellwether-disk-'));
     const disk = new FailingDisk(directory);

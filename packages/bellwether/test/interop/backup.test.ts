@@ -3,7 +3,7 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { BUILT_COMMAND, findFreePorts } from '@bellwether/testbed';
+import { BUILT_COMMAND, findFreePorts, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BackupReader } from '../../src/zookeeper/backup-format/backup-reader.ts';
 import { readBlocks } from '../docs/blocks.ts';
@@ -163,47 +163,44 @@ describe('backups of real nodes', LONG, () => {
 
 const release = findReleases().find(({ version }) => version.startsWith('3.9'));
 
-describe.skipIf(release === undefined)(
-  'the curl commands of docs/reference/admin-api.md',
-  LONG,
-  () => {
-    it('carry a tree from ZooKeeper 3.9 here and back', () =>
-      withCluster(async ({ nodes: [node] }) => {
-        const cwd = scratchDirectory();
-        const [port] = await findFreePorts(1);
-        const properties = ['enableServer=true', 'serverAddress=127.0.0.1', `serverPort=${port}`];
-        const admin = properties.map((each) => `admin.${each}`);
-        const apache = await ApacheServer.start(release!, join(cwd, 'zookeeper'), admin);
-        onTestFinished(() => apache.end());
-        const [theirs, ours] = [`http://127.0.0.1:${port}/commands`, await urlOf(node!)];
-        const block = readBlocks().find(
-          ({ page, code }) =>
-            page === 'docs/reference/admin-api.md' && code.startsWith('curl -fsS'),
-        );
-        const [fetching, posting] = block!.code.split('\n') as [string, string];
-        const curl = async (line: string, url: string): Promise<string> => {
-          const command = line.replace('http://127.0.0.1:8080/commands', url);
-          expect(command).toContain(url);
-          return (await run('sh', ['-c', `${command} -D -`], { cwd })).stdout;
-        };
-        const carry = async (from: string, to: string): Promise<void> => {
-          expect((await fetch(`${from}/snapshot`)).status).toBe(401);
-          const headers = await curl(fetching, from);
-          expect(headers).toMatch(/^snapshot_size: \d+/m);
-          const last_zxid = Number(/^last_zxid: (0x\w+)/m.exec(headers)![1]);
-          const answer: unknown = JSON.parse((await curl(posting, to)).split('\r\n\r\n').at(-1)!);
-          expect(answer).toMatchObject({ command: 'restore', error: null, last_zxid });
-        };
-        const there = await RawClient.connect(apache.port);
-        await there.create('/there', 'one');
-        await carry(theirs, ours);
-        const here = await RawClient.connect(node!.address);
-        expect(await treeLines(here)).toEqual(await treeLines(there));
-        await here.create('/here', 'two');
-        await carry(ours, theirs);
-        expect(await treeLines(await RawClient.connect(apache.port))).toEqual(
-          await treeLines(here),
-        );
-      }, WITH_ADMIN));
-  },
-);
+const missing =
+  release === undefined ? 'no ZooKeeper 3.9: see interop/zookeeper/pom.xml' : undefined;
+const title = titled('the curl commands of docs/reference/admin-api.md', missing);
+
+describe.skipIf(missing)(title, LONG, () => {
+  it('carry a tree from ZooKeeper 3.9 here and back', () =>
+    withCluster(async ({ nodes: [node] }) => {
+      const cwd = scratchDirectory();
+      const [port] = await findFreePorts(1);
+      const properties = ['enableServer=true', 'serverAddress=127.0.0.1', `serverPort=${port}`];
+      const admin = properties.map((each) => `admin.${each}`);
+      const apache = await ApacheServer.start(release!, join(cwd, 'zookeeper'), admin);
+      onTestFinished(() => apache.end());
+      const [theirs, ours] = [`http://127.0.0.1:${port}/commands`, await urlOf(node!)];
+      const block = readBlocks().find(
+        ({ page, code }) => page === 'docs/reference/admin-api.md' && code.startsWith('curl -fsS'),
+      );
+      const [fetching, posting] = block!.code.split('\n') as [string, string];
+      const curl = async (line: string, url: string): Promise<string> => {
+        const command = line.replace('http://127.0.0.1:8080/commands', url);
+        expect(command).toContain(url);
+        return (await run('sh', ['-c', `${command} -D -`], { cwd })).stdout;
+      };
+      const carry = async (from: string, to: string): Promise<void> => {
+        expect((await fetch(`${from}/snapshot`)).status).toBe(401);
+        const headers = await curl(fetching, from);
+        expect(headers).toMatch(/^snapshot_size: \d+/m);
+        const last_zxid = Number(/^last_zxid: (0x\w+)/m.exec(headers)![1]);
+        const answer: unknown = JSON.parse((await curl(posting, to)).split('\r\n\r\n').at(-1)!);
+        expect(answer).toMatchObject({ command: 'restore', error: null, last_zxid });
+      };
+      const there = await RawClient.connect(apache.port);
+      await there.create('/there', 'one');
+      await carry(theirs, ours);
+      const here = await RawClient.connect(node!.address);
+      expect(await treeLines(here)).toEqual(await treeLines(there));
+      await here.create('/here', 'two');
+      await carry(ours, theirs);
+      expect(await treeLines(await RawClient.connect(apache.port))).toEqual(await treeLines(here));
+    }, WITH_ADMIN));
+});

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Client, digestAcl } from '@bellwether/client';
-import { Ensemble, findFreePortBlock } from '@bellwether/testbed';
+import { Ensemble, findFreePortBlock, titled } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { ROOT } from '../docs/blocks.ts';
@@ -150,7 +150,10 @@ async function expectServed(name: string): Promise<void> {
   await expect(read).rejects.toMatchObject({ code: 'noAuth' });
 }
 
-describe.skipIf(release === undefined)('consolidated ensembles', { timeout: TIMEOUT_MS }, () => {
+const missing = release === undefined ? 'no ZooKeeper: apt-get install zookeeper' : undefined;
+const title = titled('consolidated ensembles', missing);
+
+describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), 'bellwether-consolidation-'));
     for (const [at, name] of NAMES.entries()) await runEnsemble(name, 20 + at);

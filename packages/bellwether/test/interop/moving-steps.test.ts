@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { askMode, BUILT_COMMAND, findFreePorts } from '@bellwether/testbed';
+import { askMode, BUILT_COMMAND, findFreePorts, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../docs/blocks.ts';
 import { findReleases, type Release } from '../moving/apache-server.ts';
@@ -94,41 +94,37 @@ class Machines {
 
 const releases = findReleases();
 
-describe.skipIf(releases.length === 0)(
-  'the steps of docs/migrating/import.md',
-  { timeout: 400_000 },
-  () => {
-    it.each(releases)('lead from an ensemble of $version here and back', async (release) => {
-      const machines = new Machines(release, await findFreePorts(9));
-      const [port] = machines.ports as [number];
-      const kinds = { hasModernZnodes: !release.version.startsWith('3.4') };
-      await machines.start('zkServer.sh start /etc/zookeeper/zoo.cfg');
-      const { session } = await RawClient.connect(port);
-      let newer = session;
-      for (const [seed, heading] of [
-        'Importing an ensemble',
-        'Moving back to ZooKeeper',
-      ].entries()) {
-        const [client] = await new RandomLoad(port, kinds, seed).run(1_000);
-        const { mzxid: lastZxidSeen } = await client!.setData('/', heading);
-        const before = await treeLines(client!);
-        newer = client!.session;
-        for (const step of stepsOf(heading)) await machines.follow(step);
-        for (const each of machines.ports) {
-          const again = await RawClient.connect(each, { ...session, lastZxidSeen });
-          expect(again.session.wideSessionId).toBe(session.wideSessionId);
-          expect(await treeLines(again)).toEqual(before);
-          again.drop();
-        }
+const missing = releases.length === 0 ? 'no ZooKeeper: apt-get install zookeeper' : undefined;
+const title = titled('the steps of docs/migrating/import.md', missing);
+
+describe.skipIf(missing)(title, { timeout: 400_000 }, () => {
+  it.each(releases)('lead from an ensemble of $version here and back', async (release) => {
+    const machines = new Machines(release, await findFreePorts(9));
+    const [port] = machines.ports as [number];
+    const kinds = { hasModernZnodes: !release.version.startsWith('3.4') };
+    await machines.start('zkServer.sh start /etc/zookeeper/zoo.cfg');
+    const { session } = await RawClient.connect(port);
+    let newer = session;
+    for (const [seed, heading] of ['Importing an ensemble', 'Moving back to ZooKeeper'].entries()) {
+      const [client] = await new RandomLoad(port, kinds, seed).run(1_000);
+      const { mzxid: lastZxidSeen } = await client!.setData('/', heading);
+      const before = await treeLines(client!);
+      newer = client!.session;
+      for (const step of stepsOf(heading)) await machines.follow(step);
+      for (const each of machines.ports) {
+        const again = await RawClient.connect(each, { ...session, lastZxidSeen });
+        expect(again.session.wideSessionId).toBe(session.wideSessionId);
+        expect(await treeLines(again)).toEqual(before);
+        again.drop();
       }
-      const ours = RawClient.connect(port, { ...newer, lastZxidSeen: 0 });
-      await expect(ours).rejects.toThrow('session refused');
-      // ZooKeeper's own digest of the tree that it has made of the backup.
-      await new RandomLoad(port, kinds, 2).run(80);
-      await machines.stop();
-      const digest = /^3\.[45]/.test(release.version) ? 'unknown' : 'matches';
-      const report = await machines.run('bellwether inspect /var/lib/zookeeper --json');
-      expect(JSON.parse(report)).toMatchObject({ digest, notes: [] });
-    });
-  },
-);
+    }
+    const ours = RawClient.connect(port, { ...newer, lastZxidSeen: 0 });
+    await expect(ours).rejects.toThrow('session refused');
+    // ZooKeeper's own digest of the tree that it has made of the backup.
+    await new RandomLoad(port, kinds, 2).run(80);
+    await machines.stop();
+    const digest = /^3\.[45]/.test(release.version) ? 'unknown' : 'matches';
+    const report = await machines.run('bellwether inspect /var/lib/zookeeper --json');
+    expect(JSON.parse(report)).toMatchObject({ digest, notes: [] });
+  });
+});

@@ -24,7 +24,10 @@ const SEED = Date.now() % 2 ** 31;
 /** The installed one, and those that Maven has fetched: see interop/zookeeper/pom.xml. */
 const releases = findReleases();
 
-describe.skipIf(releases.length === 0)('a ZooKeeper ensemble that is imported', () => {
+const missing = releases.length === 0 ? 'no ZooKeeper: apt-get install zookeeper' : undefined;
+const title = titled('a ZooKeeper ensemble that is imported', missing);
+
+describe.skipIf(missing)(title, () => {
   it.each(releases)(
     'from $version, killed under load: every client sees what it saw',
     async (release) => {

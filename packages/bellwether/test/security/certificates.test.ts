@@ -142,7 +142,8 @@ describe('bellwether certificates', () => {
     expect(existsSync(directory)).toBe(false);
   });
 
-  test.skipIf(!isInstalled('openssl'))('suits OpenSSL at its strictest', async () => {
+  test('suits OpenSSL at its strictest', async ({ skip }) => {
+    skip(!isInstalled('openssl'), 'no openssl in the PATH');
     const directory = scratchDirectory();
     await make(directory, '--node', 'db1.example,10.0.0.1', '--client', 'web');
     const verify = (name: string, ...args: readonly string[]): string =>

@@ -20,9 +20,9 @@ const RECOVERY_MS_MAX = 30_000;
 const SESSION_TIMEOUT_MS = 2_000;
 const CLIENTS = 4;
 
-describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
-  '$title',
-  ({ system }) => {
+describe.each(TESTED.map((system) => [titleOf(system), system] as const))(
+  '%s',
+  (_title, system) => {
     it.skipIf(system.missing !== undefined)(
       'recipes stay safe through server crashes, pauses and client partitions, and recover afterwards',
       async () => {

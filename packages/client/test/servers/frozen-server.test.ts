@@ -9,9 +9,9 @@ import { TESTED, titleOf } from './systems.ts';
 /** The goal is 1,000, with room for a busy machine. The session timeout alone takes 6,667. */
 const PAUSE_MS_MAX = 2_000;
 
-describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
-  '$title',
-  ({ system }) => {
+describe.each(TESTED.map((system) => [titleOf(system), system] as const))(
+  '%s',
+  (_title, system) => {
     describe.skipIf(system.missing !== undefined)('a frozen server', { timeout: 60_000 }, () => {
       let ensemble: Ensemble;
       beforeAll(async () => void (ensemble = await Ensemble.start(system, 3)), 120_000);

@@ -16,9 +16,9 @@ const failure = (promise: Promise<unknown>): Promise<ClientError> =>
     (error: ClientError) => error,
   );
 
-describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
-  '$title',
-  ({ system }) => {
+describe.each(TESTED.map((system) => [titleOf(system), system] as const))(
+  '%s',
+  (_title, system) => {
     if (system.missing !== undefined) {
       it.skip('is not here');
       return;

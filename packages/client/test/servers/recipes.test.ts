@@ -42,9 +42,9 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => (isClientError(error) ? error.code : String(error)),
   );
 
-describe.each(TESTED.map((system) => ({ system, title: titleOf(system) })))(
-  '$title',
-  ({ system }) => {
+describe.each(TESTED.map((system) => [titleOf(system), system] as const))(
+  '%s',
+  (_title, system) => {
     if (system.missing !== undefined) {
       it.skip('is not here');
       return;

@@ -1,7 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CertificateAuthority, findFreePorts, whyNoCertificates } from '@bellwether/testbed';
+import {
+  CertificateAuthority,
+  findFreePorts,
+  whyNoCertificates,
+  titled,
+} from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client.ts';
 import type { ClientOptions } from '../../src/options.ts';
@@ -23,7 +28,7 @@ describe.each(TESTED.map((system) => [system.name, system] as const))(
   'TLS with %s',
   (_name, system) => {
     const missing = system.missing ?? whyNoCertificates();
-    describe.skipIf(missing !== undefined)(missing ?? 'and certificates for both', () => {
+    describe.skipIf(missing !== undefined)(titled('and certificates for both', missing), () => {
       let directory: string;
       let authority: CertificateAuthority;
       let ca: string;

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
-import { BUILT_COMMAND, findFreePortBlock } from '@bellwether/testbed';
+import { BUILT_COMMAND, findFreePortBlock, titled } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { findReleases } from '../../moving/apache-server.ts';
 import { RandomLoad } from '../../moving/random-load.ts';
@@ -32,7 +32,10 @@ async function takeOver(site: Site, old: ApacheEnsemble): Promise<void> {
   }
 }
 
-describe.skipIf(releases.length === 0)('nodes that follow ZooKeeper', { timeout: 300_000 }, () => {
+const missing = releases.length === 0 ? 'no ZooKeeper: apt-get install zookeeper' : undefined;
+const title = titled('nodes that follow ZooKeeper', missing);
+
+describe.skipIf(missing)(title, { timeout: 300_000 }, () => {
   it.each(releases)(
     'of $version go through its elections, by difference and by snapshot',
     async (release) => {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { Lock } from '@bellwether/client/recipes';
-import { BUILT_COMMAND } from '@bellwether/testbed';
+import { BUILT_COMMAND, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findReleases } from '../../moving/apache-server.ts';
 import { DEADLINE_MS, IDS, Site, started } from '../../takeover/site.ts';
@@ -109,50 +109,49 @@ async function expectAllKept(
   return pauseMs;
 }
 
-describe.skipIf(cases.length === 0)(
-  'the steps of docs/migrating/takeover.md, under load',
-  { timeout: 600_000 },
-  () => {
-    it.each(cases)('from $version, stopped by $signal: clients keep all', async (release) => {
-      const site = await Site.make();
-      const old = new ApacheEnsemble(site, release);
-      // Our client needs 3.5.
-      const names = (['java', 'kazoo', 'own'] as const).slice(
-        0,
-        release.version.startsWith('3.4') ? 2 : 3,
-      );
-      await fill(await RawClient.connect(site.port(await old.start(), 'client')), names);
-      const holders: Holder[] = [];
-      for (const name of names) holders.push(await HOLDERS[name](site.clients));
+const missing = cases.length === 0 ? 'no ZooKeeper, Java or kazoo' : undefined;
+const title = titled('the steps of docs/migrating/takeover.md, under load', missing);
 
-      execFileSync('sh', ['-c', commandOf(1)], { cwd: site.directory });
-      const nodes = IDS.map((id) => runStep(2, site, id));
-      for (const node of nodes) await node.waitForOutput(/up to date with ZooKeeper/);
-      const check = await outputOf(runStep(3, site));
-      const takeover = runStep(4, site);
-      await takeover.waitForOutput(/^Ready/m);
-      await awaitWrites(site, names);
-      await old.stop(release.signal);
-      const report = await outputOf(takeover);
-      expect(report).toContain('all that were acknowledged');
-      if (!/^3\.[45]/.test(release.version)) expect(report).toContain("matches ZooKeeper's");
-      await awaitWrites(site, names);
+describe.skipIf(missing)(title, { timeout: 600_000 }, () => {
+  it.each(cases)('from $version, stopped by $signal: clients keep all', async (release) => {
+    const site = await Site.make();
+    const old = new ApacheEnsemble(site, release);
+    // Our client needs 3.5.
+    const names = (['java', 'kazoo', 'own'] as const).slice(
+      0,
+      release.version.startsWith('3.4') ? 2 : 3,
+    );
+    await fill(await RawClient.connect(site.port(await old.start(), 'client')), names);
+    const holders: Holder[] = [];
+    for (const name of names) holders.push(await HOLDERS[name](site.clients));
 
-      const clients = await Promise.all(
-        site.clients.split(',').map((server) => Client.connect(server)),
-      );
-      for (const client of clients) onTestFinished(() => client.close());
-      await clients[0]!.setData('/signal', 'enough');
-      await clients[0]!.create('/signal/enough');
-      const pauses: Record<string, number> = {};
-      for (const [at, name] of names.entries())
-        pauses[name] = await expectAllKept(name, holders[at]!, clients);
-      console.log(
-        `${check}\n${report}\n${release.version} ${release.signal}, longest pause in ms: ${JSON.stringify(pauses)}`,
-      );
-      await outputOf(runStep(6, site));
-      for (const node of nodes) expect(node.output).not.toMatch(/differs|fetching a new snapshot/);
-      if (IS_TIMED) expect(Math.max(...Object.values(pauses))).toBeLessThan(PAUSE_MS_MAX);
-    });
-  },
-);
+    execFileSync('sh', ['-c', commandOf(1)], { cwd: site.directory });
+    const nodes = IDS.map((id) => runStep(2, site, id));
+    for (const node of nodes) await node.waitForOutput(/up to date with ZooKeeper/);
+    const check = await outputOf(runStep(3, site));
+    const takeover = runStep(4, site);
+    await takeover.waitForOutput(/^Ready/m);
+    await awaitWrites(site, names);
+    await old.stop(release.signal);
+    const report = await outputOf(takeover);
+    expect(report).toContain('all that were acknowledged');
+    if (!/^3\.[45]/.test(release.version)) expect(report).toContain("matches ZooKeeper's");
+    await awaitWrites(site, names);
+
+    const clients = await Promise.all(
+      site.clients.split(',').map((server) => Client.connect(server)),
+    );
+    for (const client of clients) onTestFinished(() => client.close());
+    await clients[0]!.setData('/signal', 'enough');
+    await clients[0]!.create('/signal/enough');
+    const pauses: Record<string, number> = {};
+    for (const [at, name] of names.entries())
+      pauses[name] = await expectAllKept(name, holders[at]!, clients);
+    console.log(
+      `${check}\n${report}\n${release.version} ${release.signal}, longest pause in ms: ${JSON.stringify(pauses)}`,
+    );
+    await outputOf(runStep(6, site));
+    for (const node of nodes) expect(node.output).not.toMatch(/differs|fetching a new snapshot/);
+    if (IS_TIMED) expect(Math.max(...Object.values(pauses))).toBeLessThan(PAUSE_MS_MAX);
+  });
+});
