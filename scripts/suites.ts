@@ -29,7 +29,7 @@ const FAILOVERS = [
   ...tests('sqlite', 'sql/kills'),
 ];
 
-/** Every CI run has these after `npm test`. */
+/** Every CI run has these after `npm test`, unless FAILOVERS or LONG names them. */
 const INTEGRATION = [
   'examples/*/test/*.test.ts',
   ...tests('availability', 'cluster-chain'),
