@@ -103,6 +103,21 @@ describe('a cron job', () => {
     expect([wasLost(), ahead.errors, behind.errors.length]).toEqual([true, [], 1]);
   });
 
+  it.each(['skip', 'wait'] as const)(
+    'with overlap: %s, loses no tick to a slow claim',
+    async (overlap) => {
+      const app = await joinWithHistory('a');
+      const hours: number[] = [];
+      const wasLost = loseReply(app.client, /outcome\W+running/, () => setTime(3 * HOUR));
+      const { setTime, close } = declareAt(app, HOUR, (run) => hours.push(hourOf(run)), {
+        overlap,
+      });
+      await expect.poll(() => hours).toEqual([1, 2, 3]);
+      await close();
+      expect(wasLost()).toBe(true);
+    },
+  );
+
   it.each([
     ['skip', [1], 'interrupted'],
     ['rerun', [1, 2], 'succeeded'],

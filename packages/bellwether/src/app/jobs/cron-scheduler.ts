@@ -177,7 +177,9 @@ export class CronScheduler {
     // After a freeze, another replica may already have recorded this run as interrupted.
     if (!this.#hold.isHeld) this.#hold.lose('the session may have expired');
     this.#hold.signal.throwIfAborted();
-    const run = this.#perform(claimed.lastRun, fencingToken).finally(() => {
+    // The time that the claim took, as in a failover, must not count as an overrun.
+    const started = { ...claimed.lastRun, startedMs: this.#nowMs() };
+    const run = this.#perform(started, fencingToken).finally(() => {
       this.#runs.delete(run);
       this.#alarm.ring();
     });
