@@ -23,7 +23,7 @@ export type { Given, KnownOptions, OptionRule } from './options.ts';
 export { LoopDelay } from './loop-delay.ts';
 export { realTime, sleep, type RealTime } from './real-time.ts';
 export { quantileIn, Summary, type Measured } from './summary.ts';
-export { clearTimer, setTimer, type Timer } from './timers.ts';
+export { clearTimer, rethrowLater, setTimer, type Timer } from './timers.ts';
 export { isTlsAlert, TlsError, tlsRequired, type TlsFailure } from './tls/error.ts';
 export { TlsAcceptor, type OnHandshake } from './tls/acceptor.ts';
 export {

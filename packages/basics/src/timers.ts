@@ -26,3 +26,11 @@ export function setTimer(onTime: () => void, delayMs: number): Timer {
 export function clearTimer(timer: Timer): void {
   realTime.clearTimeout(timer?.current);
 }
+
+/**
+ * Rethrows in a later turn of the event loop. For refusals that need no I/O: a loop that catches
+ * them would otherwise block every timer and signal.
+ */
+export function rethrowLater(error: unknown): Promise<never> {
+  return new Promise((_, reject) => void realTime.setImmediate(() => reject(error)));
+}

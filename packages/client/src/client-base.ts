@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type OptionRule } from '@bellwether/basics';
+import { NO_OPTIONS, rethrowLater, type OptionRule } from '@bellwether/basics';
 import type { Stat } from '@bellwether/protocol';
 import { callSafely } from './call-safely.ts';
 import { parseServers, type HostPort, type Servers } from './connect-string.ts';
@@ -248,7 +248,7 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     options: RequestOptions,
     known: Readonly<Record<string, OptionRule>> = REQUEST_OPTIONS,
   ): Promise<Result> {
-    return new Promise<Result>((resolve, reject) => {
+    const result = new Promise<Result>((resolve, reject) => {
       checkOptions(options, known);
       const { signal, timeoutMs } = options;
       const limitMs = timeoutMs ?? this.#options.requestTimeoutMs;
@@ -257,6 +257,8 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
       if (this.#closing === undefined) this.session.submit(request);
       else request.failWith('closed');
     });
+    const isOpen = this.#closing === undefined && this.state !== 'closed';
+    return isOpen ? result : result.catch(rethrowLater);
   }
 
   /** Called when a watch that is registered on the server has been cancelled locally. */

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type Given, type KeyMaterial } from '@bellwether/basics';
+import { NO_OPTIONS, rethrowLater, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { BackupInfo } from './backup/backup-options.ts';
@@ -15,7 +15,13 @@ import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
 import type { LeaderTerm } from './embedding/leader-term.ts';
 import { Notifier, type ClusterEvents } from './embedding/notifier.ts';
-import { checkCall, withTimeout, type CallOptions } from './embedding/call-timeout.ts';
+import {
+  checkCall,
+  withTimeout,
+  type CallKind,
+  type CallOptions,
+} from './embedding/call-timeout.ts';
+import type { Forget, Waiter } from './embedding/waiter.ts';
 import { guardReplicas } from './embedding/replica-guard.ts';
 import {
   asClusterOptions,
@@ -212,7 +218,7 @@ export class Cluster<
    *   stopped this node
    */
   read(query: Query, options: ReadOptions = NO_OPTIONS): Promise<Answer> {
-    return withTimeout(this.#parts.calls.read, options, (waiter) =>
+    return this.#call(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.read(query, options.consistency ?? 'linearizable', waiter),
     );
   }
@@ -225,7 +231,7 @@ export class Cluster<
    * @throws ClusterError as `read`
    */
   readBarrier(options: ReadOptions = NO_OPTIONS): Promise<void> {
-    return withTimeout(this.#parts.calls.read, options, (waiter) =>
+    return this.#call(this.#parts.calls.read, options, (waiter) =>
       this.#parts.service.barrier(options.consistency ?? 'linearizable', waiter),
     );
   }
@@ -237,7 +243,7 @@ export class Cluster<
    * @throws ClusterError ABORTED, TIMED_OUT, or the error that stopped this node
    */
   untilRoom(options: CallOptions = NO_OPTIONS): Promise<void> {
-    return withTimeout(this.#parts.calls.room, options, (waiter) =>
+    return this.#call(this.#parts.calls.room, options, (waiter) =>
       this.#parts.service.awaitRoom(waiter),
     );
   }
@@ -277,7 +283,7 @@ export class Cluster<
   async transferLeadership(target: NodeId, options: CallOptions = NO_OPTIONS): Promise<void> {
     checkId(target);
     const asked = this.#parts.calls.transfer(target);
-    return withTimeout(asked, options, (waiter) => transferTo(target, this.#parts, waiter));
+    return this.#call(asked, options, (waiter) => transferTo(target, this.#parts, waiter));
   }
 
   /** The members according to the latest membership entry; undefined until this node has joined. */
@@ -384,8 +390,13 @@ export class Cluster<
     this.#discovered?.releaseDirectory();
   }
 
+  #call<T>(kind: CallKind, options: CallOptions, ask: (waiter: Waiter<T>) => Forget): Promise<T> {
+    const result = withTimeout(kind, options, ask);
+    return this.#stopped.signal.aborted ? result.catch(rethrowLater) : result;
+  }
+
   #propose(command: Command, onlyInTerm: number | undefined, options: CallOptions) {
-    return withTimeout<Result>(this.#parts.calls.proposal, options, (waiter) =>
+    return this.#call<Result>(this.#parts.calls.proposal, options, (waiter) =>
       this.#parts.service.propose(command, onlyInTerm, waiter),
     );
   }

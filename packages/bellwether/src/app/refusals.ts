@@ -2,7 +2,7 @@
  * A closing application refuses calls without any I/O. A loop that catches the error and calls
  * again would then never return to the event loop, and so block the hand-over and every signal.
  */
-import { realTime } from '@bellwether/basics';
+import { realTime, rethrowLater } from '@bellwether/basics';
 
 /** After this many refusals in a row, the caller is taken to be an endless loop. */
 const PROMPT_TURNS_MAX = 100;
@@ -25,20 +25,15 @@ export function isRefusal(error: unknown): boolean {
 
 /** Rethrows an error, in a later turn of the event loop if the next call would fail at once too. */
 export async function rethrowPaced(error: unknown): Promise<never> {
-  if (isRefusal(error)) await nextTurn();
-  else if (hasCode(error, 'ABORTED', 'aborted')) await immediate();
-  throw error;
-}
-
-async function nextTurn(): Promise<void> {
+  if (hasCode(error, 'ABORTED', 'aborted')) return rethrowLater(error);
+  if (!isRefusal(error)) throw error;
   // Calls that are refused together count once.
   const turn = realTime.nowMs() - lastTurnMs > PAUSE_MS ? 1 : turns + 1;
-  if (turn <= PROMPT_TURNS_MAX) await immediate();
-  else await new Promise<void>((resolve) => void realTime.setTimeout(resolve, PAUSE_MS).unref());
-  lastTurnMs = realTime.nowMs();
-  turns = turn;
-}
-
-function immediate(): Promise<void> {
-  return new Promise((resolve) => void realTime.setImmediate(resolve));
+  if (turn > PROMPT_TURNS_MAX) {
+    await new Promise<void>((resolve) => void realTime.setTimeout(resolve, PAUSE_MS).unref());
+  }
+  return rethrowLater(error).finally(() => {
+    lastTurnMs = realTime.nowMs();
+    turns = turn;
+  });
 }

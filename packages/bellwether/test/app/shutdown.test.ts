@@ -150,6 +150,28 @@ describe.concurrent('endless loops on all objects', { timeout: 60_000 }, () => {
       expect(ends, log).toContain(end);
     },
   );
+
+  it('also let a signal hand over if they use the client, a recipe or a stopped node', async (test) => {
+    const program = `
+      const { Lock } = await import('bellwether/recipes');
+      const { startTestCluster } = await import('bellwether/testing');
+      const restore = () => ({ write() {}, end() {} });
+      const stateMachine = () => ({ apply() {}, query() {}, snapshot: () => [], restore });
+      const nodes = await startTestCluster({ stateMachine, nodes: 1 });
+      const node = nodes.node(1);
+      await nodes.stop();
+      const app = await open();
+      const calls = [
+        () => app.client.sync(),
+        () => new Lock(app.client, app.root + '/own').use(() => {}),
+        () => node.propose(new Uint8Array(1)),
+        () => node.read(0),
+        () => node.readBarrier(),
+      ];
+      for (const call of calls) void (async () => { for (;;) await call().catch(() => {}); })();
+      ${STOP}`;
+    expect(await run(test, program)).toEqual({ lines: ['closed'], end: 'SIGTERM', log: '' });
+  });
 });
 
 describe.concurrent('a hot reload', { timeout: 60_000 }, () => {
