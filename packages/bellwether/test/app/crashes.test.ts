@@ -81,7 +81,9 @@ describe.concurrent('replicas in separate processes', { timeout: 60_000 }, () =>
     expect(errors).toMatchObject([{ code: 'NO_MAJORITY' }, { code: 'CLUSTER_RESTARTED' }]);
     expect(errors[0]!.message).toContain('1 of its 2 voters cannot be reached');
     // Cron jobs learn that claims may be lost, as after a restore.
-    expect(await readRollback(app.client, app.root, () => 7)).toMatchObject({ untilMs: 7 });
+    expect(
+      await readRollback(app.client, app.root, { written: 0, locked: 0 }, () => 7),
+    ).toMatchObject({ untilMs: 7 });
     expect(await tokenOf(restarted)).toBeGreaterThan(hold.fencingToken + 1_000_000);
     expect(await restarted.map('flags').read('beta')).toBe(true);
   });

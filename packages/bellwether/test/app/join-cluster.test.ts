@@ -11,6 +11,7 @@ import { joinCluster } from '../../src/app/join-cluster.ts';
 import { settingsOf, type JoinOptions } from '../../src/app/options.ts';
 import { pm2Warning } from '../../src/app/process/pm2.ts';
 import { startTestServer } from '../../src/testing.ts';
+import { postRestore, startWithAdmin } from '../moving/backup-support.ts';
 
 const SECRET = 'a secret of enough characters';
 
@@ -147,6 +148,24 @@ describe.concurrent('joinCluster', { timeout: 60_000 }, () => {
       message: expect.stringContaining(String(port + offset)) as string,
     });
   });
+});
+
+it('repeats no tick after a restore on its servers', async (test) => {
+  const { server, url } = await startWithAdmin();
+  const app = await start(test, { servers: `127.0.0.1:${server.port}` });
+  const [known, added]: [number[], number[]] = [[], []];
+  app.cron('known', '* * * * * *', ({ scheduledAt }) => known.push(scheduledAt.getTime()));
+  await expect.poll(() => known.length).toBeGreaterThan(0);
+  const answer = await fetch(`${url}/snapshot`, { headers: { Authorization: 'ip' } });
+  const backup = Buffer.from(await answer.arrayBuffer());
+  app.cron('added', '* * * * * *', ({ scheduledAt }) => added.push(scheduledAt.getTime()));
+  await expect.poll(() => added.length).toBeGreaterThan(0);
+  expect(await postRestore(url, backup)).toMatchObject({ status: 200 });
+  const restoredMs = Date.now();
+  for (const ticks of [known, added]) {
+    await expect.poll(() => ticks.at(-1)).toBeGreaterThan(restoredMs);
+    expect(ticks).toEqual([...new Set(ticks)]);
+  }
 });
 
 describe('the options of joinCluster', () => {

@@ -64,7 +64,8 @@ export class CronStore {
 
   /** After `read`: the rollback in which that state may have lost claims. See `readRollback`. */
   async rollback(root: string, latestMs: () => number): Promise<Rollback | undefined> {
-    const rollback = await this.#retry(() => readRollback(this.#client, root, latestMs));
+    const zxids = { written: this.#readZxid, locked: this.#hold.fencingToken };
+    const rollback = await this.#retry(() => readRollback(this.#client, root, zxids, latestMs));
     return rollback !== undefined && rollback.zxid > this.#readZxid ? rollback : undefined;
   }
 

@@ -2,10 +2,12 @@
  * A restore, or a restart from the survivors, may lose claims of ticks. The state that it installs
  * therefore has a mark in each application's `members` znode: `{"isRolledBack": true}`. The first
  * scheduler that finds the mark adds the time, `untilMs`, which is after every claim that was lost.
+ * Servers restore a backup unchanged. There, a scheduler sets the mark when it sees the zxids' leap.
  */
 import { type Client, isClientError } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
 import { APPS_PATH, decodeRecord } from '../../common/app-znodes.ts';
+import { BACKUP_LIMITS } from '../../zookeeper/backup-format/limits.ts';
 
 interface Mark {
   readonly isRolledBack: true;
@@ -20,6 +22,9 @@ export interface Rollback {
   /** True if a backup was restored into a cluster that had never had a job. */
   readonly isImport: boolean;
 }
+
+/** A takeover from ZooKeeper leaps as far. Taking it for a restore only drops the ticks then due. */
+const RESTORE_LEAP_MIN = (BACKUP_LIMITS.epochsAboveBackup - 1) * 2 ** 32;
 
 const MARK: Mark = { isRolledBack: true };
 const MARKED_PATH = new RegExp(`^${APPS_PATH}/[^/]+/members$`);
@@ -46,11 +51,13 @@ export async function markerForRestore(
 /**
  * Returns the application's latest rollback, if it had one.
  *
+ * @param zxids of the job's last write, or 0, and of its present lock
  * @param latestMs returns the latest tick that any replica can have claimed by now
  */
 export async function readRollback(
   client: Client,
   root: string,
+  zxids: { readonly written: number; readonly locked: number },
   latestMs: () => number,
 ): Promise<Rollback | undefined> {
   const path = `${root}/members`;
@@ -58,11 +65,13 @@ export async function readRollback(
     try {
       const { data, stat } = await client.getData(path);
       const { isRolledBack, isImport = false, untilMs } = decodeRecord<Mark>(data) ?? {};
-      if (isRolledBack !== true) return undefined;
-      if (untilMs !== undefined) {
+      const isFresh = isRolledBack === true && untilMs === undefined;
+      const leap = zxids.locked - Math.max(zxids.written, stat.mzxid);
+      if (!isFresh && leap < RESTORE_LEAP_MIN) {
+        if (untilMs === undefined) return undefined;
         return { zxid: stat.mzxid, untilMs: Math.min(untilMs, latestMs()), isImport };
       }
-      const mark: Mark = { ...MARK, isImport, untilMs: latestMs() };
+      const mark: Mark = { ...MARK, isImport: isFresh && isImport, untilMs: latestMs() };
       await client.setData(path, JSON.stringify(mark), { version: stat.version });
     } catch (error) {
       if (isClientError(error, 'noNode')) return undefined;
