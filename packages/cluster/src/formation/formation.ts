@@ -329,7 +329,8 @@ export class Formation {
     if (run.ready.isMet(isPlaced, status) && (mayVote || !isSuccessor)) {
       [this.#problem, run.hasBeenReady, run.votersMin] = [undefined, true, 1];
     } else if (isMember) this.#wait(unplacedText(status, run.votersMin));
-    else this.#wait(unreachedText(address));
+    else if (status.leadership.leaderId === NO_NODE) this.#wait(unreachedText(address));
+    else this.#wait('catching up with the leader');
   }
 
   #checkLeft(run: Run, status: NodeStatus, fellows: readonly Announcement[]): void {
