@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { clearTimer, NO_OPTIONS, realTime, setTimer } from '@bellwether/basics';
-import { Cluster } from '@bellwether/cluster';
+import { Cluster, isClusterError } from '@bellwether/cluster';
 import type { CallOptions, ClusterHost, ClusterOptions } from '@bellwether/cluster';
 import { writeBackup } from './backup.ts';
 import { startChecks } from './checks.ts';
@@ -44,7 +44,7 @@ export async function openDatabase<T extends Transactions = Transactions>(
   const transactions = { ...options.transactions };
   const migrations = migrateCommands(options.migrations ?? []);
   loadDriver();
-  const replica = await startReplica(new DatabaseMachine(transactions), placement, signal);
+  const replica = await startOnUsableDirectory(transactions, placement, signal);
   const { cluster } = replica;
   const gate = new FunctionGate(replica, Object.keys(transactions));
   // Until the caller can listen, a failure rejects this call.
@@ -70,6 +70,22 @@ export async function openDatabase<T extends Transactions = Transactions>(
   cluster.off('error', ignore);
   startChecks(replica);
   return createDatabase(replica, gate, placement);
+}
+
+/** Starts again if the voter in a shared `dataDir` stops meanwhile, to take over its directory. */
+async function startOnUsableDirectory(
+  transactions: Transactions,
+  placement: Placement,
+  signal: AbortSignal | undefined,
+): Promise<Replica> {
+  for (;;) {
+    try {
+      return await startReplica(new DatabaseMachine(transactions), placement, signal);
+    } catch (error) {
+      if (!isClusterError(error, 'NO_MAJORITY')) throw error;
+      warn(placement.onEvent, error.message);
+    }
+  }
 }
 
 async function startReplica(

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -92,6 +94,26 @@ describe.concurrent('a database keeps its rows', { timeout: 120_000 }, () => {
     const onEvent = (text: string): unknown => text.includes('other replicas use') && old.close();
     expect(await visit({ ...(await local()), onEvent })).toBe(2);
     expect(folders()).toEqual([]);
+  });
+
+  it('when the only voter dies while its successor joins', async (test) => {
+    const { dataDir, visit } = setUp(test);
+    const options = await local();
+    expect(await visit(options)).toBe(1);
+    const program = `
+      const { openDatabase } = await import('bellwether/sqlite');
+      await openDatabase(${JSON.stringify({ ...options, dataDir })});
+      console.log('open');`;
+    const old = spawn(process.execPath, ['--input-type=module', '--eval', program]);
+    test.onTestFinished(() => void old.kill('SIGKILL'));
+    await once(old.stdout, 'data');
+    const events: string[] = [];
+    const onEvent = (text: string): void => {
+      events.push(text);
+      if (text.includes('joining')) old.kill('SIGKILL');
+    };
+    expect(await visit({ ...options, onEvent })).toBe(2);
+    expect(events.join()).toContain('has stopped without handing over');
   });
 
   it('when it changes to fixed ids and back, as the errors advise', async (test) => {
