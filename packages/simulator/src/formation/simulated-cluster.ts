@@ -65,7 +65,6 @@ export class SimulatedCluster {
       detection: timing,
       promotionChecks,
       work: NO_COUNTS,
-      processNowMs: () => embedding.clock.nowMs(),
     };
     const node = new SimulatedNode({
       world: this.#world,

@@ -313,6 +313,7 @@ export class SimulatedNode {
       history: { bootstrap: firstElection?.() ?? 'majority', isJoining, identity, damage },
       service: host.port(),
       clock: new ProcessClock(thread, this.clock, random.fork('clock')),
+      processNowMs: () => this.clock.nowMs(),
       random: () => random.next(),
       incarnation: id.incarnation,
       retention: this.#options.retention,
