@@ -142,9 +142,12 @@ describe('the dashboard', () => {
     const discovery = ports.map((port) => `127.0.0.1:${port}`);
     const apps = await Promise.all(ports.map((port) => join({ discovery, port, dashboard: OPEN })));
     const base = await listen(apps[0]!.handler);
-    const { health, nodes } = await clusterAt(base, (seen) => seen.health.votersAlive === 3);
+    // Two newcomers can vote before they have connected to each other.
+    const { nodes } = await clusterAt(
+      base,
+      ({ health }) => health.votersAlive === 3 && health.problems.length === 0,
+    );
     expect(nodes).toHaveLength(3);
-    expect(health.problems).toEqual([]);
   });
 });
 
