@@ -12,6 +12,7 @@ import { settingsOf, type JoinOptions } from '../../src/app/options.ts';
 import { pm2Warning } from '../../src/app/process/pm2.ts';
 import { startTestServer } from '../../src/testing.ts';
 import { postRestore, startWithAdmin } from '../moving/backup-support.ts';
+import { gate } from './replicas.ts';
 
 const SECRET = 'a secret of enough characters';
 
@@ -152,12 +153,16 @@ describe.concurrent('joinCluster', { timeout: 60_000 }, () => {
 
 it('repeats no tick after a restore on its servers', async (test) => {
   const { server, url } = await startWithAdmin();
-  const app = await start(test, { servers: `127.0.0.1:${server.port}` });
+  const servers = `127.0.0.1:${server.port}`;
+  const app = await start(test, { servers });
   const [known, added]: [number[], number[]] = [[], []];
-  app.cron('known', '* * * * * *', ({ scheduledAt }) => known.push(scheduledAt.getTime()));
+  const saved = gate();
+  const rerun = { interrupted: 'rerun' } as const;
+  app.cron('known', '* * * * * *', (run) => (known.push(+run.scheduledAt), saved.opened), rerun);
   await expect.poll(() => known.length).toBeGreaterThan(0);
   const answer = await fetch(`${url}/snapshot`, { headers: { Authorization: 'ip' } });
   const backup = Buffer.from(await answer.arrayBuffer());
+  saved.open();
   app.cron('added', '* * * * * *', ({ scheduledAt }) => added.push(scheduledAt.getTime()));
   await expect.poll(() => added.length).toBeGreaterThan(0);
   expect(await postRestore(url, backup)).toMatchObject({ status: 200 });
@@ -166,6 +171,13 @@ it('repeats no tick after a restore on its servers', async (test) => {
     await expect.poll(() => ticks.at(-1)).toBeGreaterThan(restoredMs);
     expect(ticks).toEqual([...new Set(ticks)]);
   }
+
+  // Replicas that start after the restore know only that the backup's run was interrupted.
+  await app.close();
+  expect(await postRestore(url, backup)).toMatchObject({ status: 200 });
+  const moved = await start(test, { servers });
+  const run = await new Promise((work) => void moved.cron('known', '* * * * * *', work, rerun));
+  expect(run).toMatchObject({ scheduledAt: new Date(known[0]!), attempt: 2 });
 });
 
 describe('the options of joinCluster', () => {

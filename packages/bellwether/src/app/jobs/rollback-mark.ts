@@ -19,7 +19,7 @@ interface Mark {
 export interface Rollback {
   readonly zxid: number;
   readonly untilMs: number;
-  /** True if a backup was restored into a cluster that had never had a job. */
+  /** True if a backup was restored into a cluster without jobs, or before the replicas started. */
   readonly isImport: boolean;
 }
 
@@ -71,7 +71,9 @@ export async function readRollback(
         if (untilMs === undefined) return undefined;
         return { zxid: stat.mzxid, untilMs: Math.min(untilMs, latestMs()), isImport };
       }
-      const mark: Mark = { ...MARK, isImport: isFresh && isImport, untilMs: latestMs() };
+      // A restore ends all sessions, so a replica in its first one has started afterwards.
+      const isNew = client.sessionNumber === 1;
+      const mark: Mark = { ...MARK, isImport: isFresh ? isImport : isNew, untilMs: latestMs() };
       await client.setData(path, JSON.stringify(mark), { version: stat.version });
     } catch (error) {
       if (isClientError(error, 'noNode')) return undefined;
