@@ -106,6 +106,11 @@ export class LogWriter {
     return this.#next.ready;
   }
 
+  /** True while a damaged segment has been trimmed, but is still on the disk. */
+  get isRemovingDamaged(): boolean {
+    return this.#trimmed.hasDamaged;
+  }
+
   /** The offset at which a segment's durable batches end. */
   durableEnd(segment: Segment): number {
     return this.#unwritten?.segment === segment ? this.#unwritten.position : segment.usedBytes;

@@ -13,6 +13,10 @@ export class TrimmedSegments {
     this.#fileSystem = fileSystem;
   }
 
+  get hasDamaged(): boolean {
+    return this.#segments.some(({ isDamaged }) => isDamaged);
+  }
+
   add(segments: readonly Segment[], afterBatch: number): void {
     this.#segments = [...this.#segments, ...segments];
     this.#afterBatch = afterBatch;

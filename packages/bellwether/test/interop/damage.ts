@@ -13,6 +13,7 @@ export function snapshotOf({ dataDirectory }: TestNode): string | undefined {
 export function alterSnapshot(path: string, text: string, checksum: 'valid' | 'stale'): void {
   const bytes = readFileSync(path);
   const at = bytes.indexOf(text);
+  if (at < 0) throw new Error(`${path} does not hold ${text}`);
   bytes[at]! ^= 1;
   const endOf = (chunk: number): number => chunk + 12 + bytes.readUInt32LE(chunk + 4);
   let chunk = bytes.readUInt32LE(12);

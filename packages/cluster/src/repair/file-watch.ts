@@ -1,4 +1,4 @@
-import type { LogUpkeep } from '@bellwether/storage';
+import type { LogUpkeep, StorageError } from '@bellwether/storage';
 import type { RepairStatus } from '../history/history-status.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { faultOf, type RepairLog } from './repair-log.ts';
@@ -21,8 +21,9 @@ export class FileWatch {
   readonly #log: { readonly upkeep: LogUpkeep };
   readonly #record: RepairLog;
   readonly #ownsDisk: boolean;
+  /** Files whose damage has been logged, and whose repair has not. */
+  readonly #damagedFiles: string[] = [];
   #isFull = false;
-  #damagedFile: string | undefined;
   #retryMs = 0;
 
   /** @param owner 'group' for a named group, whose journal has a watch of its own */
@@ -34,15 +35,21 @@ export class FileWatch {
 
   /** True while a completed repair still has to be logged. */
   get needsTicks(): boolean {
-    return this.#damagedFile !== undefined;
+    return this.#damagedFiles.length > 0;
+  }
+
+  /** Records the file at once: a snapshot in progress may replace it before the next tick. */
+  onDamage(error: StorageError): void {
+    this.#damagedFiles.push(error.file);
+    this.#record.onDamage(error);
   }
 
   tick(nowMs: number): void {
     const { upkeep } = this.#log;
-    const repaired = this.#damagedFile;
-    this.#damagedFile = upkeep.damage?.error.file;
-    if (repaired !== undefined && this.#damagedFile === undefined) {
-      this.#record.log('fileRepaired', `the damage in ${repaired} is repaired`);
+    if (this.needsTicks && upkeep.isIntact) {
+      for (const file of this.#damagedFiles.splice(0)) {
+        this.#record.log('fileRepaired', `the damage in ${file} is repaired`);
+      }
     }
     if (this.#ownsDisk) this.#watchSpace(upkeep, nowMs);
   }

@@ -161,7 +161,7 @@ export class Repairs {
     this.#upkeep = node.log.upkeep;
     this.#upkeep.onSharedDamage = () => node.onPersisted();
     this.#upkeep.onDamage = (error) => {
-      this.#record.onDamage(error);
+      this.#files.onDamage(error);
       node.onPersisted();
     };
   }

@@ -28,6 +28,10 @@ export class GroupUpkeep implements LogUpkeep {
     return this.#snapshots.damageWith(this.#map.unreadable);
   }
 
+  get isIntact(): boolean {
+    return this.damage === undefined;
+  }
+
   report(error: StorageError): void {
     if (this.#snapshots.markDamaged(error)) this.onDamage(error);
     else this.#journal.report(error);

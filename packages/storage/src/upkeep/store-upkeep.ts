@@ -26,6 +26,8 @@ export class StoreUpkeep implements LogUpkeep {
   readonly #parts: Parts;
   /** The newest damaged segment. Older ones are dropped with it. */
   #newest: { readonly segment: Segment; readonly error: StorageError } | undefined;
+  /** The sequence number of the last prepared segment that was found damaged. */
+  #recreatedSequence = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -46,10 +48,18 @@ export class StoreUpkeep implements LogUpkeep {
     return snapshots.damageWith(undefined);
   }
 
+  get isIntact(): boolean {
+    const { map, writer } = this.#parts;
+    if (this.damage !== undefined || writer.isRemovingDamaged) return false;
+    const last = writer.prepared ?? map.segments.at(-1);
+    return (last?.sequence ?? 0) >= this.#recreatedSequence;
+  }
+
   report(error: StorageError): void {
     const { map, snapshots, writer } = this.#parts;
     if (snapshots.markDamaged(error)) return this.onDamage(error);
     if (writer.prepared?.path === error.file) {
+      this.#recreatedSequence = writer.prepared.sequence;
       this.onDamage(error);
       return writer.prepareAgain();
     }

@@ -16,6 +16,8 @@ export interface LogUpkeep {
   /** Set while flushes wait for space: see `LogStoreOptions.whenFull`. */
   readonly fullDisk: Error | undefined;
   readonly damage: Damage | undefined;
+  /** True once every damaged file is replaced or removed, including those that held no data. */
+  readonly isIntact: boolean;
   /** Called once for each damaged file, while the file is still in place. */
   onDamage: (error: StorageError) => void;
   /** Called when `damage` was set because of a file that belongs to another log. */

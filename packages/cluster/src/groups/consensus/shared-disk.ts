@@ -23,7 +23,7 @@ export class SharedDisk {
     this.log = log;
     this.counts = record.counts;
     this.#files = new FileWatch(log, record, 'node');
-    log.upkeep.onDamage = (error) => record.onDamage(error);
+    log.upkeep.onDamage = (error) => this.#files.onDamage(error);
     this.#nowMs = () => health.nowMs;
     this.timer = new AnswerTimer(this.#nowMs, health.standings.flushes);
     this.#onFlushed = () => {
