@@ -216,10 +216,11 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
 
   it("everything is lost; then two histories, of which the majority's is kept", async () => {
     const [one, two, three] = nodes;
-    await on(one, 'Total data loss', 0);
+    await book.shell(`bellwether backup last.backup --all --server ${cluster.connectString}`);
     await using(one.address, (client) => client.setData('/app/mark', 'after the backup'));
     await three.kill();
     await onEach([one, two], 'Emptying a node');
+    expect(await on(one, 'Total data loss', 0)).toContain('checksums match');
     await onEach([one, two], 'Total data loss', 1);
     await cluster.waitUntilServing();
     three.start();
