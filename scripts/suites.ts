@@ -49,7 +49,7 @@ const INTEGRATION = [
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
-     peer-tls repair/damaged-files repair/full-disk repair/rebuild tcp-transport`,
+     peer-tls repair/damaged-files repair/full-disk repair/lost-files repair/rebuild tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),
   ...tests('dashboard', 'playground/stories'),
@@ -61,7 +61,7 @@ const INTEGRATION = [
     'sqlite',
     `node/database node/import-backup node/repair node/temporary-files sql/property`,
   ),
-  ...tests('storage', 'crash log-place shared-log'),
+  ...tests('storage', 'crash file-guard log-place shared-log'),
   ...tests('testbed', 'node-faults'),
 ];
 

@@ -9,6 +9,8 @@ export type LogNoteEvent =
   | 'diskHasSpace'
   | 'fileDamaged'
   | 'fileRepaired'
+  | 'filesLost'
+  | 'filesWrittenBack'
   | 'founderAwaited'
   | 'historyConflict'
   | 'identityStored'

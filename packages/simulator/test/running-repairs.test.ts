@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { IDEAL_CONDITIONS } from '../src/conditions.ts';
+import { groupsApplication } from '../src/groups/groups-application.ts';
 import { registerApplication } from '../src/index.ts';
 import type { Fault, Victim } from '../src/nemesis/cluster.ts';
 import { DATA_DIRECTORY } from '../src/node/disk.ts';
@@ -63,4 +64,29 @@ it('a node that cannot read the entries that it replays is rebuilt', TIMEOUT, ()
   };
   expectSeedsToPass(SEEDS, { ...OPTIONS, faults: [loseEntries] }, registerApplication);
   expect(rebuilds).toBeGreaterThan(0);
+});
+
+it('nodes whose directories are all deleted lose nothing in a later power cut', TIMEOUT, () => {
+  let deletions = 0;
+  const deleteAll: Fault = {
+    name: 'deleteAll',
+    weight: 1,
+    strike: (victim) => {
+      const { nodes, random } = victim;
+      const isBack = nodes.every(
+        ({ disk, process }) => disk.fileSystem.list(DATA_DIRECTORY).length && !process?.guard.loss,
+      );
+      if (!isWhole(victim) || !isBack) return false;
+      if (random.chance(0.5)) {
+        deletions += 1;
+        for (const { disk } of nodes) disk.fileSystem.deleteTree(DATA_DIRECTORY);
+      } else {
+        for (const node of nodes) node.crash('power');
+        for (const node of nodes) node.start();
+      }
+      return true;
+    },
+  };
+  expectSeedsToPass(SEEDS, { ...OPTIONS, faults: [deleteAll] }, groupsApplication);
+  expect(deletions).toBeGreaterThan(0);
 });

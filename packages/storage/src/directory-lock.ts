@@ -35,6 +35,7 @@ import {
 import { uptime } from 'node:os';
 import { threadId } from 'node:worker_threads';
 import { lockedError } from './errors.ts';
+import { idOfPath } from './file-ids.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
 
 /** The system calls that the lock needs. Injected in tests. */
@@ -85,12 +86,14 @@ export function lockFile(path: string, processes = SYSTEM_PROCESSES): () => void
   } finally {
     rmSync(own, { force: true });
   }
+  const id = idOfPath(path);
   let isHeld = true;
   return () => {
     if (!isHeld) return;
     isHeld = false;
     try {
-      rmSync(path, { force: true });
+      // The file may have been deleted, and the lock taken again.
+      if (idOfPath(path) === id) rmSync(path, { force: true });
     } finally {
       closeSync(descriptor);
     }

@@ -3,8 +3,8 @@ import type { LogIndex } from '@bellwether/raft';
 import { indexOfSnapshotName } from './format.ts';
 
 /**
- * The codes of operational storage errors. None is fixed by retrying in the same process. The
- * message gives the remedy.
+ * The codes of operational storage errors. Only `filesLost` is fixed by retrying in the same
+ * process. The message gives the remedy.
  */
 export type StorageErrorCode =
   /** Another process has the directory open. */
@@ -29,6 +29,8 @@ export type StorageErrorCode =
   | 'unreadable'
   /** A write or flush failed. Unacknowledged data may or may not be on disk. */
   | 'ioFailed'
+  /** Files were deleted, moved or replaced while in use, and are not written back yet. */
+  | 'filesLost'
   /** The store was closed. */
   | 'closed';
 
@@ -66,13 +68,26 @@ const DAMAGE: ReadonlySet<StorageErrorCode> = new Set([
 export const isFileDamage = (error: unknown): error is StorageError =>
   error instanceof StorageError && DAMAGE.has(error.code);
 
-/** True if the error, or one of its causes, is due to lack of space or quota. */
+/** True for the system error of a path that leads nowhere. */
+export function isMissing(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'ENOENT' || code === 'ENOTDIR';
+}
+
+/** True if the error, or one of its causes, is `filesLost`. */
+export const isFileLoss = (error: unknown): boolean =>
+  error instanceof StorageError && (error.code === 'filesLost' || isFileLoss(error.cause));
+
+/**
+ * True if the error, or one of its causes, is due to lack of space or quota. A directory whose lost
+ * files are not back yet has no room for new ones either.
+ */
 export function isDiskFull(error: unknown): error is Error {
   if (!(error instanceof Error)) return false;
   const { code, errno } = error as NodeJS.ErrnoException;
   // libuv has no name for EDQUOT.
   const isQuota = code === 'EDQUOT' || (errno !== undefined && -errno === constants.errno.EDQUOT);
-  return code === 'ENOSPC' || isQuota || isDiskFull(error.cause);
+  return code === 'ENOSPC' || isQuota || isFileLoss(error) || isDiskFull(error.cause);
 }
 
 const REBUILD =
@@ -227,10 +242,20 @@ export function ioFailedError(file: string, doing: string, cause: unknown): Stor
     'ioFailed',
     file,
     0,
-    `${doing} ${file} failed: ${why}. What was acknowledged before is safe; this node stops, since ` +
-      'after a failed write the disk and the memory may differ. Fix the disk, then restart the node.',
+    `${doing} ${file} failed: ${why}. This node stops, since after a failed write ` +
+      'the disk and the memory may differ. Fix the disk, then restart the node.',
     cause,
   );
+}
+
+export function filesLostError(file: string): StorageError {
+  const message = `${file} cannot be written yet: files of this node were deleted or moved.`;
+  return new StorageError('filesLost', file, 0, message);
+}
+
+export function foreignFileError(file: string): StorageError {
+  const remedy = 'stop the process that did, and move its files away';
+  return new StorageError('filesLost', file, 0, `this node did not write ${file}: ${remedy}.`);
 }
 
 export function closedError(file: string): StorageError {

@@ -11,6 +11,8 @@ export interface FileSystem {
   makeDirectory(path: string): void;
   /** The sorted names in the directory; empty if it does not exist. */
   list(path: string): string[];
+  /** The file that has this name; undefined if there is none. */
+  identify(path: string): FileId | undefined;
   open(path: string, mode: OpenMode): File;
   /** Replaces `to` if it exists. Durable only after syncDirectory. */
   rename(from: string, to: string): void;
@@ -25,6 +27,9 @@ export interface FileSystem {
    */
   lock(directory: string): () => void;
 }
+
+/** Compared with `===`. It survives a rename, and is not reused while the file is open. */
+export type FileId = string | object;
 
 /** 'create' creates an empty file, or truncates an existing one. */
 export type OpenMode = 'read' | 'readWrite' | 'create';

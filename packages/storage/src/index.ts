@@ -13,10 +13,12 @@ export {
   findingOf,
   isDiskFull,
   isFileDamage,
+  isFileLoss,
   StorageError,
   type StorageErrorCode,
 } from './errors.ts';
 export type * from './file-system.ts';
+export { FileGuard, type FileGuardListener, type FileLoss } from './guard/file-guard.ts';
 export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
 export { HISTORY_LIMITS } from './history/limits.ts';
 export { LogHistory, type HistoryBase } from './history/log-history.ts';

@@ -67,6 +67,10 @@ export const SHORT_RECORD_BYTES = 8 * 1024;
 /** The scrub reads and checks this much at a time; a multiple of the page size. */
 export const SCRUB_PIECE_BYTES = 64 * 1024;
 
+/** Interval between checks for lost files, and between attempts to write them back. */
+export const GUARD_CHECK_MS = 1_000;
+export const GUARD_FILES_PER_CHECK = 128;
+
 /** Limits on the folders in `damaged/`. The oldest are removed first; the newest is always kept. */
 export const DAMAGED_FOLDERS_MAX = 10;
 export const DAMAGED_BYTES_MAX = 1024 * 1024 * 1024;

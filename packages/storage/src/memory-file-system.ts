@@ -1,7 +1,7 @@
 import { assert } from './assert.ts';
 import { lockedError } from './errors.ts';
 import { MEMORY_PAGE_BYTES } from './limits.ts';
-import type { File, FileSystem, OnDone, OpenMode } from './file-system.ts';
+import type { File, FileId, FileSystem, OnDone, OpenMode } from './file-system.ts';
 
 /** An in-memory file system, for a log that need not survive. The owner schedules its callbacks. */
 export class MemoryFileSystem implements FileSystem {
@@ -22,6 +22,10 @@ export class MemoryFileSystem implements FileSystem {
     const start = `${path}/`;
     const within = [...this.#files.keys()].filter((name) => name.startsWith(start));
     return within.map((name) => name.slice(start.length)).sort();
+  }
+
+  identify(path: string): FileId | undefined {
+    return this.#files.get(path);
   }
 
   open(path: string, mode: OpenMode): File {

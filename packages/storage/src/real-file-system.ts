@@ -19,7 +19,8 @@ import { dirname } from 'node:path';
 import { assert } from './assert.ts';
 import { THREAD_POOL, type BackgroundIo } from './background-io.ts';
 import { lockDirectory } from './directory-lock.ts';
-import type { File, FileSystem, OnDone, OnRead, OpenMode } from './file-system.ts';
+import { idOfDescriptor, idOfPath } from './file-ids.ts';
+import type { File, FileId, FileSystem, OnDone, OnRead, OpenMode } from './file-system.ts';
 import { FREED_BYTES } from './limits.ts';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
 import { RemovedFiles } from './removed-files.ts';
@@ -74,6 +75,10 @@ export class RealFileSystem implements FileSystem {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
       throw error;
     }
+  }
+
+  identify(path: string): FileId | undefined {
+    return idOfPath(path);
   }
 
   open(path: string, mode: OpenMode): File {
@@ -152,7 +157,9 @@ class RealFile implements File {
   }
 
   readUncached(buffer: Uint8Array, position: number, onRead: OnRead): void {
-    const descriptor = (this.#directDescriptor ??= openDirect(this.#path) ?? this.#descriptor);
+    const descriptor = (this.#directDescriptor ??= this.#reopen(
+      constants.O_RDONLY | constants.O_DIRECT,
+    ));
     this.#jobs += 1;
     read(descriptor, buffer, 0, buffer.length, position, (error, count) => {
       const isRefused = error?.code === 'EINVAL' && descriptor !== this.#descriptor;
@@ -176,12 +183,9 @@ class RealFile implements File {
 
   writeThrough(bytes: Uint8Array, position: number, onDone: OnDone): void {
     assert(!this.#isClosed, 'a closed file is not written');
-    const isDataSync = process.platform === 'linux';
-    if (isDataSync) {
-      this.#throughDescriptor ??= openSync(this.#path, constants.O_WRONLY | constants.O_DSYNC);
-    }
-    const descriptor = this.#throughDescriptor ?? this.#descriptor;
-    const request = { descriptor, bytes, position, needsFlush: !isDataSync };
+    this.#throughDescriptor ??= this.#reopen(constants.O_WRONLY | constants.O_DSYNC);
+    const descriptor = this.#throughDescriptor;
+    const request = { descriptor, bytes, position, needsFlush: descriptor === this.#descriptor };
     this.#io.write(request, (error) => this.#endJob(error, onDone));
     this.#jobs += 1;
   }
@@ -209,6 +213,19 @@ class RealFile implements File {
     if (this.#jobs === 0) this.#closeDescriptors();
   }
 
+  /** Returns the plain descriptor if the flags are not supported, or the file has lost its name. */
+  #reopen(flags: number): number {
+    if (process.platform !== 'linux') return this.#descriptor;
+    try {
+      const descriptor = openSync(this.#path, flags);
+      if (idOfDescriptor(descriptor) === idOfDescriptor(this.#descriptor)) return descriptor;
+      closeSync(descriptor);
+    } catch {
+      // The plain descriptor is only slower.
+    }
+    return this.#descriptor;
+  }
+
   #endJob(error: Error | undefined, onDone: OnDone): void {
     this.#jobs -= 1;
     if (this.#isClosed && this.#jobs === 0) this.#closeDescriptors();
@@ -218,19 +235,9 @@ class RealFile implements File {
   #closeDescriptors(): void {
     inodesInUse.delete(this.#descriptor);
     closeSync(this.#descriptor);
-    if (this.#throughDescriptor !== undefined) close(this.#throughDescriptor);
-    const direct = this.#directDescriptor;
-    if (direct !== undefined && direct !== this.#descriptor) close(direct);
-  }
-}
-
-/** Returns undefined if the system or the file system has no direct I/O. */
-function openDirect(path: string): number | undefined {
-  if (process.platform !== 'linux') return undefined;
-  try {
-    return openSync(path, constants.O_RDONLY | constants.O_DIRECT);
-  } catch {
-    return undefined;
+    for (const other of [this.#throughDescriptor, this.#directDescriptor]) {
+      if (other !== undefined && other !== this.#descriptor) close(other);
+    }
   }
 }
 

@@ -46,6 +46,20 @@ export function describeFileSystem(name: string, make: () => Subject): void {
       expect(fileSystem.list(directory)).toEqual(['a', 'b', 'c']);
     });
 
+    it('identifies a file across a rename, and writes to it after another has its name', async () => {
+      const { fileSystem } = subject;
+      const first = fileSystem.open(path('a'), 'create');
+      const id = fileSystem.identify(path('a'));
+      fileSystem.rename(path('a'), path('b'));
+      expect(fileSystem.identify(path('a'))).toBeUndefined();
+      expect(fileSystem.identify(path('b'))).toBe(id);
+      const second = fileSystem.open(path('a'), 'create');
+      expect(fileSystem.identify(path('a'))).not.toBe(id);
+      await writtenThrough(first, bytes('own'), 0);
+      expect([first, second].map(contentOf)).toEqual(['own', '']);
+      for (const file of [first, second]) file.close();
+    });
+
     it('creates a directory idempotently', () => {
       const { fileSystem, directory } = subject;
       fileSystem.makeDirectory(`${directory}/x/y`);

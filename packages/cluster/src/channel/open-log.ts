@@ -1,6 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import {
+  FileGuard,
   findingOf,
   HISTORY_LIMITS,
   type HistoryBounds,
@@ -28,6 +29,8 @@ import { DedicatedIo } from './io-thread.ts';
 import { realTime } from '@bellwether/basics';
 
 const GROUPS_FOLDER = '/groups';
+/** Files from which a replica or a server learns its id and its peers. */
+const COMPANION_FILES = ['replica.json', 'discovered.json', 'myid'];
 
 /** Only for a consensus thread. The server's consensus process has libuv's pool to itself. */
 let io: DedicatedIo | undefined;
@@ -35,6 +38,7 @@ let io: DedicatedIo | undefined;
 export interface NodeLog {
   readonly log: LogStore;
   readonly history: HistoryOptions;
+  readonly guard: FileGuard | undefined;
 }
 
 /**
@@ -45,16 +49,18 @@ export interface NodeLog {
  * @throws ClusterError DATA_DIR_FAILED for system errors
  */
 export function openLog(options: ConsensusOptions): NodeLog {
-  return openIn(options, '', (place) => {
+  const guard = guardOf(options);
+  return openIn(options, guard, '', (place) => {
     const { log, damage } = openLogForRepair(place, { mayRepair: mayRepair(options) });
     const identity = identityStoreOf(place.fileSystem, place.directory);
-    return { log, history: historyOptionsOf(options, identity, damage) };
+    return { log, history: historyOptionsOf(options, identity, damage), guard };
   });
 }
 
 /** Opens the log that the node's named groups share. Throws as `openLog` does. */
 export function openSharedLog(
   options: ConsensusOptions,
+  guard: FileGuard | undefined,
   events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>,
   onEvent: OnEvent,
 ): SharedLog {
@@ -63,7 +69,7 @@ export function openSharedLog(
     onEvent(`${findingOf(error)} ${remedy}`, { event: 'damageFound' });
   };
   const repair = { mayRepair: mayRepair(options), nowMs: Date.now(), onSetAside };
-  return openIn(options, GROUPS_FOLDER, (place) =>
+  return openIn(options, guard, GROUPS_FOLDER, (place) =>
     openJournalForRepair({ ...place, ...events }, repair),
   );
 }
@@ -74,15 +80,15 @@ export const hasSharedLog = ({ storage, dataDirectory }: ConsensusOptions): bool
 
 function openIn<Opened>(
   options: ConsensusOptions,
+  guard: FileGuard | undefined,
   folder: string,
   open: (place: LogStoreOptions) => Opened,
 ): Opened {
   if (options.storage === 'memory') return open(placeInMemory(options, folder));
   const { dataDirectory, logDirectory = dataDirectory } = options;
-  if (!isMainThread) io ??= new DedicatedIo();
   try {
     return open({
-      fileSystem: fileSystemOf(options),
+      fileSystem: guard?.fileSystem ?? fileSystemOf(options),
       directory: dataDirectory + folder,
       logDirectory: isSame(dataDirectory, logDirectory) ? undefined : logDirectory + folder,
       clusterId: options.clusterId,
@@ -109,7 +115,14 @@ function placeInMemory(options: ConsensusOptions, folder: string): LogStoreOptio
   };
 }
 
+/** Windows cannot replace a file that is held open. */
+function guardOf(options: ConsensusOptions): FileGuard | undefined {
+  if (options.storage === 'memory' || process.platform === 'win32') return undefined;
+  return new FileGuard(fileSystemOf(options), COMPANION_FILES);
+}
+
 function fileSystemOf(options: ConsensusOptions): RealFileSystem {
+  if (!isMainThread) io ??= new DedicatedIo();
   const { dataDirectory, logDirectory = dataDirectory, history } = options;
   if (history === undefined) return new RealFileSystem(asInput, io);
   const others = isSame(dataDirectory, logDirectory) ? [] : [logDirectory];

@@ -58,18 +58,18 @@ export class RunningConsensus {
   #isStopping = false;
 
   /** Takes ownership of the log, and closes it on stop. */
-  constructor(options: ConsensusOptions, { log, history }: NodeLog, end: ServiceEnd) {
+  constructor(options: ConsensusOptions, opened: NodeLog, end: ServiceEnd) {
     this.#options = options;
     this.#end = end;
     this.#reports = new DeferredReports(
       (message) => end.post(message),
       () => this.#status(),
     );
-    this.#log = log;
+    this.#log = opened.log;
     this.#delay = new LoopDelay(options.timing.tickMs);
-    this.#files = new NodeFiles(options, log, () => this.#groups.host);
+    this.#files = new NodeFiles(options, opened, () => this.#groups.host, this.#onEvent);
     this.#reportRecovery();
-    this.#driver = this.#makeDriver(history, {
+    this.#driver = this.#makeDriver(opened, {
       deliver: (entries) => end.deliver(entries),
       post: (message) => this.#post(message),
     });
@@ -191,7 +191,7 @@ export class RunningConsensus {
     }
   }
 
-  #makeDriver(history: NodeLog['history'], service: ServicePort): ConsensusDriver {
+  #makeDriver({ history, guard }: NodeLog, service: ServicePort): ConsensusDriver {
     const options = this.#options;
     const onEvent = this.#onEvent;
     const { damagedFiles } = this.#files;
@@ -226,7 +226,7 @@ export class RunningConsensus {
           storage: options.storage,
           clock: systemClock,
           random: Math.random,
-          openLog: (events) => openSharedLog(options, events, onEvent),
+          openLog: (events) => openSharedLog(options, guard, events, onEvent),
           repairLog: { onEvent, damagedFiles },
           defaultGroup,
           onPinnedGroups: (groups) => this.#driver.membership.onPinnedGroups(groups),
@@ -280,12 +280,16 @@ export class RunningConsensus {
     this.#isStopping = true;
     this.#driver.stop();
     for (const timer of this.#timers) clearInterval(timer);
+    for (const { driver } of this.#groups.host.groups.values()) driver.stop();
+    this.#files.stop(() => this.#closeLogs());
+  }
+
+  #closeLogs(): void {
     const onClosed = (): void => {
       this.#reports.flush();
       this.#end.post({ type: 'stopped' });
       this.#end.close();
     };
-    this.#files.stop();
     this.#log.upkeep.stopWaiting();
     // Keeps the last write from being mistaken for a torn one at the next start.
     this.#log.confirm();

@@ -1,19 +1,16 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { NO_NODE } from '@bellwether/raft';
 import { lockHolder } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
 import { allVoters } from '../membership/members.ts';
 import type { NodeStatus } from '../service.ts';
 import { FORMATION_LIMITS } from './limits.ts';
-import { dataDirFailure, REPLICA_FILE } from './replica-file.ts';
 import { findStoredReplicas, ifReadable, storedMembershipOf, votesIn } from './stored-replicas.ts';
 
-/** Watches the `dataDir` of a running node. */
+/** Watches the `dataDir` of a running node for the directory of a voter that has stopped. */
 export class DirectoryWatch {
   readonly #dataDir: string;
   readonly #path: string;
-  readonly #reported = new Set<string>();
+  #hasReported = false;
   #checkedMs = -Infinity;
   #neededMs: number | undefined;
 
@@ -23,25 +20,13 @@ export class DirectoryWatch {
     this.#path = path;
   }
 
-  /**
-   * Returns each problem once: DATA_DIR_FAILED if the directory has been deleted, and NO_MAJORITY if
-   * this replica should run on a voter's directory instead.
-   */
+  /** Returns NO_MAJORITY, once, if this replica should run on a voter's directory instead. */
   check(status: NodeStatus, nowMs: number): ClusterError | undefined {
-    if (nowMs - this.#checkedMs < FORMATION_LIMITS.watchMs) return undefined;
+    if (this.#hasReported || nowMs - this.#checkedMs < FORMATION_LIMITS.watchMs) return undefined;
     this.#checkedMs = nowMs;
-    const problem = this.#deletion() ?? ifReadable(() => this.#unusedVoter(status, nowMs));
-    if (problem === undefined || this.#reported.has(problem.code)) return undefined;
-    this.#reported.add(problem.code);
+    const problem = ifReadable(() => this.#unusedVoter(status, nowMs));
+    this.#hasReported = problem !== undefined;
     return problem;
-  }
-
-  #deletion(): ClusterError | undefined {
-    if (existsSync(join(this.#path, REPLICA_FILE))) return undefined;
-    return dataDirFailure(
-      `${this.#path} was deleted while in use, so this replica's writes are not durable. Restart ` +
-        'it while the others run, or take a backup now if it has the only copy',
-    );
   }
 
   #unusedVoter({ raft, leadership }: NodeStatus, nowMs: number): ClusterError | undefined {

@@ -337,7 +337,7 @@ export class DiscoveredNode {
 
   async #onDirectoryProblem(problem: ClusterError, address: Address): Promise<void> {
     const { stopNode, onError, onEvent } = this.#options;
-    if (problem.code !== 'NO_MAJORITY' || stopNode === undefined) {
+    if (stopNode === undefined) {
       return this.#isStarted ? onError(problem) : this.fail(problem);
     }
     onEvent(problem.message, 'warn');

@@ -20,11 +20,12 @@ export interface ForeignPeer {
 
 /** An automatic repair in progress. */
 export interface RepairStatus {
-  readonly cause: 'emptyDisk' | 'damage' | 'diverged' | 'diskFull';
+  readonly cause: 'emptyDisk' | 'damage' | 'diverged' | 'diskFull' | 'filesLost';
   /**
    * - waiting: for its peers, or for space on its disk.
    * - copying: from a peer.
-   * - rewriting: a damaged file, from the state in memory. The node keeps serving.
+   * - rewriting: a damaged file, from the state in memory. The node keeps serving. Or lost files,
+   *   from their open descriptors, while the node's writes wait.
    * - blocked: no safe repair exists, and an operator has to act.
    */
   readonly phase: 'waiting' | 'copying' | 'rewriting' | 'blocked';

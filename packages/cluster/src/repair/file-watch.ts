@@ -1,4 +1,4 @@
-import type { LogUpkeep, StorageError } from '@bellwether/storage';
+import { isFileLoss, type LogUpkeep, type StorageError } from '@bellwether/storage';
 import type { RepairStatus } from '../history/history-status.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { faultOf, type RepairLog } from './repair-log.ts';
@@ -12,6 +12,7 @@ export function fileRepairOf({ fullDisk, damage }: LogUpkeep): RepairStatus | un
 }
 
 export function fullDiskStatus(error: Error): RepairStatus {
+  if (isFileLoss(error)) return { cause: 'filesLost', phase: 'waiting', message: faultOf(error) };
   const message = `the disk is full (${faultOf(error)}); the node resumes when there is space`;
   return { cause: 'diskFull', phase: 'waiting', message };
 }
@@ -58,13 +59,14 @@ export class FileWatch {
     const { fullDisk } = upkeep;
     if (fullDisk === undefined) {
       if (this.#isFull) this.#record.log('diskHasSpace', 'the disk has space again');
-    } else if (!this.#isFull) {
+      this.#isFull = false;
+    } else if (!this.#isFull && !isFileLoss(fullDisk)) {
+      this.#isFull = true;
       this.#record.counts.diskFull += 1;
       this.#record.log('diskFull', fullDiskStatus(fullDisk).message);
     } else if (nowMs >= this.#retryMs) {
       this.#retryMs = nowMs + REPAIR_LIMITS.spaceRetryMs;
       upkeep.retry();
     }
-    this.#isFull = fullDisk !== undefined;
   }
 }

@@ -1,22 +1,36 @@
 import { withDefaults } from '@bellwether/basics';
 import type { RaftNode } from '@bellwether/raft';
-import { DamagedFiles, RealFileSystem, Scrubber, type Log } from '@bellwether/storage';
+import {
+  DamagedFiles,
+  RealFileSystem,
+  Scrubber,
+  type FileGuard,
+  type Log,
+} from '@bellwether/storage';
 import { systemClock } from '../clock.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import type { GroupHost } from '../groups/consensus/group-host.ts';
+import type { OnEvent } from '../log-note.ts';
 import type { NodeStatus } from '../service.ts';
 import { DEFAULT_SCRUB, REPAIR_LIMITS } from './limits.ts';
+import { LostFiles } from './lost-files.ts';
 
-/** Maintains a node's files in production, for all its groups: scrubbing and pruning. */
+/** Maintains a node's files in production, for all its groups: guarding, scrubbing and pruning. */
 export class NodeFiles {
   /** Undefined for a log in memory, which needs no maintenance. */
   readonly damagedFiles: DamagedFiles | undefined;
   readonly #groups: () => GroupHost;
   readonly #scrubber: Scrubber | undefined;
+  readonly #lost: LostFiles | undefined;
   #pruneMs = 0;
 
   /** @param log the default group's log */
-  constructor(options: ConsensusOptions, log: Log, groups: () => GroupHost) {
+  constructor(
+    options: ConsensusOptions,
+    { log, guard }: { readonly log: Log; readonly guard: FileGuard | undefined },
+    groups: () => GroupHost,
+    onEvent: OnEvent,
+  ) {
     this.#groups = groups;
     if (options.storage === 'memory') return;
     const { dataDirectory: directory, logDirectory, clusterId, scrub = {} } = options;
@@ -29,14 +43,16 @@ export class NodeFiles {
       clusterId,
       wallMs,
     });
-    if (options.selfRepair === false) return;
     const targets = () => [...log.upkeep.scrubTargets(), ...groups().scrubTargets()];
+    this.#lost = guard && new LostFiles(guard, targets, onEvent);
+    if (options.selfRepair === false) return;
     this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
   }
 
   /** @param core the default group's core */
   tick(nowMs: number, core: RaftNode): void {
-    if (this.#scrubber === undefined) return;
+    this.#lost?.tick(nowMs);
+    if (this.#scrubber === undefined || this.#lost?.status !== undefined) return;
     this.#scrubber.tick(nowMs);
     if (nowMs < this.#pruneMs || this.#isRejoining(core)) return;
     this.#pruneMs = nowMs + REPAIR_LIMITS.pruneMs;
@@ -49,21 +65,23 @@ export class NodeFiles {
     return [core, ...named].some(({ state }) => state.amnesia !== undefined);
   }
 
-  stop(): void {
+  /** Writes lost files back first. The logs may be closed after `onDone`. */
+  stop(onDone: () => void): void {
     this.#scrubber?.stop();
+    if (this.#lost === undefined) onDone();
+    else this.#lost.stop(onDone);
   }
 
-  /** The default group's status also covers the groups' journal. */
+  /** The default group's status also covers the groups' journal, and lost files. */
   addTo(status: NodeStatus): NodeStatus {
-    const scrub = this.#scrubber?.progress;
     const journal = this.#groups().journal;
-    if (journal === undefined || status.repairs === undefined) return { ...status, scrub };
-    const { damage, diskFull } = status.repairs;
-    const repairs = {
+    const repairs = status.repairs && {
       ...status.repairs,
-      damage: damage + journal.counts.damage,
-      diskFull: diskFull + journal.counts.diskFull,
+      damage: status.repairs.damage + (journal?.counts.damage ?? 0),
+      diskFull: status.repairs.diskFull + (journal?.counts.diskFull ?? 0),
+      filesLost: this.#lost?.count ?? 0,
     };
-    return { ...status, scrub, repairs, repair: status.repair ?? journal.repair };
+    const repair = this.#lost?.status ?? status.repair ?? journal?.repair;
+    return { ...status, scrub: this.#scrubber?.progress, ...(repairs && { repairs }), repair };
   }
 }

@@ -22,7 +22,7 @@ export const faultOf = (error: Error): string => error.message.split(/\.(?: |$)/
  * kept.
  */
 export class RepairLog {
-  readonly counts = { emptyDisk: 0, damage: 0, diverged: 0, diskFull: 0 };
+  readonly counts = { emptyDisk: 0, damage: 0, diverged: 0, diskFull: 0, filesLost: 0 };
   readonly #options: RepairLogOptions;
 
   constructor(options: RepairLogOptions) {

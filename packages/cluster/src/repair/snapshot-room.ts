@@ -1,4 +1,4 @@
-import { isDiskFull } from '@bellwether/storage';
+import { isDiskFull, isFileLoss } from '@bellwether/storage';
 import type { Clock } from '../clock.ts';
 import type { RepairStatus } from '../history/history-status.ts';
 import type { SnapshotSink } from '../transport/transport.ts';
@@ -52,7 +52,7 @@ export class SnapshotRoom {
   }
 
   #note(error: unknown): void {
-    if (!isDiskFull(error)) return;
+    if (!isDiskFull(error) || isFileLoss(error)) return;
     if (this.status === undefined) {
       this.#record.counts.diskFull += 1;
       this.#record.log('diskFull', fullDiskStatus(error).message);

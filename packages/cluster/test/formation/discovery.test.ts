@@ -1,4 +1,4 @@
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, ClusterHost, recoverCluster, type DiscoveryOptions } from '@bellwether/cluster';
 import {
@@ -195,7 +195,7 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     expect(await a.propose(deposit('ann', 5))).toBe(5);
   });
 
-  it('a directory that is a copy is refused, and one that is deleted is reported', async (test) => {
+  it('a directory that is a copy is refused, and a deleted record is written back', async (test) => {
     const root = temporaryDirectory(test.onTestFinished);
     const events: string[] = [];
     const options = { discovery: await hosts(3), onEvent: (text: string) => events.push(text) };
@@ -212,7 +212,8 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     await expect(start('copy')).rejects.toThrow('one data directory is a copy');
     expect(await a.propose(deposit('ann', 5))).toBe(5);
     rmSync(join(root, 'b', 'replica.json'));
-    await vi.waitUntil(() => events.some((text) => text.includes('deleted while in use')), 50_000);
+    await vi.waitUntil(() => events.some((text) => text.includes('are written back')), 50_000);
+    expect(existsSync(join(root, 'b', 'replica.json'))).toBe(true);
   });
 
   it('an abort ends the wait for a cluster', async (test) => {

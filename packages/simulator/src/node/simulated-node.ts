@@ -11,6 +11,7 @@ import {
 import { RoutedTransport, type RoutedTransportOptions } from '@bellwether/cluster/testing';
 import type { NodeId } from '@bellwether/raft';
 import {
+  FileGuard,
   type LogStore,
   type LogStoreOptions,
   type OpenedLog,
@@ -45,6 +46,8 @@ const ZONES = ['a', 'a', 'a', 'b'];
 const REPLACE_DEAD_MS = 100;
 /** Slow enough that damage is often met by a reader or a start first. */
 const SCRUB = { intervalMs: 2_000, bytesPerSecond: 4 * 1024 * 1024 };
+/** Interval between checks for deleted files. */
+const GUARD_CHECK_MS = 100;
 
 export type { Experiments, NodeOptions } from './node-options.ts';
 
@@ -53,6 +56,7 @@ export interface SimulatedProcess {
   readonly id: ProcessId;
   readonly consensus: SimulatedThread;
   readonly service: SimulatedThread;
+  readonly guard: FileGuard;
   readonly log: LogStore;
   readonly driver: ConsensusDriver;
   readonly host: ServiceHost;
@@ -64,7 +68,7 @@ interface Connections {
   readonly listen: () => void;
 }
 
-type Threads = Pick<SimulatedProcess, 'id' | 'consensus' | 'service'>;
+type Threads = Pick<SimulatedProcess, 'id' | 'consensus' | 'service' | 'guard'>;
 
 /** A machine with its disk and clocks, and its current process, if any. */
 export class SimulatedNode {
@@ -109,8 +113,8 @@ export class SimulatedNode {
   get disturbedMs(): number {
     const { disk, clock } = this;
     if (this.#process === undefined) return Infinity;
-    const { consensus, service, driver } = this.#process;
-    if (driver.history.repair !== undefined) return Infinity;
+    const { consensus, service, driver, guard } = this.#process;
+    if ((driver.history.repair ?? guard.loss) !== undefined) return Infinity;
     const parts = [consensus, service, disk, clock].map(({ disturbedMs }) => disturbedMs);
     return Math.max(this.#disturbedMs, ...parts);
   }
@@ -138,13 +142,14 @@ export class SimulatedNode {
     const consensus = new SimulatedThread(world, check, (error) => this.#onFatal(id, error));
     const service = new SimulatedThread(world, check, undefined, embedding?.onServiceWork);
     this.disk.thread = consensus;
-    const opened = this.#openLog();
+    const guard = this.#createGuard();
+    const opened = this.#openLog(guard);
     const { log } = opened;
     this.#disturbedMs = world.nowMs;
     const range = `log ${log.firstIndex()}..${log.lastIndex()}`;
     world.note(`${this.id} starts: ${range}, ${this.edition.name}`);
     observer.onStarted(id, log);
-    const threads = { id, consensus, service };
+    const threads = { id, consensus, service, guard };
     const host = this.#createHost(threads, id, observer);
     const { driver, groups, routes, listen } = this.#createConsensus(threads, opened, host);
     host.connect(driver);
@@ -237,16 +242,30 @@ export class SimulatedNode {
     this.#options.world.note(`${this.id} does not start: ${error.message}`);
   }
 
-  #openLog(): OpenedLog<LogStore> {
-    const { log, damage } = openLogForRepair(this.#logPlace(), { mayRepair: true });
+  #createGuard(): FileGuard {
+    const { world, experiments } = this.#options;
+    const { fileSystem } = this.disk;
+    const disk = experiments.fileSystem?.(fileSystem) ?? fileSystem;
+    const guard = new FileGuard(disk, [], GUARD_CHECK_MS);
+    guard.listen({
+      onLoss: ({ paths }) => world.note(`${this.id} misses ${paths.length} files`),
+      onWrittenBack: () => {
+        this.#disturbedMs = world.nowMs;
+        world.note(`${this.id} has written its files back`);
+      },
+    });
+    return guard;
+  }
+
+  #openLog(guard: FileGuard): OpenedLog<LogStore> {
+    const { log, damage } = openLogForRepair(this.#logPlace(guard), { mayRepair: true });
     return { log: this.#options.experiments.log?.(log) ?? log, damage };
   }
 
-  #logPlace(): LogStoreOptions {
-    const { experiments, storageLimits } = this.#options;
-    const { fileSystem } = this.disk;
+  #logPlace({ fileSystem }: FileGuard): LogStoreOptions {
+    const { storageLimits } = this.#options;
     return {
-      fileSystem: experiments.fileSystem?.(fileSystem) ?? fileSystem,
+      fileSystem,
       directory: DATA_DIRECTORY,
       clusterId: CLUSTER_ID,
       nodeId: this.id,
@@ -306,7 +325,7 @@ export class SimulatedNode {
       return experiments.transport?.(observed) ?? observed;
     };
     const newId = (): string => `${this.id}.${id.incarnation}`;
-    const identity = identityStoreOf(this.disk.fileSystem, DATA_DIRECTORY, newId);
+    const identity = identityStoreOf(threads.guard.fileSystem, DATA_DIRECTORY, newId);
     const options: DriverOptions = {
       config,
       log,
@@ -329,7 +348,7 @@ export class SimulatedNode {
           options,
           defaultGroup,
           connect: (handler) => connect(handler, defaultGroup),
-          logPlace: this.#logPlace(),
+          logPlace: this.#logPlace(threads.guard),
           random: random.fork('groups'),
           createService: (ofGroup, judge) => this.#createHost(threads, ofGroup, judge),
           onFatal: (error) => this.#onFatal(id, error),
@@ -367,7 +386,7 @@ export class SimulatedNode {
     return { routes: new RoutedTransport(options, handler), listen: () => direct?.listen() };
   }
 
-  #tickFor({ consensus, driver, groups }: SimulatedProcess, routes: RoutedTransport): void {
+  #tickFor({ consensus, driver, groups, guard }: SimulatedProcess, routes: RoutedTransport): void {
     const { tickMs, embedding } = this.#options;
     const files = () => [
       ...driver.log.upkeep.scrubTargets(),
@@ -381,6 +400,7 @@ export class SimulatedNode {
         driver.tick();
         groups?.host.tick();
         routes.onTimer();
+        guard.tick(this.clock.nowMs());
         if (embedding === undefined) scrubber.tick(this.clock.nowMs());
       },
     );

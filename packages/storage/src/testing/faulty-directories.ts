@@ -1,5 +1,5 @@
 import type { Random } from '@bellwether/raft';
-import { directoryOf } from './faulty-disk.ts';
+import { directoryOf, isInTree } from './faulty-disk.ts';
 
 /** A disk's directories. A new one is durable once its parent has been flushed. */
 export class Directories {
@@ -15,6 +15,10 @@ export class Directories {
     if (this.#all.has(path)) return;
     this.make(directoryOf(path));
     this.#all.set(path, false);
+  }
+
+  removeTree(root: string): void {
+    for (const path of this.#all.keys()) if (isInTree(path, root)) this.#all.delete(path);
   }
 
   makeDurable(parent: string): void {

@@ -226,13 +226,12 @@ export class Names {
     this.#current = new Map(this.#durable);
   }
 
-  /** Removes the contents of a lost directory. */
-  removeWithin(directory: string): void {
-    for (const path of this.paths()) {
-      if (!path.startsWith(`${directory}/`)) continue;
-      this.#current.delete(path);
-      this.#durable.delete(path);
+  /** Removes a file, or the contents of a directory, durably. */
+  removeTree(root: string): void {
+    for (const names of [this.#current, this.#durable]) {
+      for (const path of names.keys()) if (isInTree(path, root)) names.delete(path);
     }
+    this.#changes = this.#changes.filter((change) => !isInTree(nameOf(change), root));
   }
 
   /** Simulates a power cut for the content of all files that have a name. */
@@ -278,6 +277,8 @@ function apply(names: Map<string, Inode>, change: NameChange): void {
 function nameOf(change: NameChange): string {
   return change.kind === 'rename' ? change.to : change.path;
 }
+
+export const isInTree = (path: string, root: string): boolean => `${path}/`.startsWith(`${root}/`);
 
 /** The parent of a path; the root is `''`. */
 export function directoryOf(path: string): string {

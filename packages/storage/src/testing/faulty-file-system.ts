@@ -1,7 +1,7 @@
 import type { Random } from '@bellwether/raft';
 import { assert } from '../assert.ts';
 import { lockedError } from '../errors.ts';
-import type { File, FileSystem, OnDone, OpenMode } from '../file-system.ts';
+import type { File, FileId, FileSystem, OnDone, OpenMode } from '../file-system.ts';
 import { Directories } from './faulty-directories.ts';
 import { directoryOf, Inode, Names, systemError } from './faulty-disk.ts';
 import { FaultyFile } from './faulty-file.ts';
@@ -110,7 +110,7 @@ export class FaultyFileSystem implements FileSystem {
       fate === 'random' ? random : () => (isKept ? 0 : 1);
     const ofNames = always(fate === 'allKept' || fate === 'namesKept');
     this.#names.crash(ofNames);
-    for (const path of this.#directories.crash(ofNames)) this.#names.removeWithin(path);
+    for (const path of this.#directories.crash(ofNames)) this.#names.removeTree(path);
     this.#names.crashContent(always(fate === 'allKept' || fate === 'contentKept'));
     this.#epoch += 1;
     this.#locked.clear();
@@ -148,6 +148,12 @@ export class FaultyFileSystem implements FileSystem {
     this.#inode(path).makeUnreadable(offset);
   }
 
+  /** Deletes a file or a directory durably, like `rm -r` and `sync`. Open files stay usable. */
+  deleteTree(path: string): void {
+    this.#names.removeTree(path);
+    this.#directories.removeTree(path);
+  }
+
   /** Throws while the disk is full. For FaultyFile. */
   checkRoom(kind: DiskOperation): void {
     if (this.isFull) throw systemError('ENOSPC', kind);
@@ -178,6 +184,10 @@ export class FaultyFileSystem implements FileSystem {
     this.checkRunning(this.#epoch);
     const here = this.#names.paths().filter((name) => directoryOf(name) === path);
     return here.map((name) => name.slice(path.length + 1));
+  }
+
+  identify(path: string): FileId | undefined {
+    return this.#names.get(path);
   }
 
   open(path: string, mode: OpenMode): File {

@@ -156,6 +156,8 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   diskHasSpace: STEP,
   fileDamaged: { level: 'warn', advice: 'the node repairs it; check the disk', repeats: 'none' },
   fileRepaired: STEP,
+  filesLost: { level: 'error', advice: 'find out what removed them', repeats: 'none' },
+  filesWrittenBack: STEP,
   leaderSuspected: { level: 'warn', repeats: 'none' },
   linkRecovered: { ...NOTE, ends: 'linkRelayed' },
   linkRelayed: {

@@ -5,7 +5,7 @@ import { counter, gauge, type Metric } from './metric.ts';
 
 type Cause = RepairStatus['cause'];
 
-const CAUSES: readonly Cause[] = ['emptyDisk', 'damage', 'diverged', 'diskFull'];
+const CAUSES: readonly Cause[] = ['emptyDisk', 'damage', 'diverged', 'diskFull', 'filesLost'];
 
 /** The default group, and the named ones on this node. */
 const groupsOf = ({ status, groups }: NodeReport) => [...(status ? [status] : []), ...groups];

@@ -86,6 +86,7 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
 const CAUSES: Readonly<Record<string, string>> = {
   emptyDisk: 'has no data',
   damage: 'has damaged data',
+  filesLost: 'has lost files that were in use',
   diverged: 'has diverged from the majority',
 };
 

@@ -66,7 +66,7 @@ function writeSettings({ configFile }: DevNode, settings: string): void {
 
 /** A line "<node> <pid>" per running process. */
 export function writePids(directory: string, pids: ReadonlyMap<number, number>): void {
-  // The directory was deleted while the cluster runs. The nodes will stop and report that.
+  // The directory was deleted while the cluster runs. The nodes write back their own files.
   if (!existsSync(directory)) return;
   const lines = [...pids].sort(([a], [b]) => a - b).map(([id, pid]) => `${id} ${pid}\n`);
   writeFileSync(join(directory, PIDS_FILE), lines.join(''), PRIVATE_FILE);

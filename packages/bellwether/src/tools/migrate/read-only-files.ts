@@ -20,6 +20,10 @@ export class ReadOnlyFiles implements FileSystem {
     return [...new Set([...real, ...this.#own.list(path)])].sort();
   }
 
+  identify(path: string): ReturnType<FileSystem['identify']> {
+    return (this.#replaced.has(path) ? this.#own : this.#real).identify(path);
+  }
+
   open(path: string, mode: Parameters<FileSystem['open']>[1]): File {
     if (mode === 'create') this.#replaced.add(path);
     return this.#replaced.has(path) ? this.#own.open(path, mode) : this.#openReal(path);
