@@ -6,6 +6,8 @@ import { IDENTITY_FILE } from '../identity-file.ts';
 import { ELSEWHERE_NAMES } from '../log-place.ts';
 import { HeldFile } from './held-file.ts';
 
+/** They identify the cluster, this disk and the peers' disks. */
+const IDENTITY_FILES = [IDENTITY_FILE, 'disk', 'peer-disks'];
 const GROUP_DIRECTORY = /\/groups\/\d+$/;
 
 interface Lock {
@@ -27,7 +29,7 @@ export class Holdings {
   /** @param companions names of small files that others may write beside the log */
   constructor(fileSystem: FileSystem, companions: readonly string[]) {
     this.#fileSystem = fileSystem;
-    this.#companions = new Set([IDENTITY_FILE, ...companions]);
+    this.#companions = new Set([...IDENTITY_FILES, ...companions]);
   }
 
   get files(): HeldFile[] {
