@@ -1,7 +1,15 @@
 import { rmSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
-import { checkPath, followLinks, unfinishedPath, writeOutput } from '@bellwether/cluster/internal';
+import {
+  ARCHIVE_LIMITS,
+  checkPath,
+  followLinks,
+  historyTag,
+  unfinishedPath,
+  writeOutput,
+} from '@bellwether/cluster/internal';
+import { readTag, writeTag } from './files/history-tag.ts';
 import type { Snapshot } from './files/snapshot.ts';
 import { makeStandalone } from './files/standalone.ts';
 import { JOURNAL_SUFFIXES, removeJournals } from './files/journals.ts';
@@ -25,7 +33,10 @@ export function writeBackup(
       const dataDir = dataDirOf(replica);
       checkTarget(file, target, [dataDir, resolve(dataLogDir ?? dataDir)]);
       targets.add(target);
-      const index = await copyTo(target, replica, signal).finally(() => targets.delete(target));
+      const timeoutMs = options.timeoutMs ?? ARCHIVE_LIMITS.leaderMsMax;
+      const index = await copyTo(target, replica, { signal, timeoutMs }).finally(() =>
+        targets.delete(target),
+      );
       return { index, bytes: statSync(target).size };
     } catch (cause) {
       if (isClusterError(cause) && cause.code !== 'STATE_DAMAGED') throw cause;
@@ -58,12 +69,16 @@ function checkTarget(file: string, target: string, directories: readonly string[
 }
 
 /** @returns the index of the state that was copied */
-async function copyTo(target: string, replica: Replica, signal: AbortSignal): Promise<number> {
+async function copyTo(
+  target: string,
+  replica: Replica,
+  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
+): Promise<number> {
   const pin = async ({ store, writer }: OpenState) => {
     const index = writer.appliedIndex;
     return { store, index, snapshot: await store.beginSnapshot() };
   };
-  const { store, index, snapshot } = await readCurrent(replica, pin, { signal });
+  const { store, index, snapshot } = await readCurrent(replica, pin, { signal, timeoutMs });
   const dataDir = dataDirOf(replica);
   const verify = async (copy: string): Promise<void> => {
     store.endSnapshot(snapshot);
@@ -73,11 +88,13 @@ async function copyTo(target: string, replica: Replica, signal: AbortSignal): Pr
     } finally {
       await removeJournals(copy);
     }
+    const tag = historyTag({ dataDir, identity: replica.cluster.status.history?.id });
+    if (tag !== undefined) await writeTag(copy, tag);
     signal.throwIfAborted();
     removePlaceholder(target);
   };
   try {
-    await writeOutput(target, chunksUntil(signal, snapshot), { verify, dataDir });
+    await writeOutput(target, chunksUntil(signal, snapshot), { readTag, verify, dataDir });
     return index;
   } finally {
     store.endSnapshot(snapshot);

@@ -6,6 +6,7 @@
 import type { TlsListener } from '../tls/tls-listener.ts';
 import type { AdminPages } from './admin/admin-server.ts';
 import type { AdminCommand } from './admin/command.ts';
+import type { BackupSource } from './backups/backup-source.ts';
 import type { ViewExchange } from './discovery/startup-ports.ts';
 import type { NodeGroups } from './groups/node-groups.ts';
 import type { MetricsText } from './metrics/metrics-server.ts';
@@ -33,8 +34,8 @@ export interface NodeExtension<S extends ProtocolService> {
   readonly createPages?: () => AdminPages;
   /** The protocol's metrics, in Prometheus' text format. */
   readonly metricsText?: MetricsText;
-  /** Writes and verifies a backup of all groups. Scheduled backups require it. */
-  readonly saveBackup?: (file: string) => Promise<{ readonly bytes: number }>;
+  /** Scheduled backups require it. */
+  readonly backups?: BackupSource;
   readonly onStarted?: (result: 'success' | 'failure') => void;
   /** Called last when the node stops. */
   readonly close?: () => Promise<void> | undefined;

@@ -163,11 +163,13 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   async close(): Promise<void> {
     await this.service.close();
     this.#stopTicking();
+    this.waits.close();
   }
 
   /** Disconnects all clients at once, because the consensus is gone. */
   abandon(): void {
     this.#stopTicking();
+    this.waits.close();
     this.service.abandon();
   }
 

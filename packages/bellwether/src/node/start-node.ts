@@ -192,9 +192,9 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     const { options, messages } = this.defaultGroup;
     const { backups } = options.settings;
     if (backups === undefined) return undefined;
-    const { saveBackup: save } = this.#extension;
-    assert(save !== undefined, 'the protocol supports scheduled backups');
-    return new BackupSchedule(backups, { ...options, messages, save });
+    const { backups: source } = this.#extension;
+    assert(source !== undefined, 'the protocol supports scheduled backups');
+    return new BackupSchedule(backups, { ...options, messages, source });
   }
 
   async #closeHelpers(): Promise<void> {

@@ -2,10 +2,15 @@
 export class Waits {
   readonly #nowMs: () => number;
   readonly #checks = new Set<() => void>();
+  #isClosed = false;
 
   /** @param nowMs monotonic clock */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Resolves with true once `isDone` holds at a `check`, and with false after the timeout. */
@@ -14,13 +19,19 @@ export class Waits {
     return new Promise((resolve) => {
       const check = (): void => {
         const done = isDone();
-        if (!done && this.#nowMs() < endMs) return;
+        if (!done && !this.#isClosed && this.#nowMs() < endMs) return;
         this.#checks.delete(check);
         resolve(done);
       };
       this.#checks.add(check);
       check();
     });
+  }
+
+  /** Ends all waits, and all later ones at once, because no tick is left to time them out. */
+  close(): void {
+    this.#isClosed = true;
+    this.check();
   }
 
   /** Call it after an event that may have changed a condition, and on each tick. */

@@ -39,7 +39,7 @@ export function zookeeperProtocol(
         commands: zookeeperCommands(backups),
         createPages: () => new Dashboard(service, predict, serverHosting(groups)),
         metricsText: zookeeperMetricsText(service.inspection, groups),
-        saveBackup: (file) => backups.save(file),
+        backups,
         onStarted: (result) => audit?.onStarted(result),
         close: () => audit?.close(),
       };

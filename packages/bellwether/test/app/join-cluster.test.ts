@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -82,6 +82,12 @@ describe.concurrent('joinCluster', { timeout: 60_000 }, () => {
 
     const app = await start(test);
     await app.map('flags').set('other', true);
+    const nightly = join(directory, 'nightly');
+    for (const writer of [source, source, app, app]) await writer.backup(nightly);
+    const kept = readdirSync(directory).filter((name) => name.startsWith('nightly.kept-'));
+    expect(kept.map((name) => readFileSync(join(directory, name)).includes('beta'))).toEqual([
+      true,
+    ]);
     const token = await tokenOf(app);
     await expect(app.restore(damaged)).rejects.toMatchObject({ code: 'BAD_BACKUP' });
     await expect(app.restore(`${file}.no`)).rejects.toMatchObject({ code: 'BACKUP_FAILED' });

@@ -1,11 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeStatus } from '@bellwether/cluster';
+import { pathFor, saveArchive } from '@bellwether/cluster/internal';
 import { RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Logger } from '../../src/common/log/logger.ts';
 import { completeConfig } from '../../src/config/complete-config.ts';
 import { BackupSchedule } from '../../src/node/backups/backup-schedule.ts';
+import type { BackupSource } from '../../src/node/backups/backup-source.ts';
 import { PeerMessages } from '../../src/node/peer-messages.ts';
 import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -28,6 +30,9 @@ class Nodes {
   /** While it is set, a backup neither ends nor fails. */
   gate: Promise<void> | undefined;
   failure: string | undefined;
+  contents: BackupSource['contents'] = 'written';
+  /** The state of the only named group. */
+  group: 'up' | 'down' | 'removed' = 'up';
   #outcomes = 0;
 
   constructor(...ids: readonly number[]) {
@@ -41,13 +46,16 @@ class Nodes {
     if (!existsSync(dataDir)) mkdirSync(dataDir);
     writeIdentity(new RealFileSystem(), dataDir, { id: this.identity, origin: 'bootstrap' });
     const status = () => ({ leadership: { leaderId: this.leaderId, isServing: true } });
+    const contents = () => this.contents;
     const messages = new PeerMessages();
     this.#messages.set(nodeId, messages);
     const schedule = new BackupSchedule(
       { directory: this.directory, everyMs: EVERY_MS, keep: 2 },
       {
         settings: completeConfig({ nodeId, dataDir, members: [] }),
-        log: { event: () => void (this.#outcomes += 1) } as Partial<Logger> as Logger,
+        log: {
+          event: (name) => void (this.#outcomes += Number(name !== 'predecessorFound')),
+        } as Partial<Logger> as Logger,
         nowMs: () => this.timeMs,
         wallMs: () => this.timeMs,
         every: (_ms, tick) => {
@@ -66,7 +74,12 @@ class Nodes {
           },
         },
         messages,
-        save: (file) => this.#save(nodeId, file),
+        source: {
+          get contents() {
+            return contents();
+          },
+          save: (file, downGroups) => this.#save(nodeId, file, downGroups),
+        },
       },
     );
     this.schedules.set(nodeId, schedule);
@@ -91,12 +104,27 @@ class Nodes {
     return backupProblems(views).map(({ what }) => what);
   }
 
-  async #save(nodeId: number, file: string): Promise<{ bytes: number }> {
+  async #save(nodeId: number, path: string, downGroups: string): ReturnType<BackupSource['save']> {
     this.attempts.push(nodeId);
     await this.gate;
     if (this.failure !== undefined) throw new Error(this.failure);
-    writeFileSync(file, 'backup');
-    return { bytes: 6 };
+    if (this.group === 'down' && downGroups === 'fail') throw new Error('kafka is down');
+    const groups = this.group === 'up' ? [{ id: 1, name: 'kafka' }] : [];
+    const lacks = this.group === 'down' && { missing: [{ name: 'kafka', reason: 'no leader' }] };
+    const cluster = {
+      kind: 'server',
+      clusterId: 'bellwether',
+      members: [1],
+      newestGroup: 1,
+    } as const;
+    const manifest = { ...cluster, createdMs: this.timeMs, groups, ...lacks };
+    async function* parts() {
+      for (const group of [null, ...groups.map(({ name }) => name)])
+        yield { group, index: 1, term: 1, timeMs: 0, chunks: [] };
+    }
+    const file = pathFor(manifest, path);
+    const { bytes } = await saveArchive({ manifest, parts: parts() }, file);
+    return { file, bytes, ...lacks };
   }
 }
 
@@ -152,6 +180,55 @@ describe('scheduled backups', () => {
     expect(nodes.attempts).toHaveLength(3);
     expect(nodes.problems).toEqual([]);
   });
+
+  it('are taken by another node when an attempt is stuck', async () => {
+    const nodes = new Nodes(1, 2);
+    nodes.gate = new Promise(() => undefined);
+    await nodes.pass(3_700_000);
+    expect(nodes.attempts).toEqual([1, 2]);
+    expect(nodes.problems).toEqual([expect.stringContaining('has not finished in 60 minutes')]);
+  });
+
+  it('save the other groups while one is down, and keep its last copy after its removal', async () => {
+    const nodes = new Nodes(1);
+    await nodes.pass(10_000);
+    const [complete] = readdirSync(nodes.directory);
+    nodes.group = 'down';
+    await nodes.pass(EVERY_MS + 60_000);
+    const partial = expect.stringMatching(/\.partial$/);
+    expect(nodes.attempts).toHaveLength(3);
+    expect(readdirSync(nodes.directory)).toEqual([complete, partial]);
+    await nodes.pass(3 * EVERY_MS);
+    expect(readdirSync(nodes.directory)).toEqual([complete, partial, partial]);
+    expect(nodes.problems[0]).toMatch(/kafka.*the other groups are in \S+\.partial/);
+    nodes.group = 'removed';
+    await nodes.pass(4 * EVERY_MS);
+    const later = expect.stringMatching(/\.backup$/);
+    expect(readdirSync(nodes.directory)).toEqual([complete, later, later]);
+  });
+
+  it.each(['restored', 'moved away'])(
+    "report a predecessor's backup until it is %s, and write no empty one",
+    async (end) => {
+      const nodes = new Nodes(1);
+      await nodes.pass(10_000);
+      await nodes.stopAll();
+      const [good] = readdirSync(nodes.directory);
+      Object.assign(nodes, { identity: 'second', contents: 'empty' });
+      nodes.start(1);
+      const problemsLater = () => nodes.pass(10_000).then(() => nodes.problems);
+      const reported = [expect.stringContaining('started empty, but an earlier one left a backup')];
+      await expect.poll(problemsLater).toEqual(reported);
+      await nodes.pass(2 * EVERY_MS);
+      expect(readdirSync(nodes.directory)).toEqual([good]);
+      nodes.contents = 'written';
+      expect(await problemsLater()).toEqual(reported);
+      expect(readdirSync(nodes.directory)).toHaveLength(2);
+      if (end === 'restored') nodes.contents = 'restored';
+      else rmSync(join(nodes.directory, good!));
+      await expect.poll(problemsLater).toEqual([]);
+    },
+  );
 
   it("remove neither another identity's backups nor other files", async () => {
     const nodes = new Nodes(1);

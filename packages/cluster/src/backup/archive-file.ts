@@ -6,7 +6,8 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { ClusterError } from '../errors.ts';
 import { ARCHIVE_MAGIC, decodeArchive, encodeArchive } from './archive.ts';
 import type { Image, Manifest, PartHead } from './image.ts';
-import { unfinishedPath, writeOutput } from './output.ts';
+import { tagOf } from './other-history.ts';
+import { unfinishedPath, writeOutput, type Written } from './output.ts';
 
 /** The contents of a backup file. */
 export interface ArchiveSummary {
@@ -36,7 +37,7 @@ export async function saveArchive(
   image: Image,
   file: string,
   { signal, dataDir }: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
-): Promise<ArchiveSummary & { readonly bytes: number }> {
+): Promise<ArchiveSummary & Written & { readonly bytes: number }> {
   if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file);
   const parts: PartSummary[] = [];
   let bytes = 0;
@@ -49,11 +50,33 @@ export async function saveArchive(
   }
   const verify = async (path: string): Promise<void> =>
     void (await summaryOf(await openArchive(path)));
-  const write = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
-    writeOutput(file, counted(chunks), { verify, dataDir });
+  const write = (chunks: AsyncIterable<Uint8Array>): Promise<Written> =>
+    writeOutput(file, counted(chunks), { readTag, verify, dataDir });
   const encoded = encodeArchive(measured(image, parts));
-  await (isPacked(file) ? pipeline(encoded, createGzip(), write) : write(encoded));
-  return { manifest: image.manifest, parts, bytes };
+  const written = await (isPacked(file) ? pipeline(encoded, createGzip(), write) : write(encoded));
+  return { manifest: image.manifest, parts, bytes, ...written };
+}
+
+/** The path for a running cluster's backup. One that lacks groups never replaces a complete one. */
+export function pathFor({ missing }: Manifest, file: string): string {
+  if (missing === undefined || unfinishedPath(file) === undefined) return file;
+  return file.replace(/(\.gz)?$/, '.partial$1');
+}
+
+/** Reads only the beginning of a backup file. @throws as `openArchive` */
+export async function readManifest(file: string): Promise<Manifest> {
+  const chunks = unpackedFile(file);
+  try {
+    return (await decodeArchive(file, chunks)).manifest;
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+/** The replaced file may have the last copy of a missing group, so those count as well. */
+async function readTag(file: string): Promise<string | undefined> {
+  const { history, missing } = await readManifest(file);
+  return missing ? tagOf([history, ...missing.map(({ name }) => name)].join()) : history;
 }
 
 /** Opens a backup file, compressed or not. @throws as `decodeArchive`; system errors */

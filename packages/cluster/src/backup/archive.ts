@@ -221,9 +221,16 @@ function isPartHead(value: unknown): value is PartHead & Record<string, unknown>
 
 const isIds = (value: unknown): boolean => Array.isArray(value) && value.every(isCount);
 
+const isTag = (value: unknown): boolean => typeof value === 'string' && /^[\da-f]{8}$/.test(value);
+
+const isMissingGroup = (value: unknown): boolean =>
+  isRecord(value) && isGroupName(value['name']) && typeof value['reason'] === 'string';
+
 function isManifest(value: unknown): value is Manifest {
   if (!isRecord(value)) return false;
-  const { kind, clusterId, createdMs, members, newestGroup, groups } = value;
+  const { kind, clusterId, createdMs, members, newestGroup, groups, history, missing = [] } = value;
+  if (history !== undefined && !isTag(history)) return false;
+  if (!Array.isArray(missing) || !missing.every(isMissingGroup)) return false;
   if (kind !== 'server' && kind !== 'cluster' && kind !== 'host') return false;
   if (typeof clusterId !== 'string' || !isCount(createdMs) || !isIds(members)) return false;
   if (!isCount(newestGroup) || !Array.isArray(groups)) return false;

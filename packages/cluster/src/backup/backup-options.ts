@@ -13,6 +13,10 @@ export interface BackupInfo {
    * The default group comes first. For a `Cluster` it holds the state; for a host, the catalogue.
    */
   readonly groups: readonly BackedUpGroup[];
+  /** The groups that could not be read. Absent if there are none. */
+  readonly missing?: readonly { readonly name: string; readonly reason: string }[];
+  /** The path of a copy of the replaced file, if that was a backup of another history. */
+  readonly kept?: string;
 }
 
 /** One group in a backup. */

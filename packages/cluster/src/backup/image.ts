@@ -22,6 +22,16 @@ export interface Manifest {
   /** The highest group id ever assigned. */
   readonly newestGroup: number;
   readonly groups: readonly SavedGroup[];
+  /** The tag of the cluster's history. Absent if it has no identity, and in older releases. */
+  readonly history?: string | undefined;
+  /** Absent unless groups were left out because they could not be read. */
+  readonly missing?: readonly MissingGroup[] | undefined;
+}
+
+/** A group that a backup lacks. */
+export interface MissingGroup {
+  readonly name: string;
+  readonly reason: string;
 }
 
 /** The point at which a group's state was taken. */
@@ -59,3 +69,13 @@ export const savedGroupOf = ({ id, name, nodes, portOffset }: SavedGroup): Saved
 /** A group's name in messages. */
 export const groupLabel = (group: string | null): string =>
   group === null ? 'the default group' : `group ${group}`;
+
+const MISSING_NAMED_MAX = 10;
+
+/** Names the groups that a backup lacks, with the reason for the first. */
+export function missingText([first, ...others]: readonly MissingGroup[]): string {
+  const names = others.slice(0, MISSING_NAMED_MAX).map(({ name }) => name);
+  const more = others.length > names.length ? ` and ${others.length - names.length} more` : '';
+  const also = names.length === 0 ? '' : ` (nor can ${names.join(', ')}${more})`;
+  return `group ${first?.name} cannot be backed up${also}: ${first?.reason}`;
+}

@@ -16,6 +16,12 @@ export const ARCHIVE_LIMITS = {
   silenceMsMax: 15_000,
   /** A backup of an embedded group waits this long for a leader. */
   leaderMsMax: 20_000,
+  /** A group is left out of a backup if none of its nodes is up to date within this time. */
+  surveyMsMax: 20_000,
+  /** The other nodes of a group are asked if the first has not confirmed within this time. */
+  firstNodeMsMax: 1_000,
+  /** The time for a group's next chunk. A durable state machine may first copy its whole state. */
+  chunkMsMax: 600_000,
   /** A node drops a stream that its peer has stopped reading. */
   idleMsMax: 45_000,
   /** A restored cluster begins this many terms above the backup's. */

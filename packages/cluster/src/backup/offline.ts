@@ -19,7 +19,7 @@ import { DurableReplayer } from './durable-replayer.ts';
 import { embeddedInitialState, EmbeddedReplayer } from './embedded-state.ts';
 import { checkIsEmpty, writeInitialDirectories } from './initial-directory.ts';
 import { checkKind, newClusterFrom } from './new-cluster.ts';
-import { unfinishedPath } from './output.ts';
+import { unfinishedPath, type Written } from './output.ts';
 import { writeRecovered } from './recovery.ts';
 import { Survivors, type SurvivorReport } from './survivors.ts';
 import { temporaryDirectoryOr } from './temporary-directory.ts';
@@ -123,12 +123,12 @@ export function recoverCluster(options: RecoverOptions): Promise<RecoveryResult>
   });
 }
 
-export function infoOf({ manifest, parts }: ArchiveSummary): BackupInfo {
-  const { kind, clusterId, createdMs } = manifest;
+export function infoOf({ manifest, parts, kept }: ArchiveSummary & Written): BackupInfo {
+  const { kind, clusterId, createdMs, missing } = manifest;
   const groups = parts.map(({ group: name, index, bytes }, at) => {
     return { name, nodes: manifest.groups[at - 1]?.nodes, index, bytes };
   });
-  return { kind, clusterId, createdMs, groups };
+  return { kind, clusterId, createdMs, groups, ...(missing && { missing }), ...(kept && { kept }) };
 }
 
 /** Converts errors to ClusterErrors. System errors get `code`. */

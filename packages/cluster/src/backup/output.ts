@@ -8,6 +8,7 @@ import { followLinks, isStandardOutput, isStream, renameOver } from '@bellwether
 import { OWNER_AND_GROUP, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 import { RealFileSystem } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
+import { keepOtherHistory, type ReadTag } from './other-history.ts';
 import { isWritable, temporaryDirectoryOr } from './temporary-directory.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
@@ -28,7 +29,13 @@ export function unfinishedPath(path: string, dataDir?: string): string | undefin
   return join(directory, `.${basename(file)}.${process.pid}.tmp`);
 }
 
+export interface Written {
+  /** The path of a copy of the replaced file, if that was a backup of another history. */
+  readonly kept?: string;
+}
+
 interface OutputOptions {
+  readonly readTag: ReadTag;
   /** Checks the complete file before it gets its final name. */
   readonly verify?: (path: string) => Promise<void>;
   /** May hold the incomplete file if the target's directory is read-only. */
@@ -43,19 +50,22 @@ interface OutputOptions {
 export async function writeOutput(
   path: string,
   chunks: Chunks,
-  { verify, dataDir }: OutputOptions = {},
-): Promise<void> {
+  { readTag, verify, dataDir }: OutputOptions,
+): Promise<Written> {
   const unfinished = unfinishedPath(path, dataDir);
-  if (unfinished === undefined) return await writeStream(path, chunks);
+  if (unfinished === undefined) return await writeStream(path, chunks).then(() => ({}));
   const file = followLinks(path);
   const discard = (): Promise<void> => rm(unfinished, { force: true }).catch(() => undefined);
+  let written: Written;
   try {
     await mkdir(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
     // A killed run may have left this file: in a container every run has the same pid.
     await discard();
     await writeNewFile(unfinished, chunks);
     await verify?.(unfinished);
-    if (moveIntoPlace(unfinished, file)) return;
+    const kept = await keepOtherHistory(file, unfinished, readTag);
+    written = kept === undefined ? {} : { kept };
+    if (moveIntoPlace(unfinished, file)) return written;
     accessSync(file, constants.W_OK);
   } catch (error) {
     await discard();
@@ -63,6 +73,7 @@ export async function writeOutput(
   }
   copyInto(unfinished, file);
   await discard();
+  return written;
 }
 
 async function writeStream(path: string, chunks: Chunks): Promise<void> {

@@ -62,9 +62,14 @@ export class PeerStreams<Request> {
     this.#serve = serve;
   }
 
-  /** Streams `node`'s answer. Sends nothing until it is read. @throws PeerStreamError */
-  request(node: NodeId, request: Request): AsyncGenerator<Uint8Array> {
-    return this.#read(node, { request });
+  /**
+   * Streams `node`'s answer. Sends nothing until it is read.
+   *
+   * @param replyMsMax the time for each reply, even if the peer reports that it is working
+   * @throws PeerStreamError
+   */
+  request(node: NodeId, request: Request, replyMsMax?: number): AsyncGenerator<Uint8Array> {
+    return this.#read(node, { request }, replyMsMax);
   }
 
   /** Lets a peer read `chunks` once, with `accept` and the given token, while `use` runs. */
@@ -97,12 +102,16 @@ export class PeerStreams<Request> {
     return true;
   }
 
-  async *#read(node: NodeId, opening: Opening<Request>): AsyncGenerator<Uint8Array> {
+  async *#read(
+    node: NodeId,
+    opening: Opening<Request>,
+    replyMsMax: number = ARCHIVE_LIMITS.chunkMsMax,
+  ): AsyncGenerator<Uint8Array> {
     const id = randomUUID();
     try {
       for (let step = 0; ; step += 1) {
         const pull: Message = { type: 'pull', id, step, ...(step === 0 && { opening }) };
-        const { chunks, isLast } = await this.#ask(node, pull);
+        const { chunks, isLast } = await this.#ask(node, pull, replyMsMax);
         yield* chunks;
         if (isLast) return;
       }
@@ -111,14 +120,23 @@ export class PeerStreams<Request> {
     }
   }
 
-  #ask(node: NodeId, pull: Message): Promise<{ chunks: Uint8Array[]; isLast: boolean }> {
+  #ask(
+    node: NodeId,
+    pull: Message,
+    replyMsMax: number,
+  ): Promise<{ chunks: Uint8Array[]; isLast: boolean }> {
     const { repeatMs, silenceMsMax } = ARCHIVE_LIMITS;
     return new Promise((resolve, reject) => {
       let silentMs = 0;
+      let waitedMs = 0;
       const timer = realTime.setInterval(() => {
-        if ((silentMs += repeatMs) < silenceMsMax) return this.#send(node, encode(pull));
+        silentMs += repeatMs;
+        waitedMs += repeatMs;
+        if (silentMs < silenceMsMax && waitedMs < replyMsMax) return this.#send(node, encode(pull));
         end();
-        reject(new PeerStreamError('no answer: it is down, or its release is too old'));
+        const stalled = `no progress for ${waitedMs / 1_000} s: see its log`;
+        const silent = 'no answer: it is down, or its release is too old';
+        reject(new PeerStreamError(silentMs < silenceMsMax ? stalled : silent));
       }, repeatMs);
       const end = (): void => {
         realTime.clearTimeout(timer);

@@ -6,12 +6,27 @@ import { withTimeout } from '../embedding/call-timeout.ts';
 import { ClusterError, isClusterError } from '../errors.ts';
 import type { Catalogue, GroupRecord } from '../groups/service/catalogue.ts';
 import { participants } from '../membership/members.ts';
-import { saveArchive } from './archive-file.ts';
+import { pathFor, saveArchive } from './archive-file.ts';
 import type { BackupInfo, HostBackupOptions } from './backup-options.ts';
-import { groupLabel, savedGroupOf, type Image, type Manifest, type Part } from './image.ts';
+import {
+  groupLabel,
+  type Image,
+  type Manifest,
+  missingText,
+  type Part,
+  savedGroupOf,
+} from './image.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import { checkPath, infoOf, withClusterErrors } from './offline.ts';
-import { encodePartHead, nodesToAsk, readPart, type NodeFailure } from './online-parts.ts';
+import {
+  encodePartHead,
+  firstReply,
+  type NodeFailure,
+  type ReadableGroup,
+  readPart,
+  surveyGroups,
+} from './online-parts.ts';
+import { historyTag } from './other-history.ts';
 import { PeerStreams } from './peer-streams.ts';
 
 type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'> & {
@@ -20,6 +35,9 @@ type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'>
     'barrier' | 'beginBackup' | 'appliedIndex' | 'leadership' | 'onOtherMessage'
   >;
 };
+
+/** Asks for a group's state, or with `isProbe` only whether it could be sent. */
+type Request = Pick<GroupRecord, 'id' | 'name'> & { readonly isProbe?: true };
 
 const HOST_BACKUP_OPTIONS: KnownOptions<HostBackupOptions> = { ...CALL_OPTIONS, groups: true };
 
@@ -50,10 +68,21 @@ export class ReplicaBackups {
 
   /** Resolves once this node has every acknowledged write. The manifest lists no groups. */
   async manifest(kind: Manifest['kind'], signal?: AbortSignal): Promise<Manifest> {
-    await this.#whenCurrent(() => undefined, signal);
-    const members = [...participants(this.parts.consensus.status.raft.membership)];
-    const createdMs = realTime.wallMs();
-    return { kind, clusterId: this.#clusterId, createdMs, members, newestGroup: 0, groups: [] };
+    await this.catchUp(signal);
+    const { raft, history } = this.parts.consensus.status;
+    return {
+      kind,
+      clusterId: this.#clusterId,
+      createdMs: realTime.wallMs(),
+      members: [...participants(raft.membership)],
+      newestGroup: 0,
+      groups: [],
+      history: historyTag({ dataDir: this.dataDir, identity: history?.id }),
+    };
+  }
+
+  catchUp(signal?: AbortSignal): Promise<void> {
+    return this.#whenCurrent(() => undefined, signal);
   }
 
   head(): Pick<Part, 'index' | 'term' | 'timeMs'> {
@@ -104,7 +133,7 @@ export class HostBackups {
   readonly #defaultGroup: ReplicaBackups;
   readonly #catalogue: Catalogue;
   readonly #find: (name: string) => object | undefined;
-  readonly #streams: PeerStreams<Pick<GroupRecord, 'id' | 'name'>>;
+  readonly #streams: PeerStreams<Request>;
 
   /** @param find returns the `Cluster` of a group that is open on this node */
   constructor(
@@ -127,9 +156,18 @@ export class HostBackups {
     const { dataDir } = this.#defaultGroup;
     return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, async (signal) => {
       const manifest = await this.#defaultGroup.manifest('host', signal);
-      const groups = this.#select(options.groups);
-      const listed = { newestGroup: this.#catalogue.newest, groups: groups.map(savedGroupOf) };
-      return { manifest: { ...manifest, ...listed }, parts: this.#parts(groups, signal) };
+      const { status } = this.#defaultGroup.parts.consensus;
+      const { readable, missing } = await surveyGroups(
+        this.#select(options.groups),
+        status,
+        ({ id, name }, node) => firstReply(this.#read(node, { id, name, isProbe: true }, signal)),
+      );
+      const listed = {
+        newestGroup: this.#catalogue.newest,
+        groups: readable.map(({ group }) => savedGroupOf(group)),
+        ...(missing.length > 0 && { missing }),
+      };
+      return { manifest: { ...manifest, ...listed }, parts: this.#parts(readable, signal) };
     });
   }
 
@@ -145,27 +183,30 @@ export class HostBackups {
     });
   }
 
-  async *#parts(groups: readonly GroupRecord[], signal: AbortSignal): AsyncGenerator<Part> {
-    const { consensus } = this.#defaultGroup.parts;
+  async *#parts(groups: readonly ReadableGroup[], signal: AbortSignal): AsyncGenerator<Part> {
     yield { group: null, ...this.#defaultGroup.head(), chunks: [] };
-    for (const group of groups) {
+    for (const { group, nodes } of groups) {
       const { id, name } = group;
-      const read = (node: NodeId): AsyncGenerator<Uint8Array> =>
-        node === consensus.nodeId
-          ? this.#ownStream(group, signal)
-          : this.#streams.request(node, { id, name });
-      const nodes = nodesToAsk(group, consensus.status);
+      const read = (node: NodeId) => this.#read(node, { id, name }, signal);
       yield* readPart({ group: name, nodes, read, ...explaining(name) });
     }
   }
 
+  #read(node: NodeId, request: Request, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    return node === this.#defaultGroup.parts.consensus.nodeId
+      ? this.#ownStream(request, signal)
+      : this.#streams.request(node, request);
+  }
+
   async *#ownStream(
-    { id, name }: Pick<GroupRecord, 'id' | 'name'>,
+    { id, name, isProbe }: Request,
     signal?: AbortSignal,
   ): AsyncGenerator<Uint8Array> {
     const replica = this.#catalogue.groups.get(name)?.id === id ? this.#find(name) : undefined;
     if (replica === undefined) throw new ClusterError('NO_GROUP', 'it is not open there');
-    yield* (registry.get(replica) as ReplicaBackups).stream(signal);
+    const backups = registry.get(replica) as ReplicaBackups;
+    if (isProbe) await backups.catchUp(signal);
+    else yield* backups.stream(signal);
   }
 }
 
@@ -193,7 +234,12 @@ function writeBackup(
     const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
-      return infoOf(await saveArchive(await imageOf(signal), file, { signal, dataDir }));
+      const image = await imageOf(signal);
+      const path = pathFor(image.manifest, file);
+      const info = infoOf(await saveArchive(image, path, { signal, dataDir }));
+      if (info.missing === undefined) return info;
+      const message = `${missingText(info.missing)}. The other groups were saved to ${path}`;
+      throw new ClusterError('BACKUP_FAILED', message);
     };
     withClusterErrors('BACKUP_FAILED', work).then(
       (info) => waiter.resolve(info),

@@ -1,8 +1,8 @@
 /* Reads the data directories of stopped nodes, and never writes to them. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { NodeId } from '@bellwether/raft';
-import { DAMAGED_FOLDER, lockHolder, logDirectoryOf } from '@bellwether/storage';
+import type { Entry, NodeId } from '@bellwether/raft';
+import { DAMAGED_FOLDER, followLinks, lockHolder, logDirectoryOf } from '@bellwether/storage';
 import { readIdentity, RealFileSystem, salvageGroups, salvageLog } from '@bellwether/storage';
 import type { GroupId, Identity, SalvagedLog } from '@bellwether/storage';
 import { ClusterError } from '../errors.ts';
@@ -27,6 +27,7 @@ export interface NodeData {
 }
 
 const fileSystem = new RealFileSystem();
+const INNER_FOLDER = /^(.+?)(?:[\\/](?:groups|history|durable-state)(?:[\\/]\d+)?)+$/;
 const SEGMENT = /^log-\d{16}\.seg$/;
 const DATA_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
 
@@ -40,6 +41,7 @@ export function readStoppedNode(path: string): readonly NodeData[] {
   const directory = resolve(path);
   // Throws for a mistyped path, which must not pass for an empty disk.
   readdirSync(directory);
+  checkIsNotInnerFolder(directory);
   checkIsStopped(directory);
   const folder = join(directory, DAMAGED_FOLDER);
   const aside = fileSystem.list(folder).map((time) => join(folder, time));
@@ -50,6 +52,30 @@ export function readStoppedNode(path: string): readonly NodeData[] {
       .reverse()
       .map((each) => readData(each, directory)),
   ];
+}
+
+/**
+ * These folders have files like a node's own, which would be read as an empty or outdated state.
+ *
+ * @throws ClusterError RECOVERY_REFUSED
+ */
+export function checkIsNotInnerFolder(directory: string): void {
+  const [, owner] = INNER_FOLDER.exec(followLinks(directory)) ?? [];
+  if (owner === undefined || readIdentity(fileSystem, directory) !== undefined) return;
+  if (!hasSegments(logPlaceOf(owner)) && readIdentity(fileSystem, owner) === undefined) return;
+  const message = `${directory} is not a node's data directory, but a folder in one: use ${owner}`;
+  throw new ClusterError('RECOVERY_REFUSED', message);
+}
+
+/**
+ * Recognizes a copy of the groups' folder under any name: a node's log never begins with a command.
+ *
+ * @throws ClusterError RECOVERY_REFUSED
+ */
+export function checkIsNotJournal(directory: string, entry: Entry | undefined): void {
+  if (entry?.index !== 1 || entry.kind !== 'command') return;
+  const fault = `${directory} is not a node's data directory, but its "${GROUPS_FOLDER}" folder`;
+  throw new ClusterError('RECOVERY_REFUSED', `${fault}: use the whole data directory`);
 }
 
 /** @throws ClusterError `locked` */

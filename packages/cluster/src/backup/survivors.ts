@@ -19,7 +19,14 @@ import {
 } from './image.ts';
 import type { Replayer } from './new-cluster.ts';
 import { ofOneHistory } from './one-history.ts';
-import { checkIsStopped, fingerprintOf, readStoppedNode, type NodeData } from './stopped-node.ts';
+import { tagOf } from './other-history.ts';
+import {
+  checkIsNotJournal,
+  checkIsStopped,
+  fingerprintOf,
+  type NodeData,
+  readStoppedNode,
+} from './stopped-node.ts';
 
 /** The surviving data of one group. */
 export interface SurvivingGroup {
@@ -95,6 +102,8 @@ export class Survivors {
     this.#history = nodes;
     const defaultGroup = this.#find(null, nodes, ({ log }) => log);
     if (defaultGroup === undefined) throw nothingUsable(directories, skipped);
+    const [first] = entriesOf(defaultGroup.chain);
+    checkIsNotJournal(defaultGroup.chain.from.join(', '), first);
     const ids = new Set(nodes.flatMap(({ groups }) => [...groups.keys()]));
     if (kind === 'cluster' && ids.size > 0) {
       const message = 'the directories belong to a node with groups: pass stateMachineFor';
@@ -126,6 +135,8 @@ export class Survivors {
     const found = this.#groups.filter(({ name }) => this.#found.has(name));
     const lost = this.#groups.filter(({ name }) => !this.#found.has(name));
     const groups = lostGroups === 'empty' ? [...found, ...lost] : found;
+    const id = this.#history.find(({ identity }) => identity?.id)?.identity?.id;
+    const missing = lost.map(({ name }) => ({ name, reason: 'no directory has a usable copy' }));
     const manifest = {
       kind: this.#kind,
       clusterId: this.report.clusterId,
@@ -133,6 +144,8 @@ export class Survivors {
       members: this.#found.get(null)?.members ?? [],
       newestGroup: this.#newestGroup,
       groups,
+      history: id && tagOf(id),
+      ...(lostGroups === 'omitted' && missing.length > 0 && { missing }),
     };
     return { manifest, parts: this.#parts([null, ...groups.map(({ name }) => name)]) };
   }

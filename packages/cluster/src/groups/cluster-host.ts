@@ -269,7 +269,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     this.#discovered?.renewCertificates(material);
   }
 
-  /** Like `Cluster.backup`, for all groups, including those placed on other nodes. */
+  /**
+   * Like `Cluster.backup`, for all groups, including those placed on other nodes. If some are down,
+   * it saves the others to `<file>.partial`, and rejects with BACKUP_FAILED.
+   */
   backup(file: string, options: HostBackupOptions = NO_OPTIONS): Promise<BackupInfo> {
     return this.#backups.write(file, options);
   }

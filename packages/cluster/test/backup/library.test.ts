@@ -90,6 +90,19 @@ describe('a Cluster', { timeout: 120_000 }, () => {
     expect(tokens[2]).toBeGreaterThan(tokens[1]!);
   });
 
+  it.each(['last.backup', 'last.backup.gz'])('keeps the %s of another history', async (name) => {
+    const file = join(temporaryDirectory(), name);
+    const [lost] = await startClusters([1], temporaryDirectory());
+    await lost!.backup(file);
+    await lost!.propose(5);
+    expect(await lost!.backup(file)).not.toHaveProperty('kept');
+    const good = readFileSync(file);
+    const [empty] = await startClusters([1], temporaryDirectory());
+    const { kept } = await empty!.backup(file);
+    expect(await empty!.backup(file)).not.toHaveProperty('kept');
+    expect(readFileSync(kept!)).toEqual(good);
+  });
+
   it('keeps a file that is not a backup, and names what is wrong with one that is', async () => {
     const directory = temporaryDirectory();
     const file = join(directory, 'file');
@@ -130,6 +143,10 @@ describe('hosts', { timeout: 120_000 }, () => {
     ]);
     await three.stop();
     await expect(one.backup(at('online'))).rejects.toThrow(/group far cannot be backed up/);
+    expect(await inspectBackup(at('online.partial'))).toMatchObject({
+      groups: [{ name: null }, { name: 'near' }, { name: 'all' }],
+      missing: [{ name: 'far' }],
+    });
     await add(one, 'all', 1);
     await stopAll([one, two]);
 

@@ -166,3 +166,17 @@ describe('backup', () => {
     expect(await countOf(db)).toBe(0);
   });
 });
+
+it('a backup keeps the file of another history, and replaces its own', async () => {
+  const directory = temporaryDirectory();
+  const file = join(directory, 'last.db');
+  const lost = await newDatabase().start(1, { migrations: [NOTES, fill('notes', 3)] });
+  const empty = await newDatabase().start(1, { migrations: [NOTES] });
+  for (const db of [lost, lost, empty, empty]) await db.backup(file);
+  const sql = 'SELECT count(*), (SELECT * FROM pragma_integrity_check) FROM notes';
+  const found = readdirSync(directory).flatMap((name) => queryFile(join(directory, name), sql));
+  expect(found).toEqual([
+    [0, 'ok'],
+    [3, 'ok'],
+  ]);
+});

@@ -5,6 +5,7 @@ import type { StoredZnode } from '@bellwether/coordination';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
+import { readTreeTag } from '../../zookeeper/backup-format/tree-tag.ts';
 import type { Backups } from '../../zookeeper/backups/backups.ts';
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { BackupFiles } from '../backend.ts';
@@ -15,7 +16,9 @@ export function backupFilesOf(backups: Backups, dataDir: string | undefined): Ba
   return {
     write: (file) =>
       backups
-        .backUp([], ({ chunks }) => writeOutput(file, chunks, { dataDir }))
+        .backUp([], async ({ chunks }) => {
+          await writeOutput(file, chunks, { readTag: readTreeTag, dataDir });
+        })
         .catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
     restore: (file, adapt) =>
       restore(backups, file, adapt).catch((cause: unknown) =>

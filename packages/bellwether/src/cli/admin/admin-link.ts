@@ -58,11 +58,12 @@ export class AdminLink {
     return new AdminLink({ ...this.#endpoint, path }, this.#options);
   }
 
-  /** Streams a backup of all groups, or of the group `only`, to `use`. */
+  /** Streams a backup of all groups that are up, or of the group `only`, to `use`. */
   async cluster<T>(only: string | undefined, use: (image: Image) => Promise<T>): Promise<T> {
     const query = new URLSearchParams({
       all: 'true',
       errors: 'inline',
+      partial: 'true',
       ...(only !== undefined && { only }),
     });
     const response = await this.#ask('GET', `snapshot?${query.toString()}`);

@@ -1,4 +1,10 @@
-import { type Image, unfinishedPath } from '@bellwether/cluster/internal';
+import {
+  type Image,
+  missingText,
+  pathFor,
+  unfinishedPath,
+  type Written,
+} from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
 import type { Progress } from '../../common/progress.ts';
 import { survivingServers } from '../../tools/backup/tree-replayer.ts';
@@ -20,7 +26,14 @@ export interface Report {
   readonly fields: object;
   /** For standard error. */
   readonly warnings: readonly string[];
+  /** Groups of the running cluster are missing, so the command fails. */
+  readonly isPartial?: boolean;
 }
+
+export const keptNotes = ({ kept }: Written): readonly string[] =>
+  kept === undefined
+    ? []
+    : [`the replaced file may hold data that this backup lacks: it was kept as ${kept}`];
 
 /** Runs `backup --all`. On failure, an existing file is left unchanged. */
 export async function backUpAll(
@@ -31,8 +44,11 @@ export async function backUpAll(
   const file = clusterBackupPath(wanted);
   if (options.from === undefined) {
     const link = new AdminLink(await findAdmin(options), options).ofGroup(null);
-    const saved = await link.cluster(undefined, (image) => saveAll(image, file, progress));
-    return reportOf(saved, link.name, []);
+    const saved = await link.cluster(undefined, (image) =>
+      saveAll(image, pathFor(image.manifest, file), progress),
+    );
+    if (saved.missing === undefined) return reportOf(saved, link.name, []);
+    return { ...reportOf(saved, link.name, [missingText(saved.missing)]), isPartial: true };
   }
   const survivors = survivingServers(options.from);
   const saved = await saveAll(survivors.image('omitted'), file, progress);
@@ -45,7 +61,8 @@ export function saveAll(image: Image, file: string, progress: Progress): Promise
   return removingOnSignal(unfinishedPath(file), () => saveClusterBackup(image, file, progress));
 }
 
-function reportOf(saved: SavedCluster, from: string, notes: readonly string[]): Report {
+function reportOf(saved: SavedCluster, from: string, losses: readonly string[]): Report {
+  const notes = [...losses, ...keptNotes(saved)];
   const head = [
     [
       'file',

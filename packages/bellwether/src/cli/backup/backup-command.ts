@@ -10,6 +10,8 @@ import type { RecoverOptions } from './recover.ts';
 const BACKUP_HELP = `
 With --all, FILE holds every group, with its name, nodes and port. Without it, FILE holds one tree as a
 snapshot in ZooKeeper's format. Each tree is consistent at one zxid. The cluster keeps serving.
+If groups are down, --all saves the others to FILE.partial and exits with 1. If FILE is a backup of
+another history, it is kept as FILE.kept-<tag>.
 
 A name that ends with .gz is compressed. In a directory (DIR/) the file is called cluster-<time>.backup,
 or snapshot.<zxid> for one tree.

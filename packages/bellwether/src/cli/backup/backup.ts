@@ -1,7 +1,7 @@
 import { unfinishedPath } from '@bellwether/cluster/internal';
 import { isStandardOutput } from '@bellwether/storage';
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
+import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { type Progress, ProgressLine } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
@@ -18,7 +18,7 @@ import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { withPastTree } from '../history/past-tree.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
-import { backUpAll, type Report } from './backup-all.ts';
+import { backUpAll, keptNotes, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
 
 export interface BackupOptions extends ClusterOptions {
@@ -52,17 +52,18 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
   ).finally(() => progress.end());
   const out = isStandardOutput(wanted) ? process.stderr : process.stdout;
   out.write(`${options.json ? JSON.stringify(report.fields, undefined, 2) : report.text}\n`);
+  const exitCode = report.isPartial === true ? EXIT_FAILED : EXIT_DONE;
   // JSON on standard error must stay valid; its notes include the warnings.
-  if (options.json && out === process.stderr) return EXIT_DONE;
+  if (options.json && out === process.stderr) return exitCode;
   for (const warning of report.warnings) process.stderr.write(`warning: ${warning}\n`);
-  return EXIT_DONE;
+  return exitCode;
 }
 
 function reportOf(report: BackupReport): Report {
   const { groupsLeftOut: names = [], notes, zxid } = report;
   const named = `${names.slice(0, GROUPS_NAMED).join(', ')}${names.length > GROUPS_NAMED ? ', ...' : ''}`;
   const warning = `this file leaves out ${counted(names.length, 'group')} (${named}): add --all to back up every group`;
-  const warnings = names.length === 0 ? [] : [warning];
+  const warnings = [...(names.length === 0 ? [] : [warning]), ...keptNotes(report)];
   const fields = { ...report, zxid: zxidText(zxid), notes: [...notes, ...warnings] };
   return { text: textOf(report), fields, warnings };
 }

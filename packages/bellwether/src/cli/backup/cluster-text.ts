@@ -13,13 +13,21 @@ const timeText = (ms: number): string => (ms === 0 ? '-' : new Date(ms).toISOStr
 
 /** Describes a whole-cluster backup. The rows of `head` come first, in the same columns. */
 export function clusterText(
-  { clusterId, createdMs, groups }: ClusterSummary,
+  { clusterId, createdMs, groups, missing }: ClusterSummary,
   head: readonly (readonly string[])[] = [],
 ): string {
-  const facts = [...head, ['cluster', JSON.stringify(clusterId)], ['taken', timeText(createdMs)]];
+  const facts = [
+    ...head,
+    ['cluster', JSON.stringify(clusterId)],
+    ['taken', timeText(createdMs)],
+    ...missingRows(missing),
+  ];
   const rows = [['group', 'zxid', 'znodes', 'sessions', 'nodes', 'port'], ...groups.map(groupRow)];
   return [...textTable(facts), '', ...textTable(rows)].join('\n');
 }
+
+export const missingRows = (missing: ClusterSummary['missing'] = []): string[][] =>
+  missing.map(({ name, reason }) => ['LACKS', `group ${name}: ${reason}`]);
 
 function groupRow({ name, zxid, znodes, sessions, nodes, portOffset }: GroupSummary): string[] {
   const port = name === null ? '-' : `${portOffset < 0 ? '' : '+'}${portOffset}`;

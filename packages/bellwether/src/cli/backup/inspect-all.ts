@@ -17,7 +17,7 @@ import {
   verifyClusterBackup,
 } from '../../zookeeper/backup-format/cluster-file.ts';
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
-import { clusterFields, clusterText, nameOfGroup } from './cluster-text.ts';
+import { clusterFields, clusterText, missingRows, nameOfGroup } from './cluster-text.ts';
 
 /** The whole-cluster backup, if that is the only input. @throws UserError for --path */
 export async function clusterBackupAmong(
@@ -60,7 +60,7 @@ export async function describeClusterBackup(
   progress: Progress,
 ): Promise<string> {
   const image = await openAnyBackup(file, progress);
-  const { kind, clusterId, createdMs } = image.manifest;
+  const { kind, clusterId, createdMs, missing } = image.manifest;
   const fields = { system: 'Bellwether', source: file.path, kind, verified: true };
   const head = [
     ['backup', `${file.path}, of a ${kind === 'server' ? kind : 'program'}: checksums match`],
@@ -71,10 +71,10 @@ export async function describeClusterBackup(
   }
   const { parts } = await summaryOf(image);
   const groups = parts.map(({ group: name, index, bytes }) => ({ name, index, bytes }));
-  if (json) return jsonOf({ ...fields, clusterId, createdMs, groups });
+  if (json) return jsonOf({ ...fields, clusterId, createdMs, groups, missing });
   const rows = groups.map(({ name, index, bytes }) => [nameOfGroup(name), `${index}`, `${bytes}`]);
   return [
-    ...textTable([...head, ['taken', new Date(createdMs).toISOString()]]),
+    ...textTable([...head, ['taken', new Date(createdMs).toISOString()], ...missingRows(missing)]),
     '',
     ...textTable([['group', 'index', 'bytes'], ...rows]),
   ].join('\n');

@@ -1,5 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { groupLabel, type Manifest, type SavedGroup } from '@bellwether/cluster/internal';
+import {
+  groupLabel,
+  type Manifest,
+  missingText,
+  type SavedGroup,
+} from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
@@ -21,7 +26,7 @@ import { AdminLink, AdminRefusal } from '../admin/admin-link.ts';
 import { findAdmin } from '../admin/find-admin.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { saveAll } from './backup-all.ts';
-import { nameOfGroup } from './cluster-text.ts';
+import { missingRows, nameOfGroup } from './cluster-text.ts';
 import {
   checkRestore,
   type LiveRestoreOptions,
@@ -49,6 +54,8 @@ interface Plan {
   readonly additions: ReadonlyMap<string, URLSearchParams>;
   /** The groups of the cluster that are not restored. */
   readonly untouched: readonly string[];
+  /** The groups that were down when the backup was taken. */
+  readonly lacking: Manifest['missing'];
 }
 
 const POLL_MS = 100;
@@ -77,7 +84,13 @@ export async function restoreAll(
   const saved = await savingPresent(file, options.save, {
     name: `before-restore-${timeStamp()}.backup`,
     pathOf: clusterBackupPath,
-    write: (path) => link.cluster(options.group, (image) => saveAll(image, path, progress)),
+    write: (path) =>
+      link.cluster(options.group, (image) => {
+        const { missing = [] } = image.manifest;
+        const unsaved = missing.filter(({ name }) => !untouched.includes(name));
+        if (unsaved.length > 0) throw new UserError(`${missingText(unsaved)}\n${UNCHANGED}`);
+        return saveAll(image, path, progress);
+      }),
   });
   say(`The current state was saved to ${saved === STANDARD_STREAM ? 'standard output' : saved}.`);
   const results = await carryOut(plan, file, link, options, { progress, say });
@@ -123,6 +136,7 @@ async function planOf(
   const restored = new Set(wanted.map(({ name }) => name));
   return {
     groups,
+    lacking: manifest.missing,
     additions: new Map(missing.map((group) => [group.name, additionOf(group, cluster)])),
     untouched: cluster.groups.map(({ name }) => name).filter((name) => !restored.has(name)),
   };
@@ -140,7 +154,7 @@ function additionOf({ name, nodes, portOffset }: SavedGroup, cluster: Manifest):
   return query;
 }
 
-function textOf({ groups, additions, untouched }: Plan): string {
+function textOf({ groups, additions, untouched, lacking }: Plan): string {
   const sections = groups.map(({ name, backup, losses }) => {
     const query = additions.get(name ?? '');
     const nodes = query?.has('nodes') ? `nodes ${query.get('nodes')}` : 'all nodes';
@@ -149,7 +163,8 @@ function textOf({ groups, additions, untouched }: Plan): string {
     return `group ${nameOfGroup(name)}${added}\n${planText(backup, losses).replaceAll(/^(?=.)/gm, '  ')}`;
   });
   const others = untouched.length === 0 ? [] : [`left unchanged: ${untouched.join(', ')}\n`];
-  return [...sections, ...others].join('\n');
+  const lacks = missingRows(lacking).map(([, text]) => `the backup lacks ${text}\n`);
+  return [...sections, ...lacks, ...others].join('\n');
 }
 
 /** The default group is restored last, because its ACLs authorize the other steps. */

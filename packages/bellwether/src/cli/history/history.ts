@@ -56,7 +56,7 @@ async function askNode(options: HistoryOptions & ChangeQuery): Promise<Found> {
 function readDirectory(from: string, query: HistoryOptions & ChangeQuery): Promise<Found> {
   const progress = new ProgressLine();
   return withFileErrors(async () => {
-    const history = storedHistory(from, query.group, progress);
+    const { history } = storedHistory(from, query.group, progress);
     return { from, ...(await searchHistory(history, query, OWNER_OF_FILES)) };
   }).finally(() => progress.end());
 }

@@ -30,12 +30,12 @@ export async function withPastTree<T>(
   }
   const refusals: string[] = [];
   for (const directory of options.from) {
-    const history = storedHistory(directory, options.group, progress);
+    const { history, tag } = storedHistory(directory, options.group, progress);
     const tree = await history.treeAt(point).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       refusals.push(`${directory}: ${error.message}`);
     });
-    if (tree !== undefined) return await use(await backupOf(freeze(tree)), directory);
+    if (tree !== undefined) return await use(await backupOf(freeze(tree), tag), directory);
   }
   throw new DataError(refusals.join('\n'));
 }

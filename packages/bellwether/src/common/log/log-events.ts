@@ -109,6 +109,7 @@ const OWN_EVENTS = {
     advice: 'store less in one znode, or raise limits.frameBytesMax on all nodes',
   },
   restoring: { level: 'warn' },
+  predecessorFound: { level: 'warn', advice: 'run "bellwether health" to see how to restore it' },
   scheduledBackupFailed: { level: 'error', advice: 'fix the cause; the backup will be retried' },
   scheduledBackupTaken: STEP,
   sessionExpired: NOTE,

@@ -1,4 +1,4 @@
-import type { Consensus } from '@bellwether/cluster/internal';
+import { type Consensus, missingText } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import { serverIdOf } from '../../common/server-id.ts';
 import type { BackupStatus } from '../../remote/reports/node-view.ts';
@@ -7,13 +7,27 @@ import type { PeerMessages } from '../peer-messages.ts';
 import { jsonInMessage, jsonMessage, MessageKind } from '../peer-messages.ts';
 import type { ReplicaOptions } from '../replica.ts';
 import { type BackupRecord, isDue, mergeRecords, statusOf } from './backup-record.ts';
+import type { BackupSource } from './backup-source.ts';
 import { BackupStore } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
+import { PredecessorWatch } from './predecessor-watch.ts';
 
 /** The body of a `backupRecord` message. A node without a schedule ignores it. */
 interface Announcement {
   readonly record: BackupRecord;
   readonly state: 'unable' | 'able' | 'taking';
+  /** Its directory has a predecessor's backup. Absent in older releases. */
+  readonly hasPredecessor?: boolean;
+}
+
+interface Attempt {
+  readonly beganMs: number;
+  isStuck: boolean;
+}
+
+interface Peer extends Announcement {
+  readonly heardMs: number;
+  readonly stateSinceMs: number;
 }
 
 export interface ScheduleParts extends Pick<
@@ -22,8 +36,7 @@ export interface ScheduleParts extends Pick<
 > {
   readonly consensus: Pick<Consensus, 'nodeId' | 'status' | 'sendToPeers'>;
   readonly messages: PeerMessages;
-  /** Writes and verifies a backup of all groups, and leaves nothing behind if it fails. */
-  readonly save: (file: string) => Promise<{ readonly bytes: number }>;
+  readonly source: BackupSource;
 }
 
 /**
@@ -35,13 +48,15 @@ export class BackupSchedule {
   readonly #config: BackupsConfig;
   readonly #parts: ScheduleParts;
   readonly #store: BackupStore;
-  readonly #peers = new Map<NodeId, { readonly state: Announcement['state']; heardMs: number }>();
+  readonly #predecessor: PredecessorWatch;
+  readonly #peers = new Map<NodeId, Peer>();
   readonly #stopTicking: () => void;
   #record: BackupRecord;
   #announcedMs = -Infinity;
   /** The start of this node's current uninterrupted period of serving. */
   #servingSinceMs: number | undefined;
-  #isTaking = false;
+  /** A stuck attempt cannot be cancelled, so this node starts no other until it ends. */
+  #attempt: Attempt | undefined;
   #isStopped = false;
 
   /** The consensus must have started. */
@@ -49,6 +64,7 @@ export class BackupSchedule {
     this.#config = config;
     this.#parts = parts;
     this.#store = new BackupStore(config, parts.settings);
+    this.#predecessor = new PredecessorWatch(this.#store, parts.source, parts.log);
     this.#record = this.#store.loadRecord() ?? { sinceMs: this.#timeMs };
     this.#stopTicking = parts.every(SCHEDULE_LIMITS.tickMs, () => this.#tick());
     parts.messages.on(MessageKind.backupRecord, (from, message) => {
@@ -57,7 +73,10 @@ export class BackupSchedule {
   }
 
   get status(): BackupStatus {
-    return statusOf(this.#record, this.#config.everyMs, this.#timeMs);
+    const { found } = this.#predecessor;
+    const node = serverIdOf(this.#parts.consensus.nodeId);
+    const status = statusOf(this.#record, this.#config.everyMs, this.#timeMs);
+    return { ...status, ...(found && { predecessor: { ...found, node } }) };
   }
 
   /** A backup that is under way does not count as failed. Resolves when the record is saved. */
@@ -67,9 +86,12 @@ export class BackupSchedule {
     return this.#store.saveRecord(this.#record);
   }
 
-  #onAnnouncement(from: NodeId, { record, state }: Announcement): void {
-    this.#peers.set(from, { state, heardMs: this.#parts.nowMs() });
-    this.#merge(record);
+  #onAnnouncement(from: NodeId, announcement: Announcement): void {
+    const heardMs = this.#parts.nowMs();
+    const before = this.#peers.get(from);
+    const stateSinceMs = before?.state === announcement.state ? before.stateSinceMs : heardMs;
+    this.#peers.set(from, { ...announcement, heardMs, stateSinceMs });
+    this.#merge(announcement.record);
   }
 
   /** The cluster's time does not go back when the leader changes. */
@@ -83,16 +105,43 @@ export class BackupSchedule {
     this.#servingSinceMs = isServing ? (this.#servingSinceMs ?? nowMs) : undefined;
     if (nowMs - this.#announcedMs >= SCHEDULE_LIMITS.announceEveryMs) this.#announce();
     const hasListened = nowMs - (this.#servingSinceMs ?? nowMs) >= SCHEDULE_LIMITS.heardForMs;
-    if (!hasListened || this.#isTaking || !this.#isInCharge(nowMs)) return;
-    if (isDue(this.#record, this.#config.everyMs, this.#timeMs)) void this.#take();
+    if (isServing) this.#predecessor.tick(this.#record.sinceMs, this.#timeMs);
+    if (this.#attempt !== undefined) return this.#checkDeadline(this.#attempt, nowMs);
+    if (!hasListened || !this.#isInCharge(nowMs)) return;
+    if (!isDue(this.#record, this.#config.everyMs, this.#timeMs)) return;
+    if (!this.#wouldHidePredecessor(nowMs)) void this.#take();
+  }
+
+  #checkDeadline(attempt: Attempt, nowMs: number): void {
+    const { attemptMsMax } = SCHEDULE_LIMITS;
+    if (attempt.isStuck || nowMs - attempt.beganMs < attemptMsMax) return;
+    attempt.isStuck = true;
+    this.#onFailure(
+      `it has not finished in ${attemptMsMax / 60_000} minutes: check that ${this.#config.directory} responds`,
+    );
+  }
+
+  /** The newest file is the one that an operator restores, so it must not be an empty one. */
+  #wouldHidePredecessor(nowMs: number): boolean {
+    const { found, isSearching } = this.#predecessor;
+    const isOnPeer = this.#ablePeers(nowMs).some(([, peer]) => peer.hasPredecessor);
+    return (
+      (found !== undefined || isSearching || isOnPeer) && this.#parts.source.contents === 'empty'
+    );
+  }
+
+  /** A peer of an older release does not give up a stuck attempt by itself. */
+  #ablePeers(nowMs: number): readonly (readonly [NodeId, Peer])[] {
+    const { heardForMs, attemptMsMax } = SCHEDULE_LIMITS;
+    return [...this.#peers].filter(([, { state, heardMs, stateSinceMs }]) => {
+      const isAble = state === 'taking' ? nowMs - stateSinceMs < attemptMsMax : state === 'able';
+      return isAble && nowMs - heardMs < heardForMs;
+    });
   }
 
   #isInCharge(nowMs: number): boolean {
     const { nodeId, status } = this.#parts.consensus;
-    const peers = [...this.#peers].filter(
-      ([, { state, heardMs }]) =>
-        state !== 'unable' && nowMs - heardMs < SCHEDULE_LIMITS.heardForMs,
-    );
+    const peers = this.#ablePeers(nowMs);
     if (peers.some(([, { state }]) => state === 'taking')) return false;
     const able = [nodeId, ...peers.map(([id]) => id)];
     const { leaderId } = status.leadership;
@@ -100,32 +149,43 @@ export class BackupSchedule {
   }
 
   async #take(): Promise<void> {
-    const { log, consensus, save } = this.#parts;
+    const { log, consensus, source } = this.#parts;
     const beganMs = this.#parts.nowMs();
     const [node, timeMs] = [serverIdOf(consensus.nodeId), this.#timeMs];
-    const file = this.#store.pathAt(timeMs);
-    this.#isTaking = true;
+    const path = this.#store.pathAt(timeMs);
+    // Retries are frequent, and save a partial backup only once in each interval.
+    const partialMs = this.#record.failure?.partial?.timeMs ?? -Infinity;
+    const downGroups = timeMs - partialMs < this.#config.everyMs ? 'fail' : 'omit';
+    this.#attempt = { beganMs, isStuck: false };
     this.#announce();
     try {
-      const { bytes } = await save(file);
+      const { file, bytes, missing } = await source.save(path, downGroups);
       await this.#store.removeOld().catch(({ message: reason }: Error) => {
         log.event('scheduledBackupFailed', 'old backups could not be removed', { reason });
       });
-      this.#merge({ sinceMs: timeMs, last: { timeMs, node, file, bytes } });
-      const ms = Math.round(this.#parts.nowMs() - beganMs);
-      log.event('scheduledBackupTaken', 'scheduled backup written and verified', {
-        file,
-        bytes,
-        ms,
-      });
+      const saved = { timeMs, node, file, bytes };
+      if (missing !== undefined) return this.#onFailure(missingText(missing), file, saved);
+      this.#merge({ sinceMs: timeMs, last: saved });
+      const fields = { file, bytes, ms: Math.round(this.#parts.nowMs() - beganMs) };
+      log.event('scheduledBackupTaken', 'scheduled backup written and verified', fields);
     } catch (error) {
-      if (this.#isStopped) return;
-      const reason = (error as Error).message.slice(0, SCHEDULE_LIMITS.reasonCharactersMax);
-      this.#merge({ sinceMs: timeMs, failure: { timeMs: this.#timeMs, node, reason } });
-      log.event('scheduledBackupFailed', 'scheduled backup failed', { file, reason });
+      this.#onFailure((error as Error).message, path);
+    } finally {
+      this.#attempt = undefined;
+      if (!this.#isStopped) this.#announce();
     }
-    this.#isTaking = false;
-    if (!this.#isStopped) this.#announce();
+  }
+
+  #onFailure(message: string, file?: string, partial = this.#record.failure?.partial): void {
+    if (this.#isStopped) return;
+    const { log, consensus } = this.#parts;
+    const reason = message.slice(0, SCHEDULE_LIMITS.reasonCharactersMax);
+    const [node, timeMs] = [serverIdOf(consensus.nodeId), this.#timeMs];
+    this.#merge({
+      sinceMs: timeMs,
+      failure: { timeMs, node, reason, ...(partial && { partial }) },
+    });
+    log.event('scheduledBackupFailed', 'scheduled backup failed', { file, reason });
   }
 
   #merge(record: BackupRecord): void {
@@ -137,9 +197,11 @@ export class BackupSchedule {
 
   #announce(): void {
     const idle = this.#servingSinceMs === undefined ? 'unable' : 'able';
+    const busy = this.#attempt?.isStuck === true ? 'unable' : 'taking';
     const announcement: Announcement = {
       record: this.#record,
-      state: this.#isTaking ? 'taking' : idle,
+      state: this.#attempt === undefined ? idle : busy,
+      hasPredecessor: this.#predecessor.found !== undefined,
     };
     this.#parts.consensus.sendToPeers(jsonMessage(MessageKind.backupRecord, announcement));
     this.#announcedMs = this.#parts.nowMs();

@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { historyTag, readManifest, tagOf } from '@bellwether/cluster/internal';
 import { PRIVATE_FILE, readIdentity, RealFileSystem } from '@bellwether/storage';
 import type { BackupsConfig, NodeConfig } from '../node-config.ts';
 import type { BackupRecord } from './backup-record.ts';
@@ -10,6 +10,8 @@ import type { BackupRecord } from './backup-record.ts';
  * Keeps the record in the data directory, so that a restart of all nodes does not cause a backup.
  */
 const RECORD_FILE = 'last-backup.json';
+
+const BACKUP_FILE = /^\d{8}T\d{6}Z-[\da-f]{8}\.backup(\.partial)?$/;
 
 /** The files of scheduled backups on this node. */
 export class BackupStore {
@@ -31,17 +33,60 @@ export class BackupStore {
   /**
    * Removes this cluster's backups beyond `keep`, and those that a crash left unfinished. The
    * backups of another identity stay: a cluster that starts empty must not push out the good ones.
+   * Nor does a partial backup push out a complete one, or any backup the last copy of a group.
    */
   async removeOld(): Promise<void> {
     const { directory, keep } = this.#config;
-    const own = String.raw`\d{8}T\d{6}Z-${this.#tag()}\.backup`;
+    const own = String.raw`\d{8}T\d{6}Z-${this.#tag()}\.backup(\.partial)?`;
     const names = (await readdir(directory)).sort();
     const matching = (pattern: string): string[] =>
       names.filter((name) => new RegExp(`^${pattern}$`).test(name));
     const unfinished = matching(String.raw`\.${own}\.\d+\.tmp`);
-    for (const name of [...matching(own).slice(0, -keep), ...unfinished]) {
+    const all = matching(own);
+    const complete = all.filter((name) => name.endsWith('.backup'));
+    const newest = new Set([...all.slice(-keep), ...complete.slice(-keep)]);
+    const lastCopies = (await this.#withLastCopies(all)).filter((name) => !newest.has(name));
+    const kept = new Set([...newest, ...lastCopies.slice(-keep)]);
+    for (const name of [...all.filter((it) => !kept.has(it)), ...unfinished]) {
       await rm(join(directory, name), { force: true });
     }
+  }
+
+  /**
+   * The newest backup of an earlier history with this cluster id, if this history began empty. A
+   * history that has a backup after `sinceMs` belongs to another running cluster.
+   */
+  async findPredecessor(sinceMs: number): Promise<{ file: string; timeMs: number } | undefined> {
+    const { dataDir, clusterId } = this.#node;
+    if (readIdentity(new RealFileSystem(), dataDir)?.origin !== 'bootstrap') return undefined;
+    const names = await readdir(this.#config.directory).catch(() => []);
+    const seen = new Set([this.#tag()]);
+    for (const name of names
+      .filter((it) => BACKUP_FILE.test(it))
+      .sort()
+      .reverse()) {
+      const [, tag = ''] = name.split(/[-.]/);
+      if (seen.has(tag)) continue;
+      const file = join(this.#config.directory, name);
+      const manifest = await readManifest(file).catch(() => undefined);
+      if (manifest === undefined) continue;
+      seen.add(tag);
+      const timeMs = manifest.createdMs;
+      if (manifest.clusterId === clusterId && timeMs < sinceMs) return { file, timeMs };
+    }
+    return undefined;
+  }
+
+  /** The files that are the newest to hold some group. @param names the oldest first */
+  async #withLastCopies(names: readonly string[]): Promise<readonly string[]> {
+    const newest = new Map<number, string>();
+    for (const name of names) {
+      const manifest = await readManifest(join(this.#config.directory, name)).catch(
+        () => undefined,
+      );
+      for (const { id } of manifest?.groups ?? []) newest.set(id, name);
+    }
+    return [...new Set(newest.values())].sort();
   }
 
   /** Undefined if it is missing, unreadable, or from another identity. */
@@ -70,7 +115,6 @@ export class BackupStore {
   /** A short hash of the cluster's identity, or of its id if it has no identity yet. */
   #tag(): string {
     const { dataDir, clusterId } = this.#node;
-    const id = readIdentity(new RealFileSystem(), dataDir)?.id ?? clusterId;
-    return createHash('sha256').update(id).digest('hex').slice(0, 8);
+    return historyTag({ dataDir }) ?? tagOf(clusterId);
   }
 }

@@ -14,6 +14,12 @@ export const SCHEDULE_LIMITS = {
   /** A backup is overdue when it is late by this share of the interval, and by `lateMsMin`. */
   lateShare: 1 / 4,
   lateMsMin: 10_000,
+  /** An attempt that takes longer counts as failed, and another node takes over. */
+  attemptMsMax: 3_600_000,
+  /** A new cluster looks for its predecessor's backups this often. */
+  searchEveryMs: 10_000,
+  /** It reports them for this long after its start, and for as long as it is empty. */
+  predecessorMsMax: 86_400_000,
   /** The length limit of a failure's reason, as peers and `health` receive it. */
   reasonCharactersMax: 500,
 } as const;

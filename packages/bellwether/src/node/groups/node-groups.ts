@@ -65,8 +65,8 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     const isCurrent = defaultGroup.readBarrier('quorum');
     this.#changes = changes;
     this.#clientPort = address.port;
-    void defaultGroup.waits.until(isCurrent, Infinity).then(() => {
-      if (this.#isStopping) return;
+    void defaultGroup.waits.until(isCurrent, Infinity).then((hasCaughtUp) => {
+      if (!hasCaughtUp || this.#isStopping) return;
       this.#keeper.begin();
       return changes.addConfigured(() => this.#isStopping);
     });

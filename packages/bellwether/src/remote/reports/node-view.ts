@@ -123,6 +123,8 @@ export interface BackupStatus {
   readonly last?: GoodBackup;
   /** Present only if no backup has succeeded since. */
   readonly failure?: FailedBackup;
+  /** The last backup of an earlier history, if this node has one and the cluster started empty. */
+  readonly predecessor?: Pick<GoodBackup, 'timeMs' | 'node' | 'file'>;
   readonly everyMs: number;
   /** The age of the last good backup, or of the schedule while there is none. */
   readonly ageMs: number;
@@ -142,4 +144,6 @@ export interface FailedBackup {
   readonly timeMs: number;
   readonly node: number;
   readonly reason: string;
+  /** The newest backup of the groups that were up, since the last complete one. */
+  readonly partial?: GoodBackup;
 }

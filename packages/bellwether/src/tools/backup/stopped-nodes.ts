@@ -1,4 +1,4 @@
-import { areOfOneHistory } from '@bellwether/cluster/internal';
+import { areOfOneHistory, historyTag } from '@bellwether/cluster/internal';
 import { freeze } from '@bellwether/coordination';
 import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
@@ -54,6 +54,6 @@ export async function backupOfNodes(
   const isMajority = voters.length === 0 || 2 * read > voters.length;
   const note = `${read} of ${voters.length} voters may lack the newest writes: give the directories of a majority`;
   const leftOut = catalogue.groups.size > 0 && { groupsLeftOut: [...catalogue.groups.keys()] };
-  const content = await backupOf(freeze(coordinator));
+  const content = await backupOf(freeze(coordinator), historyTag({ dataDir: from }));
   return { content, from, notes: isMajority ? [] : [note], ...leftOut };
 }

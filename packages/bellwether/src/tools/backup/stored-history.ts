@@ -1,4 +1,9 @@
-import { Catalogue, COMMAND_HEADER_BYTES } from '@bellwether/cluster/internal';
+import {
+  Catalogue,
+  checkIsNotInnerFolder,
+  COMMAND_HEADER_BYTES,
+  historyTag,
+} from '@bellwether/cluster/internal';
 import {
   findDirectoryOwner,
   type GroupId,
@@ -22,9 +27,10 @@ export function storedHistory(
   path: string,
   groupName: string | undefined,
   progress: Progress,
-): TreeHistory {
+): { readonly history: TreeHistory; readonly tag: string | undefined } {
   const fileSystem = new RealFileSystem();
   const directory = findOwnSource(path).name;
+  checkIsNotInnerFolder(directory);
   const owner = findDirectoryOwner(fileSystem, directory);
   if (owner === undefined) throw new DataError(`${directory}: no Bellwether log found`);
   const place = { fileSystem, directory, clusterId: owner.clusterId };
@@ -34,7 +40,8 @@ export function storedHistory(
   }
   const log = new LogHistory({ ...place, group });
   progress.begin('replaying the history', log.bytes);
-  return new TreeHistory({ log, onSlice: (_tree, bytes) => progress.add(bytes) });
+  const history = new TreeHistory({ log, onSlice: (_tree, bytes) => progress.add(bytes) });
+  return { history, tag: historyTag({ dataDir: directory, groupId: group }) };
 }
 
 /** The last group of that name, even if it has been removed. */

@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import {
   Catalogue,
+  checkIsNotInnerFolder,
+  checkIsNotJournal,
   COMMAND_HEADER_BYTES,
-  GROUPS_FOLDER,
   type GroupRecord,
+  GROUPS_FOLDER,
 } from '@bellwether/cluster/internal';
 import { Coordinator } from '@bellwether/coordination';
 import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
@@ -64,6 +66,8 @@ export function loadBellwether(
 ): BellwetherState {
   const { log, ...owner } = openWithRetries(() => openLog(source));
   try {
+    const hasFirst = log.firstIndex() === 1 && log.lastIndex() > 0;
+    if (hasFirst) checkIsNotJournal(source.name, log.entries(1, 1, READ_BYTES)[0]);
     return { ...owner, ...replay(log, progress, watcher, entries) };
   } finally {
     log.close();
@@ -133,6 +137,7 @@ export function logEndOf(source: BellwetherSource): EntryId & Owner {
 }
 
 function openLog({ name }: BellwetherSource): Owner & { readonly log: LogStore } {
+  checkIsNotInnerFolder(name);
   const fileSystem = new ReadOnlyFiles();
   const owner = findDirectoryOwner(fileSystem, name);
   if (owner === undefined) throw new DataError(`${name}: no Bellwether log found`);

@@ -12,6 +12,7 @@ import type { NodeConfig } from '../../node/node-config.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
 import { backupPath, saveBackup } from '../backup-format/backup-file.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
+import { readTreeTag } from '../backup-format/tree-tag.ts';
 import type { ClusterBackups, TreeBackups } from '../backups/cluster-backups.ts';
 import type { RestoreOptions } from '../backups/running-restore.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
@@ -98,7 +99,8 @@ async function snapshotAll(
     throw new Refusal(400, 'all=true is for the commands of the default group');
   }
   const only = query.has('only') ? query.getAll('only') : undefined;
-  const image = await cluster.image(caller.identities, only);
+  const downGroups = query.get('partial') === 'true' ? 'omit' : 'fail';
+  const image = await cluster.image(caller.identities, { only, downGroups });
   const { manifest } = image;
   if (query.has('check')) return { manifest };
   response.setTimeout(BACKUP_LIMITS.idleMsMax);
@@ -135,7 +137,7 @@ export async function stream(
   await pipeline(chunks, response);
 }
 
-/** Keeps only the newest file, because more would fill the log's disk. */
+/** Keeps only the newest file of each history, because more would fill the log's disk. */
 async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig): Promise<string> {
   const directory = join(
     dataDir,
@@ -143,8 +145,11 @@ async function keep(content: BackupContent, { dataDir, groupName }: NodeConfig):
     groupName === undefined ? '' : `group-${groupName}`,
   );
   const { file } = await saveBackup(content, backupPath(`${directory}/`, content.zxid));
+  const tag = await readTreeTag(file);
   for (const name of await readdir(directory)) {
-    if (KEPT_FILE.test(name) && name !== basename(file)) await rm(join(directory, name));
+    if (!KEPT_FILE.test(name) || name === basename(file)) continue;
+    const path = join(directory, name);
+    if (name.endsWith('.tmp') || (await readTreeTag(path)) === tag) await rm(path);
   }
   return file;
 }

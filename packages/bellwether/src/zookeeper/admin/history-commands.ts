@@ -6,6 +6,7 @@ import { memoryLimits } from '../../common/memory-limits.ts';
 import { Refusal } from '../../common/refusal.ts';
 import type { AdminCall, AdminCommand, JsonFields } from '../../node/admin/command.ts';
 import { backupOf } from '../backup-format/backup-content.ts';
+import { tagOfReplica } from '../backup-format/tree-tag.ts';
 import { missingMemory, type TreeSize } from '../backups/room.ts';
 import { checkMayReadAll } from '../backups/tree-rights.ts';
 import { type ChangeQuery, searchHistory } from '../history/changes.ts';
@@ -45,7 +46,7 @@ function snapshotAt({ query, response, replica, caller }: Call): Work {
     const tree = await history.treeAt(point);
     // The past tree may have private znodes that the present one lacks.
     checkMayReadAll(tree, caller.identities);
-    const content = await backupOf(freeze(tree));
+    const content = await backupOf(freeze(tree), tagOfReplica(replica));
     const zxid = zxidText(content.zxid);
     response.setHeader('last_zxid', zxid).setHeader('snapshot_size', content.bytes);
     await stream(content, response);

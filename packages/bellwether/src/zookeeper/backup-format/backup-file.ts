@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { isClusterError, isPacked, writeOutput } from '@bellwether/cluster/internal';
+import { isClusterError, isPacked, writeOutput, type Written } from '@bellwether/cluster/internal';
 import { isStandardOutput, isStream, STANDARD_STREAM } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
 import { describeFileError } from '../../common/file-errors.ts';
@@ -10,8 +10,9 @@ import type { Progress } from '../../common/progress.ts';
 import type { BackupContent } from './backup-content.ts';
 import { BackupReader, type BackupSummary } from './backup-reader.ts';
 import { kindOfFile } from './file-content.ts';
+import { readTreeTag } from './tree-tag.ts';
 
-export interface SavedBackup extends BackupSummary {
+export interface SavedBackup extends BackupSummary, Written {
   readonly file: string;
   /** The size of the file, after any compression. */
   readonly bytes: number;
@@ -77,12 +78,14 @@ export async function saveBackup(
       yield chunk;
     }
   }
-  const write = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
-    writeOutput(file, counted(chunks));
+  const write = (chunks: AsyncIterable<Uint8Array>): Promise<Written> =>
+    writeOutput(file, counted(chunks), { readTag: readTreeTag });
   progress?.begin(`writing ${name}`, content.bytes);
   try {
-    await (isPacked(file) ? pipeline(checked(), createGzip(), write) : write(checked()));
-    return { ...summary!, file, bytes };
+    const written = await (isPacked(file)
+      ? pipeline(checked(), createGzip(), write)
+      : write(checked()));
+    return { ...summary!, file, bytes, ...written };
   } catch (error) {
     if (isClusterError(error)) throw new DataError(error.message);
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;

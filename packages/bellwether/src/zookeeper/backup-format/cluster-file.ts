@@ -8,8 +8,10 @@ import {
   groupLabel,
   type Image,
   type Manifest,
+  type MissingGroup,
   type Part,
   saveArchive,
+  type Written,
 } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
@@ -35,9 +37,11 @@ export interface ClusterSummary {
   readonly createdMs: number;
   /** The default group first. */
   readonly groups: readonly GroupSummary[];
+  /** Absent unless groups could not be read. */
+  readonly missing?: readonly MissingGroup[];
 }
 
-export interface SavedCluster extends ClusterSummary {
+export interface SavedCluster extends ClusterSummary, Written {
   readonly file: string;
   readonly bytes: number;
 }
@@ -69,9 +73,8 @@ export async function saveClusterBackup(
 ): Promise<SavedCluster> {
   const groups: GroupSummary[] = [];
   try {
-    const { bytes } = await saveArchive(checked(image, groups, progress), file);
-    const { clusterId, createdMs } = image.manifest;
-    return { file, bytes, clusterId, createdMs, groups };
+    const { bytes, kept } = await saveArchive(checked(image, groups, progress), file);
+    return { file, bytes, ...clusterSummaryOf(image.manifest, groups), ...(kept && { kept }) };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     const name = file === STANDARD_STREAM ? 'standard output' : file;
@@ -85,8 +88,12 @@ export async function verifyClusterBackup(image: Image): Promise<ClusterSummary>
   for await (const { chunks } of checked(image, groups).parts) {
     for await (const chunk of chunks) void chunk;
   }
-  const { clusterId, createdMs } = image.manifest;
-  return { clusterId, createdMs, groups };
+  return clusterSummaryOf(image.manifest, groups);
+}
+
+function clusterSummaryOf(manifest: Manifest, groups: readonly GroupSummary[]): ClusterSummary {
+  const { clusterId, createdMs, missing } = manifest;
+  return { clusterId, createdMs, groups, ...(missing && { missing }) };
 }
 
 /** Whether a file is a whole-cluster backup, compressed or not. */

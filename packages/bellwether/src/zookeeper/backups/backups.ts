@@ -13,6 +13,7 @@ import { FeatureCheck } from '../../node/feature-check.ts';
 import type { Replica } from '../../node/replica.ts';
 import { type BackupContent, backupOf } from '../backup-format/backup-content.ts';
 import { BACKUP_LIMITS } from '../backup-format/limits.ts';
+import { tagOfReplica } from '../backup-format/tree-tag.ts';
 import {
   checkRestoreSupport,
   RESTORE_FEATURE,
@@ -53,7 +54,7 @@ export class Backups {
     return this.read(caller, async () => {
       const state = freeze(this.#coordinator);
       try {
-        return await use(await backupOf(state));
+        return await use(await backupOf(state, tagOfReplica(this.#replica)));
       } finally {
         state.release();
       }
@@ -66,6 +67,17 @@ export class Backups {
       checkMayReadAll(this.#coordinator, caller);
       return work();
     });
+  }
+
+  /** Waits until the state has every write acknowledged before this call. @throws Refusal */
+  async catchUp(): Promise<void> {
+    const { waits } = this.#replica;
+    const hasApplied = this.#replica.readBarrier();
+    const isCurrent = (): boolean => isComplete(this.#coordinator) && hasApplied();
+    await waits.until(isCurrent, BACKUP_LIMITS.leaderMsMax);
+    if (isCurrent()) return;
+    if (waits.isClosed) throw new Refusal(503, 'the group has been closed on this node');
+    throw new Refusal(503, 'no leader confirms that this node is up to date');
   }
 
   /** Checks that a restore could begin. @throws Refusal */
@@ -107,10 +119,7 @@ export class Backups {
     if (this.#isBusy) throw new Refusal(429, 'this node is busy with another backup or restore');
     this.#isBusy = true;
     try {
-      const hasApplied = this.#replica.readBarrier();
-      const isCurrent = (): boolean => isComplete(this.#coordinator) && hasApplied();
-      await this.#replica.waits.until(isCurrent, BACKUP_LIMITS.leaderMsMax);
-      if (!isCurrent()) throw new Refusal(503, 'no leader confirms that this node is up to date');
+      await this.catchUp();
       return await work();
     } finally {
       this.#isBusy = false;

@@ -1,29 +1,36 @@
 import {
   encodePartHead,
+  firstReply,
   groupLabel,
   type GroupRecord,
   type Image,
+  missingText,
   type NodeFailure,
   nodesToAsk,
   type Part,
+  pathFor,
   PeerStreamError,
   PeerStreams,
+  type ReadableGroup,
   readPart,
   savedGroupOf,
+  surveyGroups,
 } from '@bellwether/cluster/internal';
-import { ownsRoot } from '@bellwether/coordination';
+import { lastZxid, ownsRoot } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
+import type { BackupSource } from '../../node/backups/backup-source.ts';
 import { endpointsOf } from '../../node/groups/group-ports.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import { MessageKind } from '../../node/peer-messages.ts';
 import type { Replica } from '../../node/replica.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
 import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
+import { tagOfReplica } from '../backup-format/tree-tag.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Backups } from './backups.ts';
 import { INDETERMINATE, type Restored, type RestoreOptions } from './running-restore.ts';
@@ -32,18 +39,29 @@ import { INDETERMINATE, type Restored, type RestoreOptions } from './running-res
 export type TreeBackups = Pick<Backups, 'backUp' | 'checkRestore' | 'restore'>;
 
 /** A request to a peer that has the group. The peer checks the caller's permissions. */
-type Request = { readonly group: string } & (
-  | { readonly type: 'backup'; readonly caller: readonly Identity[] }
-  /** Without a file's token, the restore is only checked. */
-  | { readonly type: 'restore'; readonly wishes: RestoreOptions; readonly token?: string }
-);
+type Request = { readonly group: string } &
+  /** A probe asks only whether the state could be sent. */
+  (
+    | { readonly type: 'backup'; readonly caller: readonly Identity[]; readonly isProbe?: true }
+    /** Without a file's token, the restore is only checked. */
+    | { readonly type: 'restore'; readonly wishes: RestoreOptions; readonly token?: string }
+  );
 
+interface Selection {
+  /** The named groups to include, as far as they exist; all when absent. */
+  readonly only?: readonly string[] | undefined;
+  /** Whether a group that is down fails when its part is read, or is listed as missing. */
+  readonly downGroups: 'fail' | 'omit';
+}
+
+/** `/`, `/zookeeper`, and its `config` and `quota`. */
+const SYSTEM_ZNODES = 4;
 const SUPER_USER = [{ scheme: 'super', id: '' }];
 const NOT_HERE = 404;
 const BUSY = 429;
 
 /** Backups of all groups, including those that have no replica on this node. */
-export class ClusterBackups {
+export class ClusterBackups implements BackupSource {
   readonly #groups: NodeGroups<ZookeeperServer>;
   readonly #defaultGroup: Replica<ZookeeperServer>;
   readonly #streams: PeerStreams<Request>;
@@ -66,25 +84,37 @@ export class ClusterBackups {
     return this.#groups.records;
   }
 
-  /**
-   * Writes all groups to a file, and verifies it before it gets its name.
-   *
-   * @throws Refusal; DataError; ClusterError. The file is then as it was
-   */
-  async save(file: string): Promise<SavedCluster> {
-    return await saveClusterBackup(await this.image(SUPER_USER), file);
+  get contents(): BackupSource['contents'] {
+    const { coordinator } = this.#defaultGroup.service;
+    if (lastZxid(coordinator) > coordinator.lastAppliedIndex) return 'restored';
+    const replicas = [...this.groups.keys()].map((name) => this.#groups.replicaOf(name));
+    const isEmpty = [this.#defaultGroup, ...replicas].every(
+      (replica) => replica?.service.coordinator.znodeCount === SYSTEM_ZNODES,
+    );
+    return isEmpty ? 'empty' : 'written';
+  }
+
+  /** @throws Refusal; DataError; ClusterError */
+  async save(file: string, downGroups: 'fail' | 'omit'): Promise<SavedCluster> {
+    const image = await this.image(SUPER_USER, { downGroups: 'omit' });
+    const { missing } = image.manifest;
+    if (missing && downGroups === 'fail') throw new Refusal(503, missingText(missing));
+    return await saveClusterBackup(image, pathFor(image.manifest, file));
   }
 
   /**
    * The groups one after the other, each with every write that was acknowledged before this call.
    *
-   * @param only the named groups to include, as far as they exist; all when absent
    * @throws Refusal, here or while the parts are read
    */
-  async image(caller: readonly Identity[], only?: readonly string[]): Promise<Image> {
+  async image(caller: readonly Identity[], { only, downGroups }: Selection): Promise<Image> {
     await this.#defaultGroup.service.backups.read(caller, () => Promise.resolve());
     const { consensus, settings, wallMs } = this.#defaultGroup.options;
     const groups = [...this.groups.values()].filter(({ name }) => only?.includes(name) ?? true);
+    const { readable, missing } =
+      downGroups === 'omit'
+        ? await surveyGroups(groups, consensus.status, ({ name }, node) => this.#probe(name, node))
+        : { readable: groups.map((group) => this.#withNodes(group)), missing: [] };
     const endpoints = endpointsOf(consensus.status, this.#defaultGroup.clientAddress?.port ?? 0);
     const manifest = {
       kind: 'server',
@@ -93,9 +123,11 @@ export class ClusterBackups {
       members: endpoints.map(({ id }) => id),
       basePort: Math.min(...endpoints.map(({ clientPort }) => clientPort)),
       newestGroup: this.#defaultGroup.catalogue.state.newest,
-      groups: groups.map(savedGroupOf),
+      groups: readable.map(({ group }) => savedGroupOf(group)),
+      history: tagOfReplica(this.#defaultGroup),
+      ...(missing.length > 0 && { missing }),
     } as const;
-    return { manifest, parts: this.#parts([null, ...groups], caller) };
+    return { manifest, parts: this.#parts([null, ...readable], caller) };
   }
 
   /** For a group that is not open on this node; undefined if the cluster has none of that name. */
@@ -105,7 +137,10 @@ export class ClusterBackups {
     const request = { type: 'restore', group: name } as const;
     return {
       backUp: async (caller, use) => {
-        for await (const { index, bytes = 0, chunks } of this.#parts([group], caller)) {
+        for await (const { index, bytes = 0, chunks } of this.#parts(
+          [this.#withNodes(group)],
+          caller,
+        )) {
           return await use({ zxid: index, bytes, chunks: chunks as BackupContent['chunks'] });
         }
         throw new Refusal(NOT_HERE, `there is no group ${name}`);
@@ -116,16 +151,26 @@ export class ClusterBackups {
     };
   }
 
+  #withNodes(group: GroupRecord): ReadableGroup {
+    return { group, nodes: nodesToAsk(group, this.#defaultGroup.options.consensus.status) };
+  }
+
+  async #probe(group: string, node: NodeId): Promise<void> {
+    const request = { type: 'backup', group, caller: SUPER_USER, isProbe: true } as const;
+    const isOwn = node === this.#defaultGroup.settings.nodeId;
+    await firstReply(isOwn ? this.#serve(request, node) : this.#streams.request(node, request));
+  }
+
   async *#parts(
-    groups: readonly (GroupRecord | null)[],
+    groups: readonly (ReadableGroup | null)[],
     caller: readonly Identity[],
   ): AsyncGenerator<Part> {
     const { consensus } = this.#defaultGroup.options;
     for (const record of groups) {
-      const group = record?.name ?? null;
+      const group = record?.group.name ?? null;
       yield* readPart({
         group,
-        nodes: record === null ? [consensus.nodeId] : nodesToAsk(record, consensus.status),
+        nodes: record?.nodes ?? [consensus.nodeId],
         read: (node) =>
           group === null || node === consensus.nodeId
             ? this.#ownTree(group, caller)
@@ -179,7 +224,8 @@ export class ClusterBackups {
     if (node === undefined) throw refusalOf(group.name, [], 503);
     try {
       const chunks: Uint8Array[] = [];
-      for await (const chunk of this.#streams.request(node, request)) chunks.push(chunk);
+      // A restore takes as long as its upload, and the peer limits each of its steps.
+      for await (const chunk of this.#streams.request(node, request, Infinity)) chunks.push(chunk);
       return JSON.parse(Buffer.concat(chunks).toString()) as Restored;
     } catch (error) {
       const ifSilent = request.token === undefined ? 503 : INDETERMINATE;
@@ -188,8 +234,11 @@ export class ClusterBackups {
   }
 
   async *#serve(request: Request, from: NodeId): AsyncGenerator<Uint8Array> {
-    if (request.type === 'backup') return yield* this.#ownTree(request.group, request.caller);
     const { backups } = this.#replica(request.group).service;
+    if (request.type === 'backup') {
+      if (request.isProbe) return await backups.catchUp();
+      return yield* this.#ownTree(request.group, request.caller);
+    }
     const { wishes, token } = request;
     try {
       const restored = await (token === undefined

@@ -1,0 +1,49 @@
+import type { Logger } from '../../common/log/logger.ts';
+import type { BackupSource } from './backup-source.ts';
+import type { BackupStore } from './backup-store.ts';
+import { SCHEDULE_LIMITS } from './limits.ts';
+
+/** Notices that a cluster has started empty where an earlier one left backups: its disks were lost. */
+export class PredecessorWatch {
+  readonly #store: BackupStore;
+  readonly #source: BackupSource;
+  readonly #log: Logger;
+  #found: Awaited<ReturnType<BackupStore['findPredecessor']>>;
+  #searchedMs = -Infinity;
+  #isSearching = false;
+
+  constructor(store: BackupStore, source: BackupSource, log: Logger) {
+    this.#store = store;
+    this.#source = source;
+    this.#log = log;
+  }
+
+  get found(): { readonly file: string; readonly timeMs: number } | undefined {
+    return this.#found;
+  }
+
+  get isSearching(): boolean {
+    return this.#isSearching;
+  }
+
+  /** Starts a search if one is due. @param sinceMs when the cluster's schedule first ran */
+  tick(sinceMs: number, timeMs: number): void {
+    if (this.#isSearching || timeMs - this.#searchedMs < SCHEDULE_LIMITS.searchEveryMs) return;
+    this.#searchedMs = timeMs;
+    this.#isSearching = true;
+    void this.#find(sinceMs, timeMs).finally(() => (this.#isSearching = false));
+  }
+
+  /** Clients may write to the empty cluster at once, so data alone does not end the report. */
+  async #find(sinceMs: number, timeMs: number): Promise<void> {
+    const { contents } = this.#source;
+    const isRecent = timeMs - sinceMs < SCHEDULE_LIMITS.predecessorMsMax;
+    const matters = contents === 'empty' || (contents === 'written' && isRecent);
+    const found = matters ? await this.#store.findPredecessor(sinceMs) : undefined;
+    if (found !== undefined && this.#found === undefined) {
+      const text = 'this cluster started empty, but an earlier one has left a backup';
+      this.#log.event('predecessorFound', text, { file: found.file });
+    }
+    this.#found = found;
+  }
+}

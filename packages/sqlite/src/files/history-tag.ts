@@ -1,0 +1,34 @@
+/*
+ * A backup has no table of ours, so the tag of its history is the change counter in its header. SQLite
+ * only compares that number with its copy, "version-valid-for". A write to the file changes the tag.
+ */
+import { open } from 'node:fs/promises';
+
+const COUNTER_AT = 24;
+const VALID_FOR_AT = 92;
+const TAG_BYTES = 4;
+/** Tells a tag from the counter of an ordinary database. */
+const IS_TAG = 0x80;
+
+/** The database must be closed. */
+export async function writeTag(file: string, tag: string): Promise<void> {
+  const bytes = Buffer.from(tag, 'hex');
+  bytes.writeUInt8(bytes.readUInt8() | IS_TAG);
+  const handle = await open(file, 'r+');
+  try {
+    for (const at of [COUNTER_AT, VALID_FOR_AT]) await handle.write(bytes, 0, TAG_BYTES, at);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+export async function readTag(file: string): Promise<string | undefined> {
+  const handle = await open(file, 'r');
+  try {
+    const { buffer } = await handle.read(Buffer.alloc(TAG_BYTES), 0, TAG_BYTES, COUNTER_AT);
+    return buffer.readUInt8() >= IS_TAG ? buffer.toString('hex') : undefined;
+  } finally {
+    await handle.close();
+  }
+}
