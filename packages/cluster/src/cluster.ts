@@ -92,7 +92,7 @@ export class Cluster<
       onFatal: (error) => this.#onFatal(error),
     };
     this.#parts = assemble(options, makeConsensus, hooks, group);
-    this.#backups = new ReplicaBackups(this, this.#parts, options.dataDir, options.clusterId);
+    this.#backups = new ReplicaBackups(this, this.#parts, options, group);
     this.#guard();
     const { tls, onEvent } = options;
     this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);

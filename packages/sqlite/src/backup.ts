@@ -1,5 +1,5 @@
 import { rmSync, statSync } from 'node:fs';
-import { resolve, sep } from 'node:path';
+import { basename, resolve, sep } from 'node:path';
 import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
 import {
   ARCHIVE_LIMITS,
@@ -88,7 +88,8 @@ async function copyTo(
     } finally {
       await removeJournals(copy);
     }
-    const tag = historyTag({ dataDir, identity: replica.cluster.status.history?.id });
+    const groupId = Number(basename(replica.machine.directory)) || undefined;
+    const tag = historyTag({ dataDir, groupId, identity: replica.cluster.status.history?.id });
     if (tag !== undefined) await writeTag(copy, tag);
     signal.throwIfAborted();
     removePlaceholder(target);

@@ -232,7 +232,8 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     }
     const { backups, problem } = this.#backend;
     if (backups !== undefined) return backups;
-    const reason = problem ?? 'with `servers`, use `bellwether backup` and `bellwether restore`';
+    const reason =
+      problem ?? 'with `servers`, use `bellwether backup FILE` and `bellwether restore FILE`';
     throw new ClusterError('BACKUP_FAILED', reason);
   }
 

@@ -49,7 +49,8 @@ export function timeoutArgument(text: string): number {
 }
 
 export function memberIdArgument(text: string): number {
-  return wholeArgument(text, 0, NODE_ID_MAX);
+  // The highest id stands for server 0.
+  return wholeArgument(text, 0, NODE_ID_MAX - 1);
 }
 
 /** Validates one host:port and returns it unchanged. */

@@ -38,6 +38,7 @@ Examples:
 
 Select servers with --server, or for all commands with BELLWETHER_SERVER=host:port,...
 --tls or --ca FILE connects over TLS, as do BELLWETHER_TLS=1 and BELLWETHER_TLS_CA=FILE.
+On a node, --config FILE or BELLWETHER_CONFIG=FILE uses its own address and keys.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments or configuration, 70 a node stopped
 because it was unsafe to continue. "bellwether health" has its own codes.`;
@@ -123,7 +124,7 @@ function addStatus(program: Command, onExitCode: (code: number) => void): void {
     .command('status')
     .description('show the status of servers (Bellwether or ZooKeeper)')
     .addOption(serverOption())
-    .option('--config <file>', 'query the local node with this configuration, instead of --server')
+
     .option('--word <word>', 'the four-letter word to send: srvr, mntr, stat', 'srvr')
     .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)

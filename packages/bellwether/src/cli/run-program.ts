@@ -1,5 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../common/exit-codes.ts';
+import { completeCommands, setCommandTarget } from '../common/printed-commands.ts';
 import { packageVersion } from '../common/release.ts';
 import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/findings.ts';
@@ -39,6 +40,8 @@ export async function runProgram(
     }
     process.stderr.write(`bellwether: ${describe(error, args.includes('--debug'))}\n`);
     return exitCodeOf(error);
+  } finally {
+    setCommandTarget({});
   }
 }
 
@@ -58,5 +61,5 @@ function exitCodeOf(error: unknown): number {
 function describe(error: unknown, withStack: boolean): string {
   if (!(error instanceof Error)) return String(error);
   if (withStack && error.stack !== undefined) return error.stack;
-  return error.message;
+  return completeCommands(error.message);
 }

@@ -1,12 +1,14 @@
 import { type Command, Option } from 'commander';
 import { CLIENT_PORT_DEFAULT } from '../common/addresses.ts';
 import { EXIT_FAILED, HEALTH_EXIT_CODES } from '../common/exit-codes.ts';
+import { INHERITED_FLAGS, setCommandTarget } from '../common/printed-commands.ts';
 import { UserError } from '../common/user-error.ts';
+import type { AdminUrl } from '../remote/admin/admin-endpoint.ts';
 import { nameOf, type Server } from '../remote/ask-word.ts';
-import { PASSPHRASE_VARIABLE, TLS_VARIABLE } from '../remote/server-tls.ts';
+import { isTlsOn, PASSPHRASE_VARIABLE, TLS_VARIABLE } from '../remote/server-tls.ts';
 import type { TlsFlags } from '../remote/tls-flags.ts';
 import { serversArgument } from './arguments.ts';
-import { withServiceTargets } from './service-servers.ts';
+import { connectStringOf, withServiceTargets } from './service-servers.ts';
 
 /** The default for `--server` in every command. */
 export const SERVER_VARIABLE = 'BELLWETHER_SERVER';
@@ -56,8 +58,67 @@ export function addTls(program: Command): void {
     if (!command.options.some(({ long }) => long === '--server')) continue;
     for (const option of tlsOptions()) command.addOption(option);
     command.hook('preAction', useServices).hook('preAction', useTls);
+    // The configuration of `plan` describes a cluster that need not run.
+    if (command.name() !== 'plan') command.addOption(configOption()).hook('preAction', useConfig);
+    command.hook('preAction', rememberTarget).hook('postAction', () => setCommandTarget({}));
   }
 }
+
+const configOption = (): Option =>
+  new Option(
+    '--config <file>',
+    'contact the local node with this configuration, and use its keys if it accepts only TLS',
+  )
+    .env('BELLWETHER_CONFIG')
+    .helpGroup(TLS_GROUP);
+
+/** `--server` and the TLS flags take precedence over the file, and a flag over a variable. */
+async function useConfig(_: Command, command: Command): Promise<void> {
+  const { config, server } = command.opts<ServerOptions & { readonly config?: string }>();
+  if (config === undefined || config === '') return;
+  const { loadConfig } = await import('../config/load-config.ts');
+  const { configuredAddress } = await import('../node/own-address.ts');
+  const source = command.getOptionValueSource('server');
+  const isOverridden = source === 'cli' && command.name() !== 'status';
+  const isOwn =
+    source === 'default' || (command.getOptionValueSource('config') === 'cli' && !isOverridden);
+  try {
+    const own = configuredAddress(loadConfig(config).config);
+    const tls = server[0]?.tls ?? own.tls;
+    const servers = (isOwn ? [own] : server).map(({ host, port }) => ({
+      host,
+      port,
+      ...(tls && { tls }),
+    }));
+    command.setOptionValueWithSource('server', servers, isOwn ? 'config' : source);
+  } catch (error) {
+    // Monitoring must not take a wrong path for an outage.
+    if (command.name() !== 'health') throw error;
+    throw new UserError((error as Error).message, HEALTH_EXIT_CODES.unknown);
+  }
+}
+
+/** Variables count too, because they may have been set for this one command. */
+function rememberTarget(_: Command, command: Command): void {
+  const inherited = new Set(Object.values(INHERITED_FLAGS).flat());
+  if (command.name() === 'plan') inherited.delete('--config');
+  const target: Record<string, string | true> = isTlsOn(process.env) ? { '--tls': true } : {};
+  const { server, admin } = command.opts<Partial<ServerOptions> & { admin?: Partial<AdminUrl> }>();
+  const texts: Readonly<Record<string, unknown>> = {
+    ...command.opts(),
+    server: server && connectStringOf(server),
+    admin: admin?.url && adminText(admin as AdminUrl),
+  };
+  for (const option of command.options) {
+    const [flag = '', name] = [option.long, option.attributeName()];
+    const isGiven = ['cli', 'env'].includes(command.getOptionValueSource(name) ?? '');
+    if (inherited.has(flag) && isGiven && texts[name]) target[flag] = texts[name] as string | true;
+  }
+  setCommandTarget(target);
+}
+
+const adminText = ({ url, hasScheme }: AdminUrl): string =>
+  `${hasScheme ? url.origin : url.host}${url.pathname.replace(/\/$/, '')}`;
 
 async function useServices(_: Command, command: Command): Promise<void> {
   const { server, ifRunning } = command.opts<Partial<ServerOptions> & { ifRunning?: true }>();

@@ -29,6 +29,9 @@ export function setCommandTarget(target: CommandTarget): void {
   ofProcess = target;
 }
 
+/** The configuration file of the server in this process. */
+export const ownConfigFile = (): string | undefined => ofProcess['--config']?.toString();
+
 /** Quotes an argument for a POSIX shell, if necessary. */
 export const shellWord = (text: string): string =>
   /^[\w./@%+=:,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

@@ -4,8 +4,20 @@
  * highest node id, in every cluster. Only input and output use the 0.
  */
 import { NO_NODE, NODE_ID_MAX, type NodeId } from '@bellwether/raft';
+import { Refusal } from './refusal.ts';
 
 const SERVER_0: NodeId = NODE_ID_MAX;
+
+/** A configuration may name server 0 by its node id. A request may not: it could mean a new node. */
+export const isReservedId = (serverId: unknown): boolean => serverId === SERVER_0;
+
+export const RESERVED_ID = `id ${SERVER_0} is reserved for server 0`;
+
+/** Like `nodeIdOf`, for the id in a request. @throws Refusal */
+export function requestedNodeId(serverId: number): NodeId {
+  if (isReservedId(serverId)) throw new Refusal(400, `${RESERVED_ID}: use 0, or a lower id`);
+  return nodeIdOf(serverId);
+}
 
 /** Converts a server id, from 0 to NODE_ID_MAX, to a node id. */
 export function nodeIdOf(serverId: number): NodeId {
@@ -19,7 +31,7 @@ export function serverIdOf(nodeId: NodeId): number {
 
 /** Replaces node ids in a message with server ids. */
 export function withServerIds(text: string): string {
-  return text.replaceAll(String(SERVER_0), '0');
+  return text.replaceAll(new RegExp(`\\b${SERVER_0}\\b`, 'g'), '0');
 }
 
 /** The id that reports use for "no leader": 0, or -1 if there is a server 0. */

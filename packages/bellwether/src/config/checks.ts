@@ -1,5 +1,5 @@
 import type { NodeId } from '@bellwether/raft';
-import { serverIdOf } from '../common/server-id.ts';
+import { isReservedId, RESERVED_ID, serverIdOf } from '../common/server-id.ts';
 import type { MemberConfig, TimingConfig } from '../node/node-config.ts';
 import type { SessionConfig } from '../zookeeper/server-config.ts';
 import type { Findings, Place } from './findings.ts';
@@ -40,7 +40,8 @@ function checkUnique(
     const first = seen.get(value);
     if (first === undefined) seen.set(value, place);
     else {
-      const advice = `it is already used in line ${first.line}; every member needs its own`;
+      const alias = String(value) === '0' ? `, and ${RESERVED_ID}` : '';
+      const advice = `it is already used in line ${first.line}; every member needs its own${alias}`;
       findings.error(place, `two members have ${what} ${value}`, advice);
     }
   }
@@ -105,4 +106,12 @@ export function checkPortsDiffer(
   if (clientPort.value === 0 || clientPort.value !== peerPort) return;
   const what = `port ${peerPort} is used for both clients and peers`;
   findings.error(clientPort.place, what, 'give each its own port');
+}
+
+/** Only a warning, because the data of such a node must still open. */
+export function checkReservedId(id: unknown, place: Place, findings: Findings): void {
+  if (!isReservedId(id)) return;
+  const advice =
+    'reports and commands call this node 0, and no other can have that id: write 0 instead, which needs no change to its data';
+  findings.warn(place, RESERVED_ID, advice);
 }

@@ -90,6 +90,11 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   #leadingSince: { readonly ms: number; readonly wallMs: number } | undefined;
   #clientAddress: Server | undefined;
   #outage: Outage | undefined;
+  /**
+   * Whether the replica has applied what was committed when it found a leader. Undefined until then,
+   * and again after it has been isolated. A failover does not reset it.
+   */
+  #hasCaughtUp: (() => boolean) | undefined;
   #isRestoring = false;
   #isStarted = false;
 
@@ -127,7 +132,14 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   /** Undefined while the replica serves no clients. */
   get mode(): ServerMode | undefined {
     const { status } = this;
-    return this.service.isReadOnly === true ? 'read-only' : status && modeOf(status);
+    if (this.service.isReadOnly === true) return 'read-only';
+    return status === undefined || this.isCatchingUp ? undefined : modeOf(status);
+  }
+
+  /** It follows a leader, but lacks writes from the time when it was away. */
+  get isCatchingUp(): boolean {
+    const { isServing, role } = this.#leadership;
+    return isServing && role !== 'leader' && (this.isRestoring || this.#hasCaughtUp?.() !== true);
   }
 
   /** The state is being replaced by a snapshot, or is lost. */
@@ -217,6 +229,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
       status,
       leadership: this.#leadership,
       mode: this.mode,
+      isCatchingUp: this.isCatchingUp,
       failovers: consensus.failovers,
       members: members.configs,
       membersVersion: members.newest?.version ?? 0,
@@ -256,6 +269,9 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     const { role, leaderId, isServing } = leadership;
     const nowMs = this.options.nowMs();
     this.#leadership = leadership;
+    if (this.isIsolated) this.#hasCaughtUp = undefined;
+    if (isServing)
+      this.#hasCaughtUp ??= role === 'leader' ? () => true : this.readBarrier('quorum');
     if (leaderId === NO_NODE && !isServing) this.#leaderUnknownSinceMs ??= nowMs;
     else this.#leaderUnknownSinceMs = undefined;
     if (isServing) this.#notServingSinceMs = undefined;

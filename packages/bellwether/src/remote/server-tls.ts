@@ -23,3 +23,6 @@ export class ServerTls {
 export const TLS_VARIABLE = 'BELLWETHER_TLS';
 /** There is no flag for the passphrase, because arguments are visible in the process list. */
 export const PASSPHRASE_VARIABLE = 'BELLWETHER_TLS_PASSPHRASE';
+
+export const isTlsOn = (environment: NodeJS.ProcessEnv): boolean =>
+  !/^(|0|no|off|false)$/i.test(environment[TLS_VARIABLE] ?? '');

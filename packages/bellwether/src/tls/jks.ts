@@ -1,7 +1,10 @@
 import { createHash, createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { octetsOf, oidOf, partAt, readDer } from '@bellwether/basics';
+import { shellWord } from '../common/printed-commands.ts';
 import {
   certificateFrom,
+  damaged,
+  ownKeyPassword,
   type StoreBytes,
   type StoreContents,
   wrongPassword,
@@ -16,6 +19,11 @@ const CERTIFICATE_ENTRY = 2;
 /** Sun's proprietary key protection, the only one in JKS. */
 const KEY_PROTECTOR = '1.3.6.1.4.1.42.2.17.1.1';
 
+interface KeyEntry {
+  readonly alias: string;
+  readonly bytes: Buffer;
+}
+
 /**
  * Reads Java's JKS format, the default of `keytool` up to Java 8: magic number, version, entry
  * count, the entries, and a SHA-1 over the password and all of these.
@@ -26,7 +34,7 @@ export function readJks(store: StoreBytes): StoreContents {
   reader.number();
   const version = reader.number();
   const count = reader.number();
-  const keys: Buffer[] = [];
+  const keys: KeyEntry[] = [];
   const certificates: X509Certificate[] = [];
   const trusted: X509Certificate[] = [];
   const readCertificate = (): X509Certificate => {
@@ -36,9 +44,9 @@ export function readJks(store: StoreBytes): StoreContents {
   for (let entry = 0; entry < count; entry++) {
     const type = reader.number();
     if (type !== KEY_ENTRY && type !== CERTIFICATE_ENTRY) throw new RangeError('entry');
-    reader.text();
+    const alias = reader.text();
     reader.skipDate();
-    if (type === KEY_ENTRY) keys.push(reader.block());
+    if (type === KEY_ENTRY) keys.push({ alias, bytes: reader.block() });
     const length = type === KEY_ENTRY ? reader.number() : 1;
     const chain = Array.from({ length }, readCertificate);
     certificates.push(...chain);
@@ -59,9 +67,9 @@ function checkIntegrity(store: StoreBytes): void {
  * The key is XORed with a chain of SHA-1 hashes of password and salt, and followed by a SHA-1
  * checksum.
  */
-function openJksKey(entry: Buffer, store: StoreBytes): KeyObject {
-  const info = readDer(entry);
-  if (oidOf(partAt(info, 0, 0)) !== KEY_PROTECTOR) throw wrongPassword(store);
+function openJksKey({ alias, bytes }: KeyEntry, store: StoreBytes): KeyObject {
+  const info = readDer(bytes);
+  if (oidOf(partAt(info, 0, 0)) !== KEY_PROTECTOR) throw damaged(store.file);
   const data = octetsOf(partAt(info, 1));
   const password = utf16(store.password);
   const text = Buffer.from(data.subarray(HASH_BYTES, -HASH_BYTES));
@@ -71,7 +79,14 @@ function openJksKey(entry: Buffer, store: StoreBytes): KeyObject {
     text[at] = (text[at] ?? 0) ^ (mask[at % HASH_BYTES] ?? 0);
   }
   const check = createHash('sha1').update(password).update(text).digest();
-  if (!check.equals(data.subarray(-HASH_BYTES))) throw wrongPassword(store);
+  if (!check.equals(data.subarray(-HASH_BYTES))) {
+    if (store.password === '') throw wrongPassword(store);
+    const entry = `-keystore ${shellWord(store.file)} -alias ${shellWord(alias)}`;
+    throw ownKeyPassword(
+      store,
+      `give the key the store's password with: keytool -keypasswd ${entry}`,
+    );
+  }
   return createPrivateKey({ key: text, format: 'der', type: 'pkcs8' });
 }
 
@@ -92,10 +107,10 @@ class JksReader {
     return number;
   }
 
-  /** Skips a string; aliases and type names are not needed. */
-  text(): void {
+  text(): string {
     const length = this.#bytes.readUInt16BE(this.#at);
     this.#at += 2 + length;
+    return this.#bytes.toString('utf8', this.#at - length, this.#at);
   }
 
   skipDate(): void {

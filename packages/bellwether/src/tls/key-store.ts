@@ -1,13 +1,15 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { type DerValue, partsOf, readDer, TAG, integerOf } from '@bellwether/basics';
 import { describeFileError } from '../common/file-errors.ts';
+import { shellWord } from '../common/printed-commands.ts';
+import { decodeSettings } from '../common/settings-file.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { KeyFileError } from './key-file-error.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
-import { damaged, type StoreBytes, type StoreContents } from './store-contents.ts';
+import { damaged, openKey, type StoreBytes, type StoreContents } from './store-contents.ts';
 
 /** A key or certificate file from the configuration. */
 export interface StoreFile {
@@ -46,9 +48,7 @@ export function readKeyFile(path: string): Buffer {
 /** A trailing newline is not part of the password. */
 function passwordOf({ password = '', passwordPath }: StoreFile): string {
   if (passwordPath === undefined) return password;
-  return readKeyFile(passwordPath)
-    .toString('utf8')
-    .replace(/\r?\n$/, '');
+  return decodeSettings(readKeyFile(passwordPath)).replace(/\r?\n$/, '');
 }
 
 function readContents(store: StoreBytes): StoreContents {
@@ -72,11 +72,13 @@ function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreCon
   if (magic === JCEKS_MAGIC) throw unsupportedFormat(file, 'JCEKS', '');
   if (isPem(bytes)) return readPem;
   if (bytes[0] !== TAG.sequence) throw unknownFormat(file);
-  const [first] = partsOf(readDer(bytes));
+  const [first, second] = partsOf(readDer(bytes));
   if (first?.tag === TAG.integer && integerOf(first) === PKCS12_VERSION) return readPkcs12;
   if (isPkcs7(first)) return readDerPkcs7;
   if (isBcfks(first)) throw unsupportedFormat(file, 'BCFKS', BOUNCY_CASTLE);
-  return readDerCertificate;
+  // A key begins with its version, or with an algorithm that is followed by the encrypted bytes.
+  const isKey = first?.tag === TAG.integer || second?.tag === TAG.octetString;
+  return isKey ? readDerKey : readDerCertificate;
 }
 
 /** Bouncy Castle's format begins with an encryption algorithm; a certificate never does. */
@@ -90,15 +92,25 @@ const BOUNCY_CASTLE =
   ' -providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider -providerpath bc-fips.jar';
 
 function unsupportedFormat(file: string, format: string, provider: string): KeyFileError {
-  const source = `-srckeystore ${quoted(file)} -srcstoretype ${format}`;
-  const target = `-destkeystore ${quoted(`${file}.p12`)} -deststoretype PKCS12`;
+  const source = `-srckeystore ${shellWord(file)} -srcstoretype ${format}`;
+  const target = `-destkeystore ${shellWord(`${file}.p12`)} -deststoretype PKCS12`;
   const advice = `convert it with: keytool -importkeystore ${source} ${target}${provider}`;
   return new KeyFileError(file, `the ${format} format is not supported`, advice);
 }
 
-/** Quotes a path for a shell if necessary. */
-const quoted = (path: string): string =>
-  /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+function readDerKey(store: StoreBytes): StoreContents {
+  return { certificates: [], trusted: [], openKeys: () => [derKey(store)] };
+}
+
+/** The field after the version tells the three plaintext encodings apart. */
+function derKey(store: StoreBytes): KeyObject {
+  const value = readDer(store.bytes);
+  const [first, second] = partsOf(value);
+  if (first?.tag !== TAG.integer) return openKey(value, store);
+  const traditional = second?.tag === TAG.integer ? 'pkcs1' : 'sec1';
+  const type = second?.tag === TAG.sequence ? 'pkcs8' : traditional;
+  return createPrivateKey({ key: value.bytes, format: 'der', type });
+}
 
 function readDerCertificate({ file, bytes }: StoreBytes): StoreContents {
   try {

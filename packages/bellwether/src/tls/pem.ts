@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { type DerValue, partsOf, readDer } from '@bellwether/basics';
+import { shellWord } from '../common/printed-commands.ts';
 import { decodeSettings } from '../common/settings-file.ts';
 import { KeyFileError } from './key-file-error.ts';
 import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
@@ -80,7 +81,7 @@ function wholeValue(der: Buffer, file: string): DerValue {
 
 function open({ label, headers, der }: PemBlock, store: StoreBytes): KeyObject {
   if (label === 'OPENSSH PRIVATE KEY') {
-    const advice = `"ssh-keygen -p -m PKCS8 -f ${store.file}" converts it`;
+    const advice = `"ssh-keygen -p -m PKCS8 -f ${shellWord(store.file)}" converts it`;
     throw new KeyFileError(store.file, 'its private key is in OpenSSH format', advice);
   }
   if (label === 'ENCRYPTED PRIVATE KEY') return openKey(readDer(der), store);

@@ -5,6 +5,7 @@ import { decryptByPassword, derivePkcs12, iterationsOf, UnknownCipher } from './
 import {
   certificateFrom,
   openKey,
+  ownKeyPassword,
   type StoreBytes,
   type StoreContents,
   wrongPassword,
@@ -54,8 +55,12 @@ export function readPkcs12(store: StoreBytes): StoreContents {
   // Successful decryption already proves the password, and the MAC would take ten times as long.
   const isProven = parts.some(isEncrypted);
   if (mac !== undefined && !isProven) checkMac(mac, contents, store);
-  return contentsOf(bags, store);
+  const isChecked = isProven || (mac !== undefined && oidOf(partAt(mac, 0, 0, 0)) in HASHES);
+  return contentsOf(bags, store, isChecked ? otherKeyPassword : wrongPassword);
 }
+
+const otherKeyPassword = (store: StoreBytes): KeyFileError =>
+  ownKeyPassword(store, 'export it again with one password for both');
 
 function checkMac(mac: DerValue, contents: Buffer, store: StoreBytes): void {
   const hash = HASHES[oidOf(partAt(mac, 0, 0, 0))];
@@ -104,7 +109,11 @@ function bagsIn(bytes: Buffer): readonly Bag[] {
   });
 }
 
-function contentsOf(bags: readonly Bag[], store: StoreBytes): StoreContents {
+function contentsOf(
+  bags: readonly Bag[],
+  store: StoreBytes,
+  locked: typeof wrongPassword,
+): StoreContents {
   const keys = bags.filter(({ type }) => type === KEY_BAG || type === ENCRYPTED_KEY_BAG);
   const found = bags
     .filter(({ type }) => type === CERTIFICATE_BAG)
@@ -118,7 +127,7 @@ function contentsOf(bags: readonly Bag[], store: StoreBytes): StoreContents {
     certificates,
     // OpenSSL marks none as trusted, but in a file without keys they can have no other purpose.
     trusted: keys.length === 0 ? certificates : trusted,
-    openKeys: () => keys.map((bag) => keyOf(bag, store)),
+    openKeys: () => keys.map((bag) => keyOf(bag, store, locked)),
   };
 }
 
@@ -129,7 +138,7 @@ function isOfKey({ attributes }: Bag, keys: readonly Bag[]): boolean {
   return keys.some((key) => key.attributes.get(LOCAL_KEY_ID)?.bytes.equals(id.bytes) === true);
 }
 
-function keyOf({ type, value }: Bag, store: StoreBytes): KeyObject {
-  if (type === ENCRYPTED_KEY_BAG) return openKey(value, store);
+function keyOf({ type, value }: Bag, store: StoreBytes, locked: typeof wrongPassword): KeyObject {
+  if (type === ENCRYPTED_KEY_BAG) return openKey(value, store, locked);
   return createPrivateKey({ key: value.bytes, format: 'der', type: 'pkcs8' });
 }

@@ -29,6 +29,12 @@ export function wrongPassword({ file, password, passwordPath }: StoreBytes): Key
     : new KeyFileError(file, 'the password is wrong', `correct it in ${place}`);
 }
 
+/** The store's password is proven right, and does not open a key. */
+export function ownKeyPassword({ file }: StoreBytes, advice: string): KeyFileError {
+  const what = "the store's password is right, but its private key has a different one";
+  return new KeyFileError(file, what, advice);
+}
+
 export function damaged(file: string): KeyFileError {
   return new KeyFileError(file, 'it is damaged or incomplete', 'copy the file again');
 }
@@ -46,8 +52,9 @@ export function certificateFrom(der: Buffer, file: string): X509Certificate {
  * Decrypts a password-protected private key.
  *
  * @param encrypted an EncryptedPrivateKeyInfo (PKCS #8)
+ * @param locked builds the error for a password that does not open it
  */
-export function openKey(encrypted: DerValue, store: StoreBytes): KeyObject {
+export function openKey(encrypted: DerValue, store: StoreBytes, locked = wrongPassword): KeyObject {
   try {
     const key = decryptByPassword(
       partAt(encrypted, 0),
@@ -56,7 +63,7 @@ export function openKey(encrypted: DerValue, store: StoreBytes): KeyObject {
     );
     return createPrivateKey({ key, format: 'der', type: 'pkcs8' });
   } catch (error) {
-    if (!(error instanceof UnknownCipher)) throw wrongPassword(store);
+    if (!(error instanceof UnknownCipher)) throw locked(store);
     return openByOpenssl(encrypted.bytes, store);
   }
 }

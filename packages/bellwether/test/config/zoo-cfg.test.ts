@@ -131,6 +131,13 @@ describe('an ensemble', () => {
     ]);
   });
 
+  test('a node with the id that stands for server 0 starts, with a warning', () => {
+    const text = 'dataDir=DATA\nclientPort=2181\nserver.1=a:1:2\nserver.4294967295=b:1:2\n';
+    const { config, warnings } = load({ text, myid: '4294967295' });
+    expect(config.nodeId).toBe(nodeIdOf(0));
+    expect(warnings.map(({ what }) => what)).toContain('id 4294967295 is reserved for server 0');
+  });
+
   test('reconfig is allowed where it was', () => {
     const { config } = load({ text: `dataDir=DATA\nreconfigEnabled=true\n${SERVERS}`, myid: '2' });
     expect(config.reconfig).toBe('allowed');

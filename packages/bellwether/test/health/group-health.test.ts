@@ -92,6 +92,7 @@ test('a node of an older release serves its groups unless it counts some as wait
   expect(waiting.groups?.[1]?.state).toBe('unknown');
   expect(waiting.problems.map(({ what }) => what)).toEqual([
     'node 3 does not serve 1 of its groups',
+    'group solo: none of its nodes could be asked',
   ]);
 });
 
@@ -114,4 +115,42 @@ test('lists conflicting histories before the outages that they cause', async () 
   expect(health.groups?.map(({ name }) => name)).toEqual(['solo']);
   expect(health.problems[0]?.what).toMatch(/^the nodes have different histories/);
   expect(health.problems[1]?.what).toMatch(/^group solo is down/);
+});
+
+test('a group that could not be asked is not healthy', async () => {
+  const [one, two] = answersOf({ groups: { solo: [3] } });
+  expect(await healthOf([one!, two!, silence(3)])).toMatchObject({
+    status: 'impaired',
+    problems: [{ what: 'group solo: none of its nodes could be asked' }],
+  });
+});
+
+test.each([[[]], [[2, 3]]])(
+  'a cluster without a leader tolerates nothing, and is told to remove no group (down: %j)',
+  async (down: number[]) => {
+    const answers = answersOf({
+      groups: { wide: 'all', solo: [3] },
+      down,
+      change: () => ({ leader: null }),
+    }).map((answer, at) =>
+      answer.view
+        ? { ...answerOf(at + 1, { mode: null, leader: null }), groups: answer.groups }
+        : answer,
+    );
+    const text = healthText(await healthOf(answers));
+    expect(text).toMatch(/^down: no leader/);
+    expect(text).not.toMatch(/tolerated|groups remove/);
+  },
+);
+
+test('a node that is catching up is not said to lack a leader', async () => {
+  const health = await healthOf([
+    answerOf(1),
+    answerOf(2),
+    answerOf(3, { mode: null, isCatchingUp: true }),
+  ]);
+  expect(health).toMatchObject({
+    tolerance: 0,
+    problems: [{ what: 'node 3 is catching up with the leader' }],
+  });
 });

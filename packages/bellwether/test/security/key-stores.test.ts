@@ -1,7 +1,8 @@
-import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { KeyFileError } from '../../src/tls/key-file-error.ts';
 import { loadKeys, type KeyFiles } from '../../src/tls/load-keys.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -228,3 +229,46 @@ describe('an error is one sentence that names the file and the remedy', () => {
     }
   });
 });
+
+test.each([
+  ['rsa', { type: 'pkcs1' }],
+  ['ec', { type: 'sec1' }],
+  ['ec', { type: 'pkcs8' }],
+  ['rsa', { type: 'pkcs8', cipher: 'aes-256-cbc', passphrase: PASSWORD }],
+] as const)('nodes and commands read an %s key as DER: %j', (kind, encoding) => {
+  const [path, cert, pem] = [
+    join(scratchDirectory(), 'key.der'),
+    storePath(`${kind}.crt`),
+    storeText(`${kind}.key`),
+  ];
+  writeFileSync(path, createPrivateKey(pem).export({ format: 'der', ...encoding }));
+  const { material } = loadKeys({
+    keyStore: { path, password: PASSWORD },
+    certificates: { path: cert },
+  });
+  expect(isSameKey(material.key, pem)).toBe(true);
+  const tls = tlsFrom({ cert, key: path }, { BELLWETHER_TLS_PASSPHRASE: PASSWORD });
+  expect(isSameKey(tls?.options.key as string, pem)).toBe(true);
+});
+
+test('a JKS key with its own password is told from a wrong store password', () => {
+  const path = join(scratchDirectory(), 'two.jks');
+  // As `keytool -storepasswd` does, this leaves the key's password unchanged.
+  const body = readFileSync(storePath('keytool.jks')).subarray(0, -20);
+  const hash = createHash('sha1').update(Buffer.from('changed', 'utf16le').swap16());
+  writeFileSync(path, Buffer.concat([body, hash.update('Mighty Aphrodite').update(body).digest()]));
+  expect(errorOf({ keyStore: { path, password: 'changed' } })).toMatch(
+    /private key has a different one.*keytool -keypasswd -keystore \S+two.jks -alias \w+$/,
+  );
+  expect(errorOf({ keyStore: { path, password: PASSWORD } })).toContain('the password is wrong');
+});
+
+test.each(['utf8', 'utf16le'] as const)(
+  'a password file may be in %s with a byte order mark',
+  (encoding) => {
+    const passwordPath = join(scratchDirectory(), 'password');
+    writeFileSync(passwordPath, `\uFEFF${PASSWORD}\r\n`, encoding);
+    const { material } = loadKeys({ keyStore: { path: storePath('keytool.jks'), passwordPath } });
+    expect(isSameKey(material.key, storeText('rsa.key'))).toBe(true);
+  },
+);

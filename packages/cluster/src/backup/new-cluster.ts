@@ -74,7 +74,7 @@ export function initialCatalogue({
 }
 
 const WRITERS: Readonly<Record<BackupKind, string>> = {
-  server: 'a server: use "bellwether restore"',
+  server: 'a server: use "bellwether restore FILE"',
   cluster: "a program's Cluster: use restoreBackup() of the library",
   host: "a program's ClusterHost: use restoreBackup() of the library",
 };

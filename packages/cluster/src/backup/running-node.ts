@@ -49,8 +49,18 @@ export class ReplicaBackups {
   readonly parts: Parts;
   readonly dataDir: string;
   readonly #clusterId: string;
+  readonly #groupId: number | undefined;
 
-  constructor(cluster: object, parts: Parts, dataDir: string, clusterId = 'bellwether') {
+  constructor(
+    cluster: object,
+    parts: Parts,
+    {
+      dataDir,
+      clusterId = 'bellwether',
+    }: { readonly dataDir: string; readonly clusterId?: string | undefined },
+    groupId: number | undefined,
+  ) {
+    this.#groupId = groupId;
     this.dataDir = dataDir;
     this.parts = parts;
     this.#clusterId = clusterId;
@@ -77,7 +87,7 @@ export class ReplicaBackups {
       members: [...participants(raft.membership)],
       newestGroup: 0,
       groups: [],
-      history: historyTag({ dataDir: this.dataDir, identity: history?.id }),
+      history: historyTag({ dataDir: this.dataDir, identity: history?.id, groupId: this.#groupId }),
     };
   }
 

@@ -30,6 +30,15 @@ describe('streams between peers', () => {
     expect(await all(reader.request(2, null))).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
+  it('give up on a peer that answers but makes no progress', async () => {
+    async function* serve(): AsyncGenerator<Uint8Array> {
+      yield await new Promise<Uint8Array>(() => undefined);
+    }
+    await expect(all(connect(serve, () => 1).request(2, null, 2_000))).rejects.toThrow(
+      'no progress',
+    );
+  });
+
   it('close the source of a reader that stops', async () => {
     let isClosed = false;
     async function* serve(): AsyncGenerator<Uint8Array> {

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { shellWord } from '../../common/printed-commands.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
 import { Authority, type IssuedFile, type Subscriber } from '../../tls/authority.ts';
@@ -110,7 +111,7 @@ function clientSettings({ name, file }: IssuedFile, ca: string): readonly string
   return [
     '',
     `A client needs its own file and ca.pem. In ACLs, ${name} is x509:CN=${name}. This command:`,
-    `  bellwether ls / --server HOST:${SECURE_PORT} --ca ${ca} --cert ${file}`,
+    `  bellwether ls / --server HOST:${SECURE_PORT} --ca ${shellWord(ca)} --cert ${shellWord(file)}`,
     "ZooKeeper's Java client:",
     '  -Dzookeeper.client.secure=true',
     '  -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty',

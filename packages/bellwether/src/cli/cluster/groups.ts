@@ -26,6 +26,7 @@ const STATES: Readonly<Record<GroupReport['state'], string>> = {
   serving: 'serving',
   moving: 'moving',
   noLeader: 'no leader',
+  catchingUp: 'catching up',
   noPort: 'port in use',
   opening: 'opening',
   elsewhere: 'on other nodes',

@@ -31,7 +31,9 @@ export async function prepareStop(options: PrepareStopOptions): Promise<number> 
     (await askServer(server, performance.now() + options.timeout)).view;
   const view = await fetchView();
   const isWorthWaiting =
-    view !== undefined && view.mode !== null && view.voters.length >= VOTERS_FOR_RESTARTS;
+    view !== undefined &&
+    (view.mode !== null || view.isCatchingUp === true) &&
+    view.voters.length >= VOTERS_FOR_RESTARTS;
   const reason = isWorthWaiting ? (await awaitVerdict(options, isFinal)).reason : null;
   const handedTo = await handOver(await fetchView(), options);
   const ready = reason === null;

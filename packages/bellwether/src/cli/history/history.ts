@@ -1,5 +1,6 @@
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { completeCommand, shellWord } from '../../common/printed-commands.ts';
 import { ProgressLine } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { storedHistory } from '../../tools/backup/stored-history.ts';
@@ -33,7 +34,7 @@ export async function showHistory(path: string, options: HistoryOptions): Promis
   const { from, json } = options;
   const query = { ...options, path };
   const report = await (from === undefined ? askNode(query) : readDirectory(from, query));
-  const text = json ? JSON.stringify(report, withHexZxids, 2) : textOf(report, path);
+  const text = json ? JSON.stringify(report, withHexZxids, 2) : textOf(report, path, options);
   process.stdout.write(`${text}\n`);
   return EXIT_DONE;
 }
@@ -64,7 +65,7 @@ function readDirectory(from: string, query: HistoryOptions & ChangeQuery): Promi
 const withHexZxids = (key: string, value: unknown): unknown =>
   key === 'zxid' ? zxidText(value as number) : value;
 
-function textOf(found: Found, path: string): string {
+function textOf(found: Found, path: string, options: HistoryOptions): string {
   const { from, ranges, changes, omitted, largestDeletion } = found;
   const covered = ranges.length === 0 ? ['nothing'] : ranges.map(rangeText);
   const head = textTable([['from', from], ...covered.map((text) => ['covers', text])]);
@@ -75,7 +76,7 @@ function textOf(found: Found, path: string): string {
     '',
     ...textTable([...rows, ...changes.map(rowOf)]),
     ...(omitted > 0 ? [`${counted(omitted, 'earlier row')} not shown: raise --limit.`] : []),
-    ...(largestDeletion ? ['', ...undoText(largestDeletion)] : []),
+    ...(largestDeletion ? ['', ...undoText(largestDeletion, options)] : []),
   ].join('\n');
 }
 
@@ -85,11 +86,18 @@ function rowOf({ first, session, kind, count, path }: Burst): readonly string[] 
   return [timeText(first.timeMs), zxidBefore(first), session, kind, String(count), path];
 }
 
-function undoText({ first, count, path }: Burst): readonly string[] {
-  const quoted = /^[\w./:@=-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+function undoText(
+  { first, count, path }: Burst,
+  { from, group }: HistoryOptions,
+): readonly string[] {
+  const ofGroup = group === undefined ? '' : ` --group ${shellWord(group)}`;
+  const source = from === undefined ? '' : `${ofGroup} --from ${shellWord(from)}`;
+  const commands = [
+    `bellwether backup before.snapshot --at ${zxidBefore(first)}${source}`,
+    `bellwether restore before.snapshot --subtree ${shellWord(path)}`,
+  ];
   return [
-    `The largest deletion removed ${counted(count, 'znode')} at ${timeText(first.timeMs)}. To undo it, with the same servers and group:`,
-    `  bellwether backup before.snapshot --at ${zxidBefore(first)}`,
-    `  bellwether restore before.snapshot --subtree ${quoted}`,
+    `The largest deletion removed ${counted(count, 'znode')} at ${timeText(first.timeMs)}. To undo it:`,
+    ...commands.map((line) => `  ${completeCommand(line)}`),
   ];
 }

@@ -88,7 +88,7 @@ export class EmptyGroup {
     const label = groupLabel(this.#link.group);
     const used = [deleted, changed].find(({ count }) => count > 0);
     if (used !== undefined) {
-      const advice = 'Create a new group with "bellwether groups add", and import into that.';
+      const advice = 'Create a new group with "bellwether groups add NAME", and import into that.';
       throw new UserError(`${label} is not empty (${affectedText(used)})\n${advice} ${UNCHANGED}`);
     }
     if (present.sessions === 0) return present.zxid;

@@ -1,8 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { startConsensusAhead } from '@bellwether/cluster/internal';
 import { EXIT_DONE } from '../../common/exit-codes.ts';
 import { createLogger } from '../../common/log/logger.ts';
+import { setCommandTarget } from '../../common/printed-commands.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { loadConfig } from '../../config/load-config.ts';
 import type { RunningServer } from '../../serve/start-server.ts';
@@ -26,6 +27,7 @@ export interface FollowOptions extends LinkOptions {
  */
 export async function follow(hosts: string, options: FollowOptions): Promise<number> {
   const servers = asArgument(() => readOldServers(hosts));
+  setCommandTarget({ '--config': resolve(options.config) });
   const loaded = loadConfig(options.config);
   const { config } = loaded;
   const link = linkOf(config, options);

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { withDefaults } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { describeFileError } from '../../common/file-errors.ts';
@@ -7,6 +8,7 @@ import {
   type Logger,
   type LogLevel,
 } from '../../common/log/logger.ts';
+import { setCommandTarget, shellWord } from '../../common/printed-commands.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { UserError } from '../../common/user-error.ts';
@@ -48,6 +50,7 @@ export async function serve(file: string, options: ServeOptions): Promise<number
     const { checkConfig } = await import('./check-config.ts');
     return checkConfig(file, options.json ? 'json' : 'text');
   }
+  setCommandTarget({ '--config': resolve(file) });
   const loaded = await load(new ConfigFile(file));
   const { logLevel: level, logFormat: format } = options;
   const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
@@ -145,14 +148,18 @@ function advise(error: Error, config: ServerConfig): string {
   if (syscall === 'listen') return `${error.message}: check that this user may open the port`;
   const isDirectory = isClusterError(error, 'DATA_DIR_FAILED') || system.path === config.dataDir;
   if (!isDirectory) return error.message;
-  return `${directoriesFor(system, config)}: ${describeFileError(system)}${ownerAdvice(system)}`;
+  return `${directoriesFor(system, config)}: ${describeFileError(system)}${ownerAdvice(system, config)}`;
 }
 
 /** For a volume that root has created, or files that root has imported. */
-function ownerAdvice({ code }: NodeJS.ErrnoException): string {
+function ownerAdvice(
+  { code }: NodeJS.ErrnoException,
+  { dataDir, dataLogDir = dataDir }: ServerConfig,
+): string {
   const user = process.getuid?.();
   if (code !== 'EACCES' || user === undefined) return '';
-  return `: give the directory and its files to user ${user} with "chown -R ${user} DIRECTORY"`;
+  const directories = [...new Set([dataDir, dataLogDir])].map(shellWord).join(' ');
+  return `: give the directory and its files to user ${user} with "chown -R ${user} ${directories}"`;
 }
 
 /** The directory that an error names, or both if it names neither. */

@@ -1,5 +1,6 @@
 import type { Failover } from '@bellwether/cluster';
 import { FAILOVER_PHASES } from '@bellwether/cluster/internal';
+import { completeCommands } from '../../common/printed-commands.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { FailoversJson } from '../../node/reports/failover-report.ts';
 import { askWord, nameOf, type Server } from '../../remote/ask-word.ts';
@@ -72,7 +73,7 @@ async function portsOfGroup(
   }
   const group = groups.find((one) => one.name === name);
   if (group === undefined) {
-    const advice = '"bellwether groups list" shows the groups';
+    const advice = completeCommands('"bellwether groups list" shows the groups');
     return problem(`there is no group ${JSON.stringify(name)}; ${advice}`);
   }
   if (group.nodes.length === 0) return problem(`no member of the cluster has group ${name}`);

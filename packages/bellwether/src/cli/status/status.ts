@@ -5,8 +5,7 @@ import type { ServerOptions } from '../server-option.ts';
 export interface StatusOptions extends ServerOptions {
   /** A four-letter word. */
   readonly word: string;
-  /** The configuration of a local node, which is queried instead of `server`. */
-  readonly config?: string;
+
   readonly json: boolean;
   /** Milliseconds. */
   readonly timeout: number;
@@ -23,8 +22,7 @@ interface Answer {
 
 /** @returns 1 if any server did not answer or is not serving */
 export async function showStatus(options: StatusOptions): Promise<number> {
-  const { config, word, json, timeout } = options;
-  const servers = config === undefined ? options.server : [await serverOf(config)];
+  const { server: servers, word, json, timeout } = options;
   if (!/^[a-z0-9]{4}$/.test(word)) {
     throw new UserError(`--word is "${word}": it must be a four-letter word like srvr`, 2);
   }
@@ -32,13 +30,6 @@ export async function showStatus(options: StatusOptions): Promise<number> {
   if (json) process.stdout.write(`${JSON.stringify(answers.map(withValues), undefined, 2)}\n`);
   else show(answers);
   return answers.every(({ serving }) => serving) ? 0 : 1;
-}
-
-/** The node's address, with its own keys if it accepts only TLS. @throws ConfigError */
-async function serverOf(file: string): Promise<Server> {
-  const { loadConfig } = await import('../../config/load-config.ts');
-  const { configuredAddress } = await import('../../node/own-address.ts');
-  return configuredAddress(loadConfig(file).config);
 }
 
 function show(answers: readonly Answer[]): void {

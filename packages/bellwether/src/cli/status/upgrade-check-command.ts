@@ -8,7 +8,7 @@ const WAIT_MS_MAX = 86_400_000;
 
 const UPGRADE_CHECK_HELP = `
 Run this on a node before you stop, restart or upgrade it:
-  bellwether upgrade-check --wait 600000 && systemctl restart bellwether
+  bellwether upgrade-check --config /etc/bellwether/node.yaml --wait 600000 && systemctl restart bellwether
 
 yes: in every group, the other voters are up, have all committed entries, and can do without it.
 no: a group is down, would be down without the node, or would tolerate fewer failures than usual.
@@ -26,9 +26,10 @@ export function addUpgradeCheck(program: Command, onExitCode: (code: number) => 
     .option('--json', 'print JSON', false)
     .option('--timeout <ms>', 'timeout of each check', timeoutArgument, TIMEOUT_MS_DEFAULT)
     .addHelpText('after', UPGRADE_CHECK_HELP)
-    .action(async (options: UpgradeCheckOptions) => {
+    .action(async (options: UpgradeCheckOptions, command: Command) => {
       const { upgradeCheck } = await import('./upgrade-check.ts');
-      onExitCode(await upgradeCheck(options));
+      const isDefaultServer = command.getOptionValueSource('server') === 'default';
+      onExitCode(await upgradeCheck({ ...options, isDefaultServer }));
     });
 }
 

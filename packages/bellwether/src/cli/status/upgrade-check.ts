@@ -16,6 +16,8 @@ import type { ServerOptions } from '../server-option.ts';
 export interface UpgradeCheckOptions extends ServerOptions {
   /** Id of the node to be stopped; the one server that is named when undefined. */
   readonly node?: number;
+  /** Neither a server nor a configuration was given. */
+  readonly isDefaultServer?: boolean;
   readonly spare?: number;
   readonly allowOutage?: AllowedOutages;
   /** How long to retry, in milliseconds. */
@@ -28,6 +30,8 @@ export interface UpgradeCheckOptions extends ServerOptions {
 type IsFinal = (verdict: StopVerdict) => boolean;
 
 const AGAIN_MS = 1_000;
+const NAME_THE_NODE =
+  'if the node has another port or accepts only TLS, add --config with its configuration file';
 
 /**
  * Checks whether a node can be stopped now.
@@ -93,7 +97,9 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
       );
     throw new UserError(`there is no node ${node}: the members are ${ids}`);
   }
-  return stopVerdict(health, found, spare, allowOutage);
+  const verdict = stopVerdict(health, found, spare, allowOutage);
+  const isMissed = options.isDefaultServer && health.nodes.every(({ state }) => state === 'silent');
+  return isMissed ? { ...verdict, advice: NAME_THE_NODE } : verdict;
 }
 
 /** Matches by id where possible, since the user may have used another name than the member list. */

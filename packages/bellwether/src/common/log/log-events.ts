@@ -63,7 +63,10 @@ const OWN_EVENTS = {
   electionTook: STEP,
   following: STEP,
   groupClosed: STEP,
-  groupDiffers: { level: 'warn', advice: 'correct the settings, or use "bellwether groups move"' },
+  groupDiffers: {
+    level: 'warn',
+    advice: 'correct the settings, or use "bellwether groups move NAME --nodes ID,..."',
+  },
   groupNotAdded: { level: 'warn', advice: 'fix the cause; the node will retry' },
   groupOpened: STEP,
   groupPortTaken: { level: 'error', advice: 'free the port; the node will retry' },
@@ -89,7 +92,7 @@ const OWN_EVENTS = {
   },
   notAMember: {
     level: 'warn',
-    advice: 'stop this node, or add it with "bellwether members add"',
+    advice: 'stop this node, or add it with "bellwether members add ID HOST:PORT --client PORT"',
     repeats: 'any',
   },
   notFollowing: { level: 'warn' },

@@ -1,3 +1,4 @@
+import { completeCommands } from '../printed-commands.ts';
 import { forJournal, isJournal } from './journal.ts';
 import { formatJson, formatText, keyOf, type LogLine } from './line-format.ts';
 import { LOG_EVENTS, type LogEvent, type LogRule } from './log-events.ts';
@@ -68,6 +69,9 @@ function loggerOf(
   const levelMin = LOG_LEVELS.indexOf(settings.level);
   const usual = settings.format === 'json' ? formatJson : formatText;
   const format = sink.isJournal ? forJournal(settings.format) : usual;
+  const [, group] = /^group:(.+)/.exec(area) ?? [];
+  const complete = (text: string): string =>
+    completeCommands(text, group === undefined ? {} : { '--group': group });
   const emit = (entry: Entry, event?: LogEvent): void => {
     const { level, message, advice, ends } = entry;
     if (entry.mayBeLast) repeated.flush();
@@ -76,8 +80,13 @@ function loggerOf(
     const write: WriteLine = (counted) => {
       const time = new Date(sink.nowMs()).toISOString();
       const { advice: ownAdvice = advice, ...others } = entry.fields;
-      const fields = { ...others, ...counted, event, advice: ownAdvice };
-      sink.write(`${format({ time, level, area, message, fields })}\n`);
+      const fields = {
+        ...others,
+        ...counted,
+        event,
+        advice: typeof ownAdvice === 'string' ? complete(ownAdvice) : ownAdvice,
+      };
+      sink.write(`${format({ time, level, area, message: complete(message), fields })}\n`);
     };
     repeated.take(`${area} ${event ?? message}`, repeatKeyOf(entry), write);
   };

@@ -9,6 +9,7 @@ import { resolveBackups } from '../backup-settings.ts';
 import {
   checkMembers,
   checkPortsDiffer,
+  checkReservedId,
   checkSession,
   checkTiming,
   type Placed,
@@ -81,6 +82,7 @@ function checkRules(
   const members = wellFormedPeers(document, root);
   const placedId =
     nodeId === undefined ? undefined : { value: nodeId, place: document.placeOf(['nodeId']) };
+  checkReservedId(root['nodeId'], document.placeOf(['nodeId']), findings);
   checkMembers({ ids: wellFormedIds(document, root), members, nodeId: placedId }, findings);
 
   const own = members.find((member) => member.value.id === nodeId)?.value;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { NodeId } from '@bellwether/raft';
 import { nodeIdOf, serverIdOf } from '../../common/server-id.ts';
 import { readSettingsFile } from '../../common/settings-file.ts';
-import type { Placed } from '../checks.ts';
+import { checkReservedId, type Placed } from '../checks.ts';
 import type { Findings, Place } from '../findings.ts';
 import { NODE_ID_MAX } from '../value-rules.ts';
 import type { ZooMember } from './zoo-members.ts';
@@ -51,6 +51,7 @@ function idOfOnlyServer(
 function idIn(text: string, file: string, findings: Findings): Placed<NodeId> | undefined {
   const place: Place = { file, line: 1, column: 1 };
   const id = Number(text);
+  checkReservedId(id, place, findings);
   if (/^\d+$/.test(text) && id <= NODE_ID_MAX) return { value: nodeIdOf(id), place };
   const advice = `it must contain a whole number from 0 to ${NODE_ID_MAX} and nothing else`;
   findings.error(place, `"${text.slice(0, 40)}" is not a valid node id`, advice);

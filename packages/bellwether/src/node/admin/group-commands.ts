@@ -1,7 +1,7 @@
 import { isClusterError } from '@bellwether/cluster';
 import { PORT_MAX } from '../../common/addresses.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { nodeIdOf, serverIdOf, withServerIds } from '../../common/server-id.ts';
+import { requestedNodeId, serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import { memberListOf } from '../../remote/cluster-check/configuration-text.ts';
 import type { ListedGroup } from '../../remote/cluster-check/group-health.ts';
@@ -89,6 +89,6 @@ function groupIn(query: URLSearchParams, change: Change): GroupConfig {
   return {
     name: query.get(change) ?? '',
     port: port === undefined ? undefined : Number(port),
-    nodes: nodes && [...new Set(nodes.map((id) => nodeIdOf(Number(id))))],
+    nodes: nodes && [...new Set(nodes.map((id) => requestedNodeId(Number(id))))],
   };
 }

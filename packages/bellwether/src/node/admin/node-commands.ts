@@ -1,4 +1,4 @@
-import { nodeIdOf, noLeaderAmong } from '../../common/server-id.ts';
+import { requestedNodeId, noLeaderAmong } from '../../common/server-id.ts';
 import type { HandOver } from '../members/hand-over.ts';
 import type { Replica } from '../replica.ts';
 import { failoversJson } from '../reports/failover-report.ts';
@@ -72,7 +72,7 @@ interface TransferResult {
 
 /** Transfers leadership to the server `to`, or to the best follower. */
 export async function transfer(replica: Replica, to: number | undefined): Promise<TransferResult> {
-  const outcome = await replica.handOver(to === undefined ? undefined : nodeIdOf(to));
+  const outcome = await replica.handOver(to === undefined ? undefined : requestedNodeId(to));
   const httpStatus = HTTP_STATUS[outcome];
   const error = outcome === 'no such node' ? `there is no node ${to}` : outcome;
   const { fields } = resultOf(replica, httpStatus, httpStatus === 200 ? null : error);

@@ -88,7 +88,9 @@ export class GroupChanges {
     try {
       if (matches(await this.#create(group, offset), group, offset)) return true;
       const text = `group ${group.name} has another port or other nodes than the configuration`;
-      log.event('groupDiffers', text);
+      const nodes = group.nodes ? ` --nodes ${group.nodes.map(serverIdOf).join(',')}` : '';
+      const advice = `correct the settings, or run "bellwether groups move ${group.name}${nodes}"`;
+      log.event('groupDiffers', text, { advice });
       return true;
     } catch (error) {
       // Another node was faster, and the port in use is the group's own.

@@ -77,7 +77,7 @@ export function figuresOf(name: string, open: GroupReplica | undefined): GroupFi
   return {
     name,
     isLeader: leadership.role === 'leader',
-    isServing: leadership.isServing && open.portError === undefined,
+    isServing: leadership.isServing && !open.replica.isCatchingUp && open.portError === undefined,
     sessions,
     commits,
     repair: open.replica.options.consensus.status.repair,
@@ -92,6 +92,7 @@ function stateOf(
 ): GroupReport['state'] {
   if (open.portError !== undefined) return 'noPort';
   if (!open.replica.leadership.isServing) return 'noLeader';
+  if (open.replica.isCatchingUp) return 'catchingUp';
   const wanted = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   // A group keeps its last voters when the cluster demotes them.
   const isPlaced = wanted.length === 0 || voters.join() === wanted.join();

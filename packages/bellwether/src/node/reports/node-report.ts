@@ -17,6 +17,7 @@ export interface NodeReport {
   readonly leadership: Leadership;
   /** Undefined while the replica serves no clients. */
   readonly mode: ServerMode | undefined;
+  readonly isCatchingUp: boolean;
   readonly failovers: FailoverReport | undefined;
   /** The latest membership, sorted by id. */
   readonly members: readonly MemberConfig[];

@@ -50,6 +50,7 @@ export function viewOf(report: NodeReport): NodeView {
     layout: layoutOf(report),
     ...(groupsWaiting > 0 && { groupsWaiting }),
     ...(settings.groupName !== undefined && { group: settings.groupName }),
+    ...(report.isCatchingUp && { isCatchingUp: true }),
     ...(backups && { backups }),
     ...dataFields(report),
   };

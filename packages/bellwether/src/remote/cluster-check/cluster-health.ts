@@ -14,7 +14,7 @@ import {
   observe,
   witnessAmong,
 } from './observation.ts';
-import type { Problem } from './problem.ts';
+import { type Problem, withCommands } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { ALIVE, type Quorum, quorumOf } from './quorum.ts';
 import { zonesReport, type ZonesReport } from './zones-report.ts';
@@ -76,12 +76,12 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const isServing = all.some(({ state }) => state === 'serving');
   const quorum = quorumOf(all, isServing ? 'led' : 'electing');
   const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets);
-  const outages = groupOutages(groups ?? []);
+  const outages = groupOutages(groups ?? [], isServing ? 'serving' : 'down');
   const links = badLinks(nodes);
   const problems = [
     ...problemsOf(nodes, quorum, outages, links),
     ...(isServing ? replicaProblems(groups ?? []) : []),
-  ];
+  ].map(withCommands);
   const isDown = !isServing || outages.length > 0;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
   const leader = isServing ? leaderOf(all, answers) : null;

@@ -1,7 +1,7 @@
 /* The quorum of every named group, judged by the rules of the default group. */
 import type { GroupReport, RelayedGroups } from '../reports/group-report.ts';
 import type { ServerAnswer } from '../server-answer.ts';
-import { lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
+import { CATCHING_UP, lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
 import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
 
@@ -163,6 +163,7 @@ type Condition = Pick<Participant, 'state' | 'behind' | 'reason'>;
 
 const WAITS_FOR: Partial<Record<GroupReport['state'], string | null>> = {
   noLeader: null,
+  catchingUp: CATCHING_UP,
   noPort: 'its client port is in use',
 };
 const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its replica is not open' };

@@ -1,6 +1,6 @@
 import { digits } from '../../common/text/digits.ts';
 import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
-import { LAG_ADVICE, anyOf, type Problem } from './problem.ts';
+import { anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
 
 /** A failed node affects all its groups alike, so one problem names several. */
 const NAMES_MAX = 10;
@@ -12,31 +12,47 @@ export function groupNames(names: readonly string[]): string {
   return `${names.length === 1 ? 'group' : 'groups'} ${listed}${more}`;
 }
 
-/** The groups that are down, one problem for each cause. */
-export function groupOutages(groups: readonly GroupHealth[]): readonly Problem[] {
+/**
+ * The groups that are down, one problem for each cause.
+ *
+ * @param cluster while it is down itself, no group is known to be lost, and none can be removed
+ */
+export function groupOutages(
+  groups: readonly GroupHealth[],
+  cluster: 'serving' | 'down' = 'serving',
+): readonly Problem[] {
   const down = groups.filter(({ state }) => state === 'down');
-  return byCause(down, (group) => [outageOf(group)]).map(({ names, what, advice }) => {
-    const [name = '', ...others] = names;
-    return {
-      what: `${groupNames(names)} ${others.length === 0 ? 'is' : 'are'} down: ${what}`,
-      advice: others.length === 0 ? advice.replaceAll('NAME', name) : advice,
-    };
-  });
+  const lastResort = cluster === 'serving' ? `; ${ifLost('NAME')}` : '';
+  return byCause(down, (group) => [outageOf(group, lastResort)])
+    .map(({ names, what, advice }) => {
+      const [name = '', ...others] = names;
+      return {
+        what: `${groupNames(names)} ${others.length === 0 ? 'is' : 'are'} down: ${what}`,
+        advice: others.length === 0 ? advice.replaceAll('NAME', name) : advice,
+      };
+    })
+    .map(withCommands);
 }
+
+const UNASKED: Problem = {
+  what: 'none of its nodes could be asked',
+  advice: 'list them in --server',
+};
 
 /** The impaired replicas of groups that are not down. A silent node is reported only once. */
 export function replicaProblems(groups: readonly GroupHealth[]): readonly Problem[] {
   const degraded = groups.filter(({ state }) => state === 'degraded' || state === 'unknown');
-  return byCause(degraded, ({ members }) => members.flatMap(problemsOfReplica)).map((problem) => {
+  const problemsOf = ({ state, members }: GroupHealth): readonly Problem[] => [
+    ...(state === 'unknown' ? [UNASKED] : []),
+    ...members.flatMap(problemsOfReplica),
+  ];
+  return byCause(degraded, problemsOf).map((problem) => {
     return { what: `${groupNames(problem.names)}: ${problem.what}`, advice: problem.advice };
   });
 }
 
 /** For the report of a single group, which has no problems of nodes. */
-export function silentReplicas({ state, members }: GroupHealth): readonly Problem[] {
-  if (state === 'unknown') {
-    return [{ what: 'none of its nodes could be asked', advice: 'list them in --server' }];
-  }
+export function silentReplicas({ members }: GroupHealth): readonly Problem[] {
   return members
     .filter((member) => member.state === 'silent' && member.reason !== NOT_A_MEMBER)
     .map(({ node, reason }) => ({
@@ -65,11 +81,12 @@ export const ifLost = (group: string): string =>
   'if the group is lost for good, back up any surviving copy (docs/operating/recovery.md), then ' +
   `run "bellwether groups remove ${group} --yes" as a super user`;
 
-const IF_LOST = ifLost('NAME');
-
 const SEE_LOG = 'if the node just started, wait; otherwise check its log';
 
-function outageOf({ members, voters, votersAlive, tolerance }: GroupHealth): Problem {
+function outageOf(
+  { members, voters, votersAlive, tolerance }: GroupHealth,
+  lastResort: string,
+): Problem {
   const alive = `${votersAlive} of ${voters} voters up`;
   const voting = members.filter(({ role }) => role === 'voter');
   if (tolerance >= 0) {
@@ -81,12 +98,12 @@ function outageOf({ members, voters, votersAlive, tolerance }: GroupHealth): Pro
   const names = (some: readonly GroupMember[]): string[] => some.map(({ node }) => `node ${node}`);
   const removed = names(silent.filter(({ reason }) => reason === NOT_A_MEMBER)).join(' and ');
   if (removed === '') {
-    const advice = `start ${anyOf(-tolerance, names(silent))}; ${IF_LOST}`;
+    const advice = `start ${anyOf(-tolerance, names(silent))}${lastResort}`;
     return { what: `no quorum, ${alive}`, advice };
   }
   return {
     what: `no quorum without ${removed}, which the cluster has removed`,
-    advice: `add ${removed} again with "bellwether members add", then move the group; ${IF_LOST}`,
+    advice: `add ${removed} again with "bellwether members add ID HOST:PORT --client PORT", then move the group${lastResort}`,
   };
 }
 

@@ -19,6 +19,7 @@ export function hasUnsettledGroup({ groups = [] }: Reports, targets: AppliedInde
   return groups.some(({ name, state, replica }) => {
     if (replica === undefined) return state === 'opening';
     const { applied, voters, disconnected = [] } = replica;
+    if (state === 'catchingUp') return true;
     if (state !== 'noLeader') return applied < (targets.get(name) ?? 0);
     const missing = voters.filter((node) => disconnected.includes(node));
     return missing.length === 0 || 2 * missing.length < voters.length;

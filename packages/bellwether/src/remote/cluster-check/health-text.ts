@@ -57,10 +57,16 @@ function toleranceLine(health: ClusterHealth): string {
   if (isSilent && health.group === undefined) return 'no server answers';
   const alive = `${votersAlive} of ${voters} voters up`;
   if (tolerance < 0) return `${alive}; no quorum`;
+  if (health.leader === null) return `${alive}; no writes until they have a leader`;
+  if (isUnasked(health)) return `${alive}, according to their peers`;
   const tolerated = toleranceText(tolerance);
   const instead = tolerance < toleranceMax ? ` (${toleranceMax} when all are up)` : '';
-  return `${alive}; ${tolerated}${instead}`;
+  const scope = health.status === 'down' ? ' in the default group' : '';
+  return `${alive}; ${tolerated}${scope}${instead}`;
 }
+
+const isUnasked = ({ nodes }: ClusterHealth): boolean =>
+  nodes.every(({ state }) => state !== 'serving');
 
 const GROUP_STATES = ['down', 'degraded', 'unknown', 'healthy'] as const;
 
@@ -69,7 +75,9 @@ function groupsLine({ groups = [] }: ClusterHealth): readonly string[] {
     const { length } = groups.filter((group) => group.state === state);
     return length === 0 ? [] : [`${digits(length)} ${state}`];
   });
-  const fragile = groups.filter(({ isPinned, tolerance }) => isPinned && tolerance === 0);
+  const fragile = groups.filter(
+    ({ isPinned, tolerance, state }) => state !== 'down' && isPinned && tolerance === 0,
+  );
   const names = groupNames(fragile.map(({ name }) => name));
   const warning = fragile.length === 0 ? '' : `; ${toleranceText(0)} in ${names}`;
   return groups.length === 0 ? [] : [`named groups: ${counts.join(', ')}${warning}`];

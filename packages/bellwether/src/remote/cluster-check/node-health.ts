@@ -6,7 +6,7 @@ import { behind, layoutAmong, leaderAmong, witnessAmong } from './observation.ts
 
 /**
  * - serving: it answers requests
- * - waiting: it is reachable, but has no leader
+ * - waiting: it is reachable, but has no leader or is catching up
  * - heard: it is unreachable from here, but its peers hear from it
  * - silent: it does not answer
  * - unknown: its address is unknown
@@ -47,6 +47,8 @@ export interface ExaminedNode extends FoundNode {
 export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | 'reason'> &
   Partial<Pick<NodeHealth, 'clients'>>;
 
+export const CATCHING_UP = 'it is catching up';
+
 export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
   const { member, answer, role } = found;
   const leader = leaderAmong(answers);
@@ -65,7 +67,10 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     state,
     mode: state === 'serving' ? (answer?.mode ?? null) : null,
     behind: isCompared ? behind(leader, answer) : isHeard ? heardBehind(member.id, answers) : null,
-    reason: answer?.failure?.reason ?? answer?.starting ?? null,
+    reason:
+      answer?.failure?.reason ??
+      answer?.starting ??
+      (answer?.view?.isCatchingUp ? CATCHING_UP : null),
     ...(groupsWaiting !== undefined && { groupsWaiting }),
     ...(history?.id && { history: history.id }),
     ...(repair && { repair }),
@@ -109,6 +114,7 @@ export function stateText({ state, reason, repair }: NodeHealth): string {
     case 'serving':
       return 'serving';
     case 'waiting':
+      if (reason === CATCHING_UP) return 'catching up';
       return reason === null ? 'up, but no leader' : 'starting';
     case 'heard':
       return reason === null

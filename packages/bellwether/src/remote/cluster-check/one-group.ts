@@ -32,7 +32,7 @@ export function healthOfGroup(cluster: ClusterHealth, group: GroupHealth): Clust
     linksInClear: null,
     placement: null,
     problems: [
-      ...groupOutages([group]),
+      ...groupOutages([group], cluster.leader === null ? 'down' : 'serving'),
       ...silentReplicas(group),
       ...replicaProblems([group]),
       ...badLinks.map(linkProblem),

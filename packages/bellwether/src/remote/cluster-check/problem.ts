@@ -1,3 +1,5 @@
+import { completeCommands } from '../../common/printed-commands.ts';
+
 /** A condition that needs an operator's attention. */
 export interface Problem {
   readonly what: string;
@@ -12,3 +14,9 @@ export function anyOf(count: number, names: readonly string[]): string {
   if (count >= names.length) return names.join(' and ');
   return count === 1 ? names.join(' or ') : `${count} of ${names.join(', ')}`;
 }
+
+/** Makes the commands in its advice ready to paste. */
+export const withCommands = ({ what, advice }: Problem): Problem => ({
+  what,
+  advice: completeCommands(advice),
+});

@@ -11,7 +11,12 @@ import {
   twoHistories,
 } from './data-problems.ts';
 import { expiryProblems } from './expiries.ts';
-import type { ExaminedNode, NodeHealth, Participant } from './node-health.ts';
+import {
+  CATCHING_UP,
+  type ExaminedNode,
+  type NodeHealth,
+  type Participant,
+} from './node-health.ts';
 import { anyOf, LAG_ADVICE, type Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
 
@@ -128,6 +133,13 @@ function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
 function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
   if (health.state !== 'waiting' || answer?.starting !== undefined) return [];
   if (hasDataProblem(answer?.view)) return [];
+  if (health.reason === CATCHING_UP)
+    return [
+      {
+        what: `${nodeName(health)} is catching up with the leader`,
+        advice: 'wait; if it lasts, its disk, CPU or network is too slow',
+      },
+    ];
   return [
     {
       what: `${nodeName(health)} is up, but has no leader`,
@@ -141,7 +153,7 @@ function nonMember({ health }: ExaminedNode): readonly Problem[] {
   return [
     {
       what: `${nodeName(health)} at ${health.clients} is not a member of this cluster`,
-      advice: 'add it with "bellwether members add", or stop it, or leave it out of --server',
+      advice: `add it with "bellwether members add ${health.node ?? 'ID'} HOST:PORT --client ${health.clients?.split(':').at(-1)}", or stop it, or leave it out of --server`,
     },
   ];
 }

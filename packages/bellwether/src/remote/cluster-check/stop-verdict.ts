@@ -1,9 +1,10 @@
+import { completeCommands } from '../../common/printed-commands.ts';
 import { digits } from '../../common/text/digits.ts';
 import { cutOff, linkProblem } from './bad-links.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { GroupHealth, GroupMember } from './group-health.ts';
 import { groupNames, groupOutages } from './group-problems.ts';
-import type { NodeHealth, Participant } from './node-health.ts';
+import { CATCHING_UP, type NodeHealth, type Participant } from './node-health.ts';
 import { nodeName, waitingGroups } from './problems.ts';
 import { ALIVE } from './quorum.ts';
 
@@ -76,7 +77,7 @@ export function stopVerdict(
     canStop: obstacle === undefined,
     leads: node !== undefined && isLeader(health, node),
     reason: obstacle?.reason ?? null,
-    advice: obstacle?.advice ?? null,
+    advice: obstacle === undefined ? null : completeCommands(obstacle.advice),
     order: orderOf(health),
     ...(groups.length > 0 && { groups }),
     ...(obstacle !== passing && { isPermanent: true }),
@@ -233,7 +234,10 @@ export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle 
       if (behind === null) return unknownState(name);
       return { reason: `${name} lags by ${digits(behind)} entries`, advice: SOON };
     case 'waiting':
-      return { reason: `${name} has no leader yet`, advice: SOON };
+      return {
+        reason: `${name} ${voter.reason === CATCHING_UP ? 'is catching up' : 'has no leader yet'}`,
+        advice: SOON,
+      };
     case 'silent': {
       const why = reason === null ? '' : `: ${reason}`;
       return {

@@ -1,3 +1,4 @@
+import { completeCommands } from '../../common/printed-commands.ts';
 import type { Problem } from './problem.ts';
 import { type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from './zone-layout.ts';
 
@@ -92,7 +93,9 @@ function farLeader(
   return [
     {
       what: `the leader is in zone ${own}, the majority in zone ${zone}: every write waits for both`,
-      advice: `make node ${better.node} the leader with "bellwether transfer"`,
+      advice: completeCommands(
+        `make node ${better.node} the leader with "bellwether transfer --to ${better.node}"`,
+      ),
     },
   ];
 }

@@ -8,7 +8,8 @@ export interface GroupReport {
   readonly nodes: readonly number[];
   /** The connection string: host:port,host:port, in the order of `nodes`. */
   readonly servers: string;
-  readonly state: 'serving' | 'moving' | 'noLeader' | 'noPort' | 'opening' | 'elsewhere';
+  readonly state:
+    'serving' | 'moving' | 'noLeader' | 'catchingUp' | 'noPort' | 'opening' | 'elsewhere';
   readonly leader: number | null;
   readonly sessions: number | null;
   /** The nodes that it was placed on, members or not. Absent if it runs on all members. */

@@ -14,6 +14,8 @@ export interface NodeView {
   readonly node: number;
   /** null while the node is not serving. */
   readonly mode: ServerMode | null;
+  /** Present while it is not serving because it lacks committed entries. */
+  readonly isCatchingUp?: true;
   /** null while no leader is known. */
   readonly leader: number | null;
   readonly term: Term;

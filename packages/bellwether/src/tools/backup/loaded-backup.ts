@@ -20,7 +20,7 @@ export interface LoadedBackup {
 const NO_BACKUP: Partial<Record<FileKind, string>> = {
   empty: 'it is empty',
   log: 'this is a ZooKeeper log: use "bellwether import" on its directory',
-  bellwether: 'this is a node data file: use "bellwether backup --from" on its directory',
+  bellwether: 'this is a node data file: use "bellwether backup FILE --from DIR" on its directory',
 };
 
 /**

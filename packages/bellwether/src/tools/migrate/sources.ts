@@ -3,6 +3,7 @@ import { basename, dirname, extname, join, resolve } from 'node:path';
 import { dataFileOf } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { describeFileError } from '../../common/file-errors.ts';
+import { shellWord } from '../../common/printed-commands.ts';
 import { readSettingsFile } from '../../common/settings-file.ts';
 import { Findings } from '../../config/findings.ts';
 import { readProperties } from '../../config/properties.ts';
@@ -76,7 +77,9 @@ function ofFile(file: StoredFile): Source {
   const { path } = file;
   const kind = kindOfInput(file);
   if (kind === 'cluster') {
-    throw new DataError(`${path}: this is a whole-cluster backup: use "bellwether restore"`);
+    throw new DataError(
+      `${path}: this is a whole-cluster backup: use "bellwether restore ${shellWord(path)}"`,
+    );
   }
   if (kind === 'bellwether' && file.content !== undefined) {
     throw new DataError(`${path}: this is a single file of a node: give its data directory`);

@@ -125,7 +125,7 @@ function problemsAfter(nodes: readonly NodeStatus[]): readonly string[] {
       .filter(({ phase }) => phase !== 'serving')
       .map(
         ({ node, plan }) =>
-          `node ${node} is not serving yet${plan ? '' : ': run "bellwether takeover" again'}`,
+          `node ${node} is not serving yet${plan ? '' : ': run this command again'}`,
       ),
   ];
 }

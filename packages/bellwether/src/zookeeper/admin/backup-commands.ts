@@ -6,7 +6,7 @@ import { encodeArchive, failureFrame } from '@bellwether/cluster/internal';
 import { ZookeeperFileError, zxidOfText, zxidText } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { nodeIdOf } from '../../common/server-id.ts';
+import { requestedNodeId } from '../../common/server-id.ts';
 import type { AdminCall, AdminCommand, JsonFields } from '../../node/admin/command.ts';
 import type { NodeConfig } from '../../node/node-config.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
@@ -183,5 +183,5 @@ function optionsIn(query: URLSearchParams): Omit<RestoreOptions, 'caller'> {
     throw new Refusal(400, 'absent must be ids of nodes, like 2,3');
   }
   if ((query.get('check') ?? 'true') !== 'true') throw new Refusal(400, 'check can only be true');
-  return { aboveZxid, absent: ids.map((id) => nodeIdOf(Number(id))) };
+  return { aboveZxid, absent: ids.map((id) => requestedNodeId(Number(id))) };
 }

@@ -88,7 +88,10 @@ function zabState(inspection: Inspection): JsonFields {
     last_zxid: `0x${zxid.toString(16)}`,
     zab_epoch: raft.term,
     zab_counter: zxid,
-    zabstate: phaseOf(leadership.leaderId === NO_NODE, leadership.isServing),
+    zabstate: phaseOf(
+      leadership.leaderId === NO_NODE,
+      leadership.isServing && !inspection.replica.isCatchingUp,
+    ),
   };
 }
 

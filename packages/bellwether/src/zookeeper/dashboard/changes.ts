@@ -50,7 +50,9 @@ export const CHANGES: Readonly<Record<string, Change>> = {
   members: async (server, visit, body) => {
     refuseIf(visit.embedding && 'replicas manage their members themselves');
     const { groupName } = server.inspection.settings;
-    refuseIf(groupName && `use "bellwether groups move" to change the nodes of ${groupName}`);
+    refuseIf(
+      groupName && `use "bellwether groups move ${groupName} --nodes ID,..." to change its nodes`,
+    );
     const { clientAddress } = server.replica;
     if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);

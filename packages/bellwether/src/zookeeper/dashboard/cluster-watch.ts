@@ -1,4 +1,5 @@
 import { realTime } from '@bellwether/basics';
+import { ownConfigFile } from '../../common/printed-commands.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
@@ -26,6 +27,8 @@ export interface PagesAddress {
 export interface ClusterSeen {
   readonly health: Omit<ClusterHealth, 'groups'>;
   readonly nodes: readonly NodeSeen[];
+  /** This node's configuration, if the client ports accept only TLS: commands need its keys. */
+  readonly configFile?: string;
 }
 
 /** Asks all nodes. Resolves with undefined while this node is starting. */
@@ -78,7 +81,9 @@ export class ClusterWatch {
       if (groups) this.#groups = [{ atMs: realTime.nowMs(), groups }, this.#groups[0]];
       const nodes = observation.answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
-      return { health, nodes };
+      const configFile =
+        observation.answers.some(({ server }) => 'tls' in server) && ownConfigFile();
+      return { health, nodes, ...(configFile && { configFile }) };
     } catch {
       // The key files are being replaced.
       return undefined;

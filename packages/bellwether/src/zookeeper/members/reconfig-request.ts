@@ -1,7 +1,7 @@
 import type { Member } from '@bellwether/cluster';
 import type { ReconfigRequest } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
-import { nodeIdOf } from '../../common/server-id.ts';
+import { isReservedId, nodeIdOf, RESERVED_ID } from '../../common/server-id.ts';
 import { readZooServer } from '../../common/server-line.ts';
 import { consensusMemberOf } from '../../node/members/member-note.ts';
 
@@ -50,6 +50,7 @@ function withPrefix(line: string): string {
 
 function idIn(text: string): NodeId {
   if (!/^\d{1,10}$/.test(text)) throw new InvalidRequest(`"${text}" is not the id of a server`);
+  if (isReservedId(Number(text))) throw new InvalidRequest(RESERVED_ID);
   return nodeIdOf(Number(text));
 }
 

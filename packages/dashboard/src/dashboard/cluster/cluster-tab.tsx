@@ -59,7 +59,12 @@ function Headline({ live, cluster }: Known) {
           ['Term', count(term)],
           ['Leader for', sinceMs ? duration(Math.max(0, live.atMs - sinceMs)) : '–'],
           ['Voters up', health === undefined ? '–' : `${health.votersAlive} of ${health.voters}`],
-          ['Can tolerate losing', health === undefined ? '–' : canLose(health.tolerance)],
+          [
+            'Can tolerate losing',
+            health === undefined || (health.leader === null && health.tolerance >= 0)
+              ? '–'
+              : canLose(health.tolerance),
+          ],
         ]}
       />
       {problems.map(({ what, advice }) => (

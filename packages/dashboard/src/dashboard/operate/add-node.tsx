@@ -4,7 +4,7 @@ import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine, quoted } from './command-line.tsx';
 import { Outcome } from './outcome.tsx';
-import { serversOf } from './servers.ts';
+import { targetOf } from './servers.ts';
 import { useChange } from './use-change.ts';
 
 const EMPTY = { id: '', address: '', client: '', learner: false };
@@ -39,7 +39,7 @@ export function AddNode({ api, cluster }: Parts & { readonly cluster: ClusterSee
     'bellwether members add',
     ...words,
     ...(learner ? ['--learner'] : []),
-    `--server ${serversOf(cluster)}`,
+    targetOf(cluster),
   ];
   return (
     <Panel title="Add a node">

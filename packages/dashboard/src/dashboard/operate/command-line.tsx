@@ -19,4 +19,4 @@ export function CommandLine({ command }: { readonly command: string }) {
 
 /** Quotes a shell argument if necessary. */
 export const quoted = (text: string): string =>
-  /^[\w.:,/@[\]-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+  /^[\w.:,/@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

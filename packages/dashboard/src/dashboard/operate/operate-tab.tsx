@@ -4,6 +4,7 @@ import type { Parts } from '../link/parts.ts';
 import { useStore } from '../link/store.ts';
 import { AddNode } from './add-node.tsx';
 import { CommandLine, quoted } from './command-line.tsx';
+import { targetOf } from './servers.ts';
 import { TransferLeadership } from './transfer-leadership.tsx';
 import { RemoveNode } from './remove-node.tsx';
 
@@ -44,7 +45,9 @@ function MoveGroup({ group, cluster }: { readonly group: string; readonly cluste
           To choose other nodes for this group, run this command with their ids. To add or remove a
           node of the cluster, select the default group.
         </p>
-        <CommandLine command={`bellwether groups move ${quoted(group)} --nodes ${nodes}`} />
+        <CommandLine
+          command={`bellwether groups move ${quoted(group)} --nodes ${nodes} ${targetOf(cluster)}`}
+        />
       </div>
     </Panel>
   );

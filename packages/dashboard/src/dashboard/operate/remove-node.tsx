@@ -4,7 +4,7 @@ import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine } from './command-line.tsx';
 import { Outcome } from './outcome.tsx';
-import { serversOf } from './servers.ts';
+import { targetOf } from './servers.ts';
 import { useChange } from './use-change.ts';
 
 /** The equivalent of `bellwether members remove`. */
@@ -49,9 +49,7 @@ export function RemoveNode({ api, cluster }: Parts & { readonly cluster: Cluster
           </Button>
         </div>
         <Outcome change={change} />
-        <CommandLine
-          command={`bellwether members remove ${wanted || 'ID'} --server ${serversOf(cluster)}`}
-        />
+        <CommandLine command={`bellwether members remove ${wanted || 'ID'} ${targetOf(cluster)}`} />
       </form>
     </Panel>
   );

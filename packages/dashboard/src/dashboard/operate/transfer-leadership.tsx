@@ -4,7 +4,7 @@ import type { Parts } from '../link/parts.ts';
 import type { ClusterSeen } from '../link/messages.ts';
 import { CommandLine } from './command-line.tsx';
 import { Outcome } from './outcome.tsx';
-import { serversOf } from './servers.ts';
+import { targetOf } from './servers.ts';
 import { useChange } from './use-change.ts';
 
 /** The equivalent of `bellwether transfer`. The request goes to the leader. */
@@ -58,7 +58,7 @@ export function TransferLeadership(props: Parts & { readonly cluster: ClusterSee
           </Button>
         </div>
         <Outcome change={change} />
-        <CommandLine command={`bellwether transfer${to} --server ${serversOf(cluster)}`} />
+        <CommandLine command={`bellwether transfer${to} ${targetOf(cluster)}`} />
       </form>
     </Panel>
   );
