@@ -124,7 +124,8 @@ export interface DurableStateMachine<
   /**
    * Returns the state as of the last commit, as chunks of any size. The first chunk is requested
    * at once, so a generator must pin the state before its first `await` or `yield`. Several
-   * snapshots may be open. The iterator of an abandoned one is closed with `return()`.
+   * snapshots may be open. The iterator of an abandoned one is closed with `return()`. It must
+   * throw if a missing file would make it incomplete.
    */
   snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /**
@@ -134,6 +135,13 @@ export interface DurableStateMachine<
    * @param chunks exactly as `snapshot` yielded them; the iteration throws if it is abandoned
    */
   restore(chunks: AsyncIterable<Uint8Array>, directory: string): Promise<void>;
+  /**
+   * Returns true if files of the open state were deleted, moved or replaced. The node then writes
+   * the state back from `snapshot`, which must work without the files' names, and also while there
+   * are uncommitted changes. Called every two seconds, and after errors. By default, the node
+   * notices only a directory that is gone, replaced or empty.
+   */
+  hasLostFiles?(): boolean;
   /** Closes the files, and discards uncommitted changes. Also called after `open` has thrown. */
   close(): void | Promise<void>;
   /** Selects the commands whose results `compareReplicas` compares. Default: all. */

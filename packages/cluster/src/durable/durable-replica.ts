@@ -6,7 +6,7 @@ import { machineFailure } from '../embedding/machine-failure.ts';
 import type { Applied, Machine } from '../embedding/machine.ts';
 import type { Replica } from '../embedding/replica.ts';
 import { snapshotHeader, versionOfSnapshot } from '../embedding/snapshot-frames.ts';
-import { ClusterError } from '../errors.ts';
+import { ClusterError, StateDamaged } from '../errors.ts';
 import type { OnEvent } from '../log-note.ts';
 import { REPAIR_LIMITS } from '../repair/limits.ts';
 import { SnapshotFailure } from '../service.ts';
@@ -15,6 +15,7 @@ import type { DurableStateMachine } from '../state-machine.ts';
 import { DurableState } from './durable-state.ts';
 import { isLocalFailure, isStateDamaged } from './local-failure.ts';
 import type { StateDirectory } from './state-directory.ts';
+import { StateRescue } from './state-rescue.ts';
 
 export interface DurableOptions {
   readonly directory: StateDirectory;
@@ -54,6 +55,9 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   readonly #state: DurableState;
   /** The event that is being handled. Events never overlap. */
   #work: Promise<unknown> = Promise.resolve();
+  /** Set while an event waits for the state's files to be written back, or would have to. */
+  #rescuing: Promise<void> | undefined;
+  #checkTimer: NodeJS.Timeout | undefined;
   #deliveredIndex: LogIndex = 0;
   /** Set while the closed state has entries that the log has lost. It may be of another history. */
   #aheadReason: string | undefined;
@@ -62,6 +66,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   #restoreFailure: { readonly error: unknown } | undefined;
   /** Time spent on entries since the event loop was last given a turn. */
   #busyMs = 0;
+  #hasUncommitted = false;
   #isWaitingForSpace = false;
   #closed: Promise<void> | undefined;
 
@@ -100,6 +105,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       await this.#state.close();
       if (log.isCheckpoint && !(log.hasPeers && this.#options.selfRepair)) this.#failLost(problem);
     });
+    this.#planCheck();
     return problem;
   }
 
@@ -124,6 +130,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     try {
       await this.#state.flush();
     } catch (cause) {
+      if (this.#checkFiles()) throw new SnapshotFailure('the state has lost its files', { cause });
       if (isStateDamaged(cause)) this.#flushDamage = cause;
       // A later flush could succeed without having written what this one lost.
       else if (!isDiskFull(cause)) this.#owner.fail(this.#failure('flush()', cause));
@@ -171,6 +178,8 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
 
   /** Never rejects: the log has everything that an unclean close may lose. */
   close(): Promise<void> {
+    realTime.clearTimeout(this.#checkTimer);
+    this.#checkFiles();
     return (this.#closed ??= this.#work
       .then(() => this.#state.close())
       .catch((cause) => this.#report(`the state machine threw in close(): ${String(cause)}`)));
@@ -187,9 +196,48 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
 
   #handle(where: string, work: () => Promise<void>): Promise<void> {
     if (this.isStopped) return Promise.resolve();
-    return (this.#work = work().catch((cause: unknown) => {
+    return this.#track(where, this.#rescuing?.then(work) ?? work());
+  }
+
+  #track(where: string, work: Promise<void>): Promise<void> {
+    return (this.#work = work.catch((cause: unknown) => {
       if (this.#closed === undefined) this.#owner.fail(this.#failure(where, cause));
     }));
+  }
+
+  #planCheck(): void {
+    realTime.clearTimeout(this.#checkTimer);
+    if (this.isStopped) return;
+    const check = (): void => {
+      this.#checkFiles();
+      this.#planCheck();
+    };
+    this.#checkTimer = realTime.setTimeout(check, REPAIR_LIMITS.stateCheckMs).unref();
+  }
+
+  /** Returns true if the state has lost its files. They are written back between two events. */
+  #checkFiles(): boolean {
+    if (this.#rescuing !== undefined) return true;
+    if (this.#closed !== undefined || !this.#state.hasLostFiles) return false;
+    const rescue = async (): Promise<void> => {
+      if (this.#state.hasLostFiles) await this.#rescue();
+    };
+    const rescued = this.#work.then(rescue).finally(() => (this.#rescuing = undefined));
+    this.#rescuing = this.#track('restore()', rescued);
+    return true;
+  }
+
+  async #rescue(): Promise<void> {
+    try {
+      if (this.#hasUncommitted && !this.#state.isolatesSnapshots) {
+        throw new StateDamaged('its files were lost during a write');
+      }
+      await new StateRescue(this.#state, this.#options.onEvent, () => this.isStopped).run();
+      this.#flushDamage = undefined;
+      this.#owner.onProgress(this.#state.index);
+    } catch (cause) {
+      await this.#replaceDamaged(cause);
+    }
   }
 
   /** Returns the reason why the state cannot continue from the log's snapshot, if there is one. */
@@ -200,8 +248,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     } catch (error) {
       if (!isStateDamaged(error) || !this.#options.selfRepair) throw error;
       if (log.snapshotIndex > 0) return `the state in ${path} is damaged: ${error.message}`;
-      await this.#setAside(`is damaged (${error.message}), and is rebuilt from the log`);
-      await this.#reopen();
+      await this.#beginAgain(error);
     }
     const { index } = this.#state;
     if (index < log.snapshotIndex) {
@@ -218,6 +265,21 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     return log.snapshotIndex > 0 ? problem : undefined;
   }
 
+  /** If an empty state fails too, the files were not the cause, and each start would add a folder. */
+  async #beginAgain(damage: Error): Promise<void> {
+    const kept = await this.#setAside(
+      `is damaged (${damage.message}), and is rebuilt from the log`,
+    );
+    try {
+      await this.#reopen();
+    } catch (error) {
+      await this.#state.close();
+      await this.#state.directory.takeBack(kept);
+      this.#report(`an empty state cannot be opened either, so the files in ${kept} are put back`);
+      throw error;
+    }
+  }
+
   /** A log that was lost is being delivered again from its first entry. */
   async #replaceIfAhead(): Promise<void> {
     if (!this.isAhead) return;
@@ -231,26 +293,32 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     this.#aheadReason = undefined;
   }
 
-  async #setAside(reason: string): Promise<void> {
+  async #setAside(reason: string): Promise<string> {
     await this.#state.close();
     const kept = await this.#state.directory.setAside();
     this.#report(`the state machine's state ${reason}. Its files are kept in ${kept}`);
+    return kept;
   }
 
   /** Applies and commits entries for one time slice. Returns the position of the next entry. */
   async #applyRun(entries: readonly CommittedEntry[], from: number): Promise<number> {
+    if (!this.#state.isolatesSnapshots && this.#state.hasLostFiles) await this.#rescue();
+    if (!this.#isRunning) return from;
     const outcomes: (Applied<Result> | undefined)[] = [];
     const beganMs = realTime.nowMs();
     try {
       if (this.#flushDamage !== undefined) throw this.#flushDamage;
+      this.#hasUncommitted = true;
       const index = this.#applySlice(entries, from, outcomes, beganMs);
       if (this.isStopped) return from;
       if (index > this.#state.index) await this.#state.commit(index);
       this.#onSpace();
     } catch (error) {
-      if (!isLocalFailure(error)) throw error;
-      await this.#recover(error);
+      if (this.#state.hasLostFiles) await this.#rescue();
+      else if (isLocalFailure(error)) await this.#recover(error);
+      else throw error;
     }
+    this.#hasUncommitted = false;
     let at = from;
     for (const outcome of outcomes) {
       if (entries[at]!.index > this.#state.index) break;
@@ -303,11 +371,16 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       this.#owner.onProgress(this.#state.index);
       await this.#awaitSpace(error);
     } catch (cause) {
-      if (!isStateDamaged(cause)) throw cause;
-      await this.#state.close();
-      const problem = `the state in ${this.#state.directory.path} is damaged: ${cause.message}`;
-      if (!this.#owner.rebuild(problem)) this.#failLost(problem);
+      await this.#replaceDamaged(cause);
     }
+  }
+
+  /** @throws `cause`, unless it is StateDamaged */
+  async #replaceDamaged(cause: unknown): Promise<void> {
+    if (!isStateDamaged(cause)) throw cause;
+    await this.#state.close();
+    const problem = `the state in ${this.#state.directory.path} is damaged: ${cause.message}`;
+    if (!this.#owner.rebuild(problem)) this.#failLost(problem);
   }
 
   async #reopen(): Promise<void> {

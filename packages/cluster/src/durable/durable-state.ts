@@ -8,7 +8,7 @@ import { StreamedSnapshot } from './streamed-snapshot.ts';
 
 type Files = Pick<
   DurableStateMachine,
-  'open' | 'commit' | 'flush' | 'snapshot' | 'restore' | 'close' | 'needsCommit'
+  'open' | 'commit' | 'flush' | 'snapshot' | 'restore' | 'close' | 'needsCommit' | 'hasLostFiles'
 >;
 
 /** The versions of the state machine that the state's commands have needed. */
@@ -53,6 +53,21 @@ export class DurableState {
     return this.#machine.needsCommit === true;
   }
 
+  /** True if the state is open, but would not be found again. */
+  get hasLostFiles(): boolean {
+    try {
+      return this.#isOpen && (this.#machine.hasLostFiles?.() ?? this.directory.isLost());
+    } catch {
+      // A failed look-up, as without a free descriptor, says nothing about the files.
+      return false;
+    }
+  }
+
+  /** True if a snapshot is known to leave out uncommitted changes. */
+  get isolatesSnapshots(): boolean {
+    return this.#machine.hasLostFiles !== undefined;
+  }
+
   /** Opens or reopens the state. An incomplete one is replaced by the empty state. */
   async open(): Promise<void> {
     await this.close();
@@ -66,6 +81,7 @@ export class DurableState {
 
   async commit(index: LogIndex): Promise<void> {
     await this.#machine.commit(index);
+    if (this.#index === 0) this.directory.onOpened();
     this.#index = index;
   }
 
@@ -94,11 +110,20 @@ export class DurableState {
 
   /** The snapshot may hold another index: that of an earlier command, or of another cluster. */
   async endRestore(index: LogIndex): Promise<void> {
+    await this.openRestored();
+    await this.completeRestore(index);
+  }
+
+  /** The first half of `endRestore`, after which `index` is the snapshot's. */
+  async openRestored(): Promise<void> {
     assert(this.#restore !== undefined, 'a restore has begun');
     await this.#restore.end();
     this.#restore = undefined;
     await this.directory.flushFiles();
     await this.#openFiles();
+  }
+
+  async completeRestore(index: LogIndex): Promise<void> {
     await this.commit(index);
     await this.flush();
     await this.directory.complete();
@@ -124,6 +149,7 @@ export class DurableState {
       const found = typeof index === 'number' ? index : kindOf(index);
       throw new TypeError(`open() returned ${found}, and must return the stored index or 0`);
     }
+    this.directory.onOpened();
     this.#index = index;
   }
 }

@@ -5,21 +5,24 @@
  *     durable-state/<group>/              the state of a named group, by its number
  *     durable-state/<name>.restoring      that state is incomplete, and is never opened
  */
-import { existsSync } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync, opendirSync } from 'node:fs';
+import { mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { asideDirectory, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
-import { RealFileSystem, type GroupId } from '@bellwether/storage';
+import { lockHolder, RealFileSystem, type FileId, type GroupId } from '@bellwether/storage';
 
 export const STATE_FOLDER = 'durable-state';
 
 const RESTORING = '.restoring';
 
+const fileSystem = new RealFileSystem();
+
 /** The directory of one durable state machine. Methods reject with system errors. */
 export class StateDirectory {
   readonly path: string;
   readonly #dataDirectory: string;
+  #opened: { readonly id: FileId | undefined; readonly hasFiles: boolean } | undefined;
 
   /** @param group undefined for the default group */
   constructor(dataDirectory: string, group: GroupId | undefined) {
@@ -30,6 +33,33 @@ export class StateDirectory {
   /** True if a restore has begun and not ended. */
   get isIncomplete(): boolean {
     return existsSync(this.path + RESTORING);
+  }
+
+  /** Reads one name, however many there are. */
+  get hasFiles(): boolean {
+    if (!existsSync(this.path)) return false;
+    const entries = opendirSync(this.path, { bufferSize: 1 });
+    try {
+      return entries.readSync() !== null;
+    } finally {
+      entries.closeSync();
+    }
+  }
+
+  onOpened(): void {
+    this.#opened = { id: fileSystem.identify(this.path), hasFiles: this.hasFiles };
+  }
+
+  /** True if the directory was removed, replaced or emptied since `onOpened`. */
+  isLost(): boolean {
+    if (fileSystem.identify(this.path) !== this.#opened?.id) return true;
+    return this.#opened?.hasFiles === true && !this.hasFiles;
+  }
+
+  /** The log locks its directory again only if no other node has files there. */
+  checkNotTaken(): void {
+    if (lockHolder(this.#dataDirectory) === process.pid) return;
+    throw new Error(`this node does not hold the lock of ${this.#dataDirectory}`);
   }
 
   async create(): Promise<void> {
@@ -64,13 +94,24 @@ export class StateDirectory {
 
   /** Moves the state to `damaged/<time>/`, and returns its new path. */
   async setAside(): Promise<string> {
-    const aside = asideDirectory(new RealFileSystem(), this.#dataDirectory, realTime.wallMs());
+    const aside = asideDirectory(fileSystem, this.#dataDirectory, realTime.wallMs());
     const target = join(aside, STATE_FOLDER, basename(this.path));
     await mkdir(dirname(target), { ...PRIVATE_DIRECTORY, recursive: true });
     await rename(this.path, target);
     await flushDirectory(dirname(target));
     await this.create();
     return target;
+  }
+
+  /** Undoes `setAside`, and discards what was written since. */
+  async takeBack(kept: string): Promise<void> {
+    await remove(this.path);
+    await rename(kept, this.path);
+    await flushDirectory(dirname(this.path));
+    // Another group may have files in the same folder.
+    await rmdir(dirname(kept))
+      .then(() => rmdir(dirname(dirname(kept))))
+      .catch(() => undefined);
   }
 }
 

@@ -20,6 +20,13 @@ export const REPAIR_LIMITS = {
   /** A node that diverges more often than this within `divergenceWindowMs` stops. */
   divergencesMax: 3,
   divergenceWindowMs: 3_600_000,
+  /** Interval between checks whether a durable state still has its files. */
+  stateCheckMs: 2_000,
+  /**
+   * Retries to write such a state back before that is reported as blocked, or a stop goes ahead.
+   * They outlast the time that the log needs to lock the directory again.
+   */
+  rescueRetries: 4,
   /** Interval between checks of the size of `damaged/`. */
   pruneMs: 60_000,
 } as const;

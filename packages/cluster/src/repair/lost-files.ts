@@ -4,6 +4,12 @@ import type { RepairStatus } from '../history/history-status.ts';
 import type { OnEvent } from '../log-note.ts';
 import { faultOf } from './repair-log.ts';
 
+export const STOPPED_TEXT = '. The node stops before it could write them back: its copy is lost';
+
+export const blockedText = (obstacle: string): string =>
+  `, and cannot be written back: ${obstacle}. Correct that, and the node resumes. Do not stop ` +
+  'it unless other nodes have the data: its copy ends with it';
+
 /** Reports the work of a node's FileGuard in its log and its status. */
 export class LostFiles implements FileGuardListener {
   /** The losses since the node started. */
@@ -36,8 +42,7 @@ export class LostFiles implements FileGuardListener {
   stop(onDone: () => void): void {
     this.#guard.finish(() => {
       const { loss } = this.#guard;
-      const outcome = 'The node was told to stop before it could write them back: its copy is lost';
-      if (loss) this.#onEvent(`${findingOf(loss)}. ${outcome}`, { event: 'filesLost' });
+      if (loss) this.#onEvent(findingOf(loss) + STOPPED_TEXT, { event: 'filesLost' });
       onDone();
     });
   }
@@ -67,8 +72,5 @@ function findingOf({ paths: [first, ...others] }: FileLoss): string {
 
 function textOf(loss: FileLoss): string {
   if (loss.obstacle === undefined) return `${findingOf(loss)}; the node is writing them back`;
-  return (
-    `${findingOf(loss)}, and cannot be written back: ${faultOf(loss.obstacle)}. Correct that, and ` +
-    'the node resumes. Do not stop it unless other nodes have the data: its copy ends with it'
-  );
+  return findingOf(loss) + blockedText(faultOf(loss.obstacle));
 }

@@ -144,6 +144,43 @@ describe('a replica with a durable state machine', () => {
     expect(await cluster.read(undefined)).toEqual(range(0, end));
   });
 
+  it('writes back a state whose directory is deleted on all running nodes', async () => {
+    const { startThree, dataDirOf } = await ledgers(3);
+    const nodes = await startThree();
+    const end = await appendUntilCompacted(nodes, 0);
+    await Promise.all(nodes.map(({ cluster }) => cluster.readBarrier()));
+    for (const id of [1, 2, 3]) rmSync(stateOf(dataDirOf(id)), { recursive: true });
+    await nodes[0].cluster.propose(end);
+    await Promise.all(nodes.map(({ cluster }) => cluster.stop()));
+    for (const { cluster } of await startThree()) {
+      expect(await cluster.read(undefined)).toEqual(range(0, end + 1));
+    }
+  });
+
+  it("copies a peer's state if its own went with its files", async () => {
+    const { startThree, dataDirOf } = await ledgers(3);
+    const [, , { cluster, ledger, events }] = await startThree();
+    await append(cluster, 0, 10);
+    ledger.snapshot = async function* () {};
+    rmSync(stateOf(dataDirOf(3)), { recursive: true });
+    await expect.poll(() => events.join(), POLL).toContain("is rebuilt from a peer's snapshot");
+    expect(await cluster.read(undefined)).toEqual(range(0, 10));
+  });
+
+  it('leaves its files in place if an empty state cannot be opened either', async () => {
+    const { start, dataDirOf } = await ledgers(1);
+    const { cluster } = await start(1);
+    await cluster.propose(7);
+    await cluster.stop();
+    const broken = new Ledger();
+    broken.open = () => {
+      throw new StateDamaged('a bug');
+    };
+    await expect(start(1, broken)).rejects.toThrow('a bug');
+    expect(readdirSync(join(dataDirOf(1), 'damaged'))).toEqual([]);
+    expect(readdirSync(stateOf(dataDirOf(1)))).toContain('current');
+  });
+
   it('sets aside a state whose log was lost, but only once a leader replaces it', async () => {
     const { start, startThree, dataDirOf } = await ledgers(3);
     const nodes = await startThree();

@@ -67,6 +67,7 @@ export class Checkpointer {
     if (this.#pin === undefined) return;
     try {
       this.#unpin();
+      this.#files.checkIdentity();
       const pin = new Pin(this.#files.path);
       pin.release();
       await this.#run(`

@@ -21,6 +21,8 @@ export interface WalPosition {
 /** Offsets in the header of the -shm file: https://sqlite.org/walformat.html, section 2.1. */
 const SHM = { frames: 16, pages: 20, backfilled: 96, bytes: 100 } as const;
 
+const SUFFIXES = ['', '-wal', '-shm'];
+
 const shmHeader = new DataView(new ArrayBuffer(SHM.bytes));
 const IS_LITTLE_ENDIAN = endianness() === 'LE';
 
@@ -52,7 +54,7 @@ export class FileSet {
   static async open(path: string, pageBytes: number): Promise<FileSet> {
     const handles: FileHandle[] = [];
     try {
-      for (const suffix of ['', '-wal', '-shm']) handles.push(await open(path + suffix, 'r+'));
+      for (const suffix of SUFFIXES) handles.push(await open(path + suffix, 'r+'));
     } catch (error) {
       await Promise.all(handles.map((handle) => handle.close()));
       throw error;
@@ -79,15 +81,20 @@ export class FileSet {
     this.#areNamesDurable = true;
   }
 
+  /** The first of the files that no longer has its name. */
+  get lostPath(): string | undefined {
+    const handles = [this.database, this.wal, this.#shm];
+    return SUFFIXES.map((it) => this.path + it).find((path, at) => !isAt(path, handles[at]!));
+  }
+
   /**
    * SQLite's caches and descriptors hide a file that was deleted, replaced or overwritten.
    *
    * @throws StateDamaged
    */
   checkIdentity(): void {
-    checkIsAt(this.path, this.database);
-    checkIsAt(`${this.path}-wal`, this.wal);
-    checkIsAt(`${this.path}-shm`, this.#shm);
+    const { lostPath } = this;
+    if (lostPath !== undefined) throw new StateDamaged(`${lostPath} has been deleted or replaced`);
     const start = Buffer.alloc(MAGIC.length);
     readSync(this.database.fd, start, 0, start.length, 0);
     if (!start.equals(MAGIC)) throw new StateDamaged(`${this.path} has been overwritten`);
@@ -98,8 +105,7 @@ export class FileSet {
   }
 }
 
-function checkIsAt(path: string, handle: FileHandle): void {
+function isAt(path: string, handle: FileHandle): boolean {
   const named = statSync(path, { bigint: true, throwIfNoEntry: false });
-  if (named?.ino === fstatSync(handle.fd, { bigint: true }).ino) return;
-  throw new StateDamaged(`${path} has been ${named === undefined ? 'deleted' : 'replaced'}`);
+  return named?.ino === fstatSync(handle.fd, { bigint: true }).ino;
 }

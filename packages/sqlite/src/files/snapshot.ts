@@ -3,7 +3,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { StateDamaged } from '@bellwether/cluster';
 import { FILE_LIMITS } from '../limits.ts';
 import type { FileSet, WalPosition } from './file-set.ts';
-import { Pin } from './pin.ts';
+import type { Pin } from './pin.ts';
 
 /** https://sqlite.org/fileformat2.html, section 4.1. A frame starts with its page number. */
 const WAL_HEADER_BYTES = 32;
@@ -19,15 +19,18 @@ const FRAME_HEADER_BYTES = 24;
 export class Snapshot {
   readonly bytes: number;
   readonly #files: FileSet;
-  readonly #pin: Pin;
+  readonly #pin: Pin | undefined;
   readonly #position: WalPosition;
   #endedBy: Error | undefined;
 
-  /** No other thread may be writing to the database. */
-  constructor(files: FileSet) {
-    files.checkIdentity();
+  /**
+   * No other thread may be writing to the database.
+   *
+   * @param pin undefined if nothing will be committed any more
+   */
+  constructor(files: FileSet, pin: Pin | undefined) {
     this.#files = files;
-    this.#pin = new Pin(files.path);
+    this.#pin = pin;
     this.#position = files.position();
     const { frames, backfilled, pages } = this.#position;
     this.bytes = backfilled < frames ? pages * files.pageBytes : fstatSync(files.database.fd).size;
@@ -60,7 +63,7 @@ export class Snapshot {
   end(reason: Error): void {
     if (this.#endedBy !== undefined) return;
     this.#endedBy = reason;
-    this.#pin.release();
+    this.#pin?.release();
   }
 
   /** Maps page numbers to the offsets of their contents in the WAL. */

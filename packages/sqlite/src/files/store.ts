@@ -1,8 +1,10 @@
 import { statSync } from 'node:fs';
+import { StateDamaged } from '@bellwether/cluster';
 import { FILE_LIMITS } from '../limits.ts';
 import { openConnection, type Connection } from '../sql/connection.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { FileSet } from './file-set.ts';
+import { Pin } from './pin.ts';
 import { Snapshot } from './snapshot.ts';
 import { checkpointThread } from './sql-thread.ts';
 
@@ -80,8 +82,7 @@ export class Store {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         try {
-          this.checkHealth();
-          const snapshot = new Snapshot(this.files);
+          const snapshot = new Snapshot(this.files, this.#pin());
           this.#snapshots.add(snapshot);
           resolve(snapshot);
         } catch (error) {
@@ -114,6 +115,18 @@ export class Store {
     this.reading.close();
     this.writing.close();
     await this.files.close();
+  }
+
+  /** No connection can be opened to lost files. They are read as they are, and take no commit. */
+  #pin(): Pin | undefined {
+    const { lostPath, path } = this.files;
+    if (lostPath !== undefined) {
+      this.fail(new StateDamaged(`${lostPath} has been deleted or replaced`));
+      return undefined;
+    }
+    this.checkHealth();
+    this.files.checkIdentity();
+    return new Pin(path);
   }
 
   #limitSnapshots(): void {

@@ -155,6 +155,10 @@ export class DatabaseMachine
     }
   }
 
+  hasLostFiles(): boolean {
+    return this.#installing === undefined && this.#state?.store.files.lostPath !== undefined;
+  }
+
   restore(chunks: AsyncIterable<Uint8Array>, directory: string): Promise<void> {
     return writeNewFile(join(directory, DATABASE_FILE), chunks);
   }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, truncateSync } from 'node:fs';
-import { writeFileSync, writeSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../src/index.ts';
@@ -59,6 +59,30 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
       await expect.poll(() => changes, PATIENT).toContain('notes,other');
       expect(await sumOf(damaged)).toEqual(await sumOf(healthy));
     }
+  });
+
+  it('writes back the files that all replicas lose while they write', async () => {
+    const { dataDirOf, startAll } = await layOutThree();
+    const all = await startAll({ ...options, onEvent: () => undefined });
+    await Promise.all(all.map((db) => countOf(db)));
+    const wals = [1, 2, 3].map((id) => `${fileIn(dataDirOf(id))}-wal`);
+    rmSync(dataDirOf(1), { recursive: true, force: true, maxRetries: 9 });
+    renameSync(dataDirOf(2), `${dataDirOf(2)}.moved`);
+    rmSync(wals[2]!);
+    let count = 200;
+    for (; !wals.every(existsSync); count += 1) await all[count % 3]!.run(fill('notes', 1));
+    await Promise.all(all.map((db) => db.close()));
+    for (const db of await startAll(options)) expect(await countOf(db)).toBe(count);
+  });
+
+  it('writes back the only copy before it closes', async () => {
+    const dataDir = temporaryDirectory();
+    const db = await open({ ...options, dataDir, onEvent: () => undefined });
+    await db.run(fill('notes', 1));
+    rmSync(dataDir, { recursive: true, force: true, maxRetries: 9 });
+    await db.close();
+    expect(existsSync(fileIn(dataDir))).toBe(true);
+    expect(await countOf(await open({ dataDir, migrations }))).toBe(201);
   });
 
   it('stops if it has no peer, once a read has met the damage', async () => {
