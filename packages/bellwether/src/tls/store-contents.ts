@@ -24,9 +24,10 @@ export interface StoreContents {
 
 export function wrongPassword({ file, password, passwordPath }: StoreBytes): KeyFileError {
   const place = passwordPath ?? 'the settings';
+  const hint = /\s$/.test(password) ? ', where it ends with a space or a blank line' : '';
   return password === ''
     ? new KeyFileError(file, 'it is protected by a password', `set the password in ${place}`)
-    : new KeyFileError(file, 'the password is wrong', `correct it in ${place}`);
+    : new KeyFileError(file, 'the password is wrong', `correct it in ${place}${hint}`);
 }
 
 /** The store's password is proven right, and does not open a key. */

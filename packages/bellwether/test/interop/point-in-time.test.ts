@@ -105,7 +105,7 @@ describe.each(['default', 'named'] as const)(
       const [backup = [], restore = []] = [...found.matchAll(/^ {2}bellwether (.*)/gm)].map(
         ([, line]) => line!.split(' ').map((word) => word.replace('before.snapshot', file)),
       );
-      beforeDelete = backup.at(-1)!;
+      beforeDelete = backup.find((word) => word.startsWith('0x'))!;
       ({ znodes } = JSON.parse(await succeed(...backup, '--json', ...access)) as {
         znodes: number;
       });

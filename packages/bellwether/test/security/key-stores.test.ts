@@ -270,5 +270,9 @@ test.each(['utf8', 'utf16le'] as const)(
     writeFileSync(passwordPath, `\uFEFF${PASSWORD}\r\n`, encoding);
     const { material } = loadKeys({ keyStore: { path: storePath('keytool.jks'), passwordPath } });
     expect(isSameKey(material.key, storeText('rsa.key'))).toBe(true);
+    writeFileSync(passwordPath, `${PASSWORD}\n\n`, encoding);
+    expect(errorOf({ keyStore: { path: storePath('keytool.jks'), passwordPath } })).toContain(
+      'blank line',
+    );
   },
 );

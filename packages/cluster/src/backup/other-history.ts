@@ -81,7 +81,11 @@ async function copyDurably(file: string, target: string): Promise<void> {
     await copyFile(file, unfinished, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
     copyOwner(file, unfinished);
     const handle = await open(unfinished, process.platform === 'win32' ? 'r+' : 'r');
-    await handle.sync().finally(() => handle.close());
+    try {
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
     await rename(unfinished, target);
     new RealFileSystem().syncDirectory(dirname(target));
   } finally {
