@@ -88,7 +88,7 @@ export interface StateMachine<
  * It waits for the promises of `open`, `commit`, `restore` and `close` before it calls any of these
  * or `apply`. Queries, `flush` and snapshots may overlap with them, except while it is closed.
  *
- * If `apply`, `commit` or `restore` throws an error with the code ENOSPC or EDQUOT, the node closes
+ * If `apply`, `commit` or `restore` throws with the code ENOSPC, EDQUOT or EMFILE, the node closes
  * and reopens the state machine, and retries until the disk has space. If `open`, `apply` or
  * `commit` throws StateDamaged, the node replaces the state with a peer's. Any other error of these
  * methods stops the node.

@@ -78,15 +78,23 @@ export function isMissing(error: unknown): boolean {
 export const isFileLoss = (error: unknown): boolean =>
   error instanceof StorageError && (error.code === 'filesLost' || isFileLoss(error.cause));
 
+/** True if the error, or one of its causes, says that no file descriptor is free. */
+export function isOutOfDescriptors(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'EMFILE' || code === 'ENFILE' || isOutOfDescriptors(error.cause);
+}
+
 /**
  * True if the error, or one of its causes, is due to lack of space or quota. A directory whose lost
- * files are not back yet has no room for new ones either.
+ * files are not back yet has no room for new ones either, nor has a process without descriptors.
  */
 export function isDiskFull(error: unknown): error is Error {
   if (!(error instanceof Error)) return false;
   const { code, errno } = error as NodeJS.ErrnoException;
   // libuv has no name for EDQUOT.
   const isQuota = code === 'EDQUOT' || (errno !== undefined && -errno === constants.errno.EDQUOT);
+  if (isOutOfDescriptors(error)) return true;
   return code === 'ENOSPC' || isQuota || isFileLoss(error) || isDiskFull(error.cause);
 }
 

@@ -12,6 +12,7 @@ export { findDirectoryOwner, type DirectoryOwner } from './directory-owner.ts';
 export {
   findingOf,
   isDiskFull,
+  isOutOfDescriptors,
   isFileDamage,
   isFileLoss,
   StorageError,

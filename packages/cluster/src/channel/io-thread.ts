@@ -58,6 +58,7 @@ export class DedicatedIo implements BackgroundIo {
   }
 
   flush(descriptor: number, onDone: OnDone): void {
+    if (this.#flusher?.hasFailed === true) this.#flusher = undefined;
     this.#flusher ??= new IoThread('file-flusher');
     this.#flusher.run({ descriptor, bytes: NO_BYTES, position: 0, flush: FLUSH.all, onDone });
     this.#idleTimer ??= setTimeout(() => this.#onQuiet(), LIMITS.flusherIdleMs).unref();
@@ -91,6 +92,10 @@ class IoThread {
     this.#port = port1;
     this.#worker = new Worker(`(${String(serveJobs)})()`, options);
     this.#worker.on('error', (error) => this.#onFailed(error)).unref();
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
   }
 
   run(job: Job): void {
@@ -144,6 +149,8 @@ class IoThread {
 
   /** The thread could not start. */
   #onFailed(error: Error): void {
+    // Each thread needs descriptors. Node.js names the system's error only in the message.
+    if (/E[MN]FILE/.test(error.message)) Object.assign(error, { code: 'EMFILE' });
     this.#failure = error;
     for (const job of this.#jobs.splice(0)) job.onDone(error);
   }

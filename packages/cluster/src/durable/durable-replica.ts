@@ -1,6 +1,6 @@
 import { realTime, sleep } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
-import { isDiskFull } from '@bellwether/storage';
+import { isDiskFull, isOutOfDescriptors } from '@bellwether/storage';
 import { EMBEDDING_LIMITS } from '../embedding/limits.ts';
 import { machineFailure } from '../embedding/machine-failure.ts';
 import type { Applied, Machine } from '../embedding/machine.ts';
@@ -8,6 +8,7 @@ import type { Replica } from '../embedding/replica.ts';
 import { snapshotHeader, versionOfSnapshot } from '../embedding/snapshot-frames.ts';
 import { ClusterError, StateDamaged } from '../errors.ts';
 import type { OnEvent } from '../log-note.ts';
+import { NO_DESCRIPTORS } from '../repair/file-watch.ts';
 import { REPAIR_LIMITS } from '../repair/limits.ts';
 import { SnapshotFailure } from '../service.ts';
 import type { CommittedBatch, CommittedEntry, DurableEvents, StoredLog } from '../service.ts';
@@ -411,7 +412,11 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     if (!isDiskFull(error) || !this.#options.selfRepair) throw error;
     if (!this.#isWaitingForSpace) {
       const { path } = this.#state.directory;
-      this.#report(`the disk of ${path} is full: this node applies nothing until it has space`);
+      this.#report(
+        isOutOfDescriptors(error)
+          ? `${NO_DESCRIPTORS}: this node applies nothing until some are closed`
+          : `the disk of ${path} is full: this node applies nothing until it has space`,
+      );
     }
     this.#isWaitingForSpace = true;
     await sleep(waitMs);

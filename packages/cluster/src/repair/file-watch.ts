@@ -1,7 +1,14 @@
-import { isFileLoss, type LogUpkeep, type StorageError } from '@bellwether/storage';
+import {
+  isFileLoss,
+  isOutOfDescriptors,
+  type LogUpkeep,
+  type StorageError,
+} from '@bellwether/storage';
 import type { RepairStatus } from '../history/history-status.ts';
 import { REPAIR_LIMITS } from './limits.ts';
 import { faultOf, type RepairLog } from './repair-log.ts';
+
+export const NO_DESCRIPTORS = 'the process has no free file descriptor (EMFILE, see ulimit -n)';
 
 /** The status of a log whose files need attention. */
 export function fileRepairOf({ fullDisk, damage }: LogUpkeep): RepairStatus | undefined {
@@ -13,7 +20,9 @@ export function fileRepairOf({ fullDisk, damage }: LogUpkeep): RepairStatus | un
 
 export function fullDiskStatus(error: Error): RepairStatus {
   if (isFileLoss(error)) return { cause: 'filesLost', phase: 'waiting', message: faultOf(error) };
-  const message = `the disk is full (${faultOf(error)}); the node resumes when there is space`;
+  const message = isOutOfDescriptors(error)
+    ? `${NO_DESCRIPTORS}; the node resumes when some are closed`
+    : `the disk is full (${faultOf(error)}); the node resumes when there is space`;
   return { cause: 'diskFull', phase: 'waiting', message };
 }
 

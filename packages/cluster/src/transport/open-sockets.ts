@@ -32,7 +32,8 @@ export class OpenSockets {
     if (this.#unidentified.size >= LIMITS.unidentifiedConnectionsMax) {
       const [oldest] = this.#unidentified;
       // A real peer would have sent its hello by now.
-      oldest?.destroy();
+      oldest!.destroy();
+      this.#unidentified.delete(oldest!);
     }
     this.#unidentified.add(socket);
     const deadline = setTimeout(() => giveUp(socket), LIMITS.handshakeMsMax);

@@ -74,7 +74,8 @@ export class PeerPort {
       if (this.#isClosed) return;
       await new Promise<void>((resolve, reject) => {
         // Exclusive: the workers of `node:cluster` would otherwise share one port.
-        this.#server.once('error', reject).listen({ port, ...address, exclusive: true }, resolve);
+        // The listener stays, because a failed accept, as after EMFILE, concerns only one caller.
+        this.#server.on('error', reject).listen({ port, ...address, exclusive: true }, resolve);
       });
     } catch (cause) {
       const message = `cannot listen for peers on ${host ?? '*'}:${port}: ${(cause as Error).message}`;

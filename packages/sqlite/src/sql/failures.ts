@@ -1,4 +1,6 @@
 /** Separates a statement's own errors, which every replica gets, from failures of this replica. */
+import { closeSync, openSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { StateDamaged } from '@bellwether/cluster';
 import { isSqlError, SqlError } from '../errors.ts';
 
@@ -55,6 +57,8 @@ export function translate(error: unknown): unknown {
   const text = `SQLite failed on this replica: ${message} (${code})`;
   if (DAMAGED.test(code)) return new StateDamaged(text, { cause: error });
   const failure = new Error(text, { cause: error });
+  if (code.startsWith('SQLITE_CANTOPEN') && lacksDescriptors())
+    return Object.assign(failure, { code: 'EMFILE' });
   return Object.assign(failure, { code: DISK_FULL.test(code) ? 'ENOSPC' : code });
 }
 
@@ -77,4 +81,20 @@ export function atStatement(error: unknown, index: number): unknown {
 
 export function refused(what: string, remedy: string): SqlError {
   return new SqlError('SQL_REFUSED', `${what} is refused: ${remedy}`);
+}
+
+/** More than one, because some may have been closed since the failure. */
+const DESCRIPTORS_TRIED = 16;
+
+/** SQLite does not say why it could not open a file. */
+function lacksDescriptors(): boolean {
+  const opened: number[] = [];
+  try {
+    while (opened.length < DESCRIPTORS_TRIED) opened.push(openSync(devNull, 'r'));
+    return false;
+  } catch (error) {
+    return /^E[MN]FILE$/.test((error as NodeJS.ErrnoException).code ?? '');
+  } finally {
+    for (const descriptor of opened) closeSync(descriptor);
+  }
 }

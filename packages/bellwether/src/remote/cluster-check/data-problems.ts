@@ -76,6 +76,7 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
   }));
   return [...own, ...ofGroups].map(({ where, cause, phase, message }) => {
     const what = `${where} ${CAUSES[cause] ?? 'has a fault'}`;
+    if (message.includes('EMFILE')) return { what: `${where} cannot open files`, advice: message };
     if (cause === 'diskFull') return { what: `${where} has a full disk`, advice: MAKE_ROOM };
     if (phase === 'blocked') return { what: `${what}, and cannot repair itself`, advice: message };
     return { what: `${what}, and is repairing itself`, advice: message };

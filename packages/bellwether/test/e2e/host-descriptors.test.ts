@@ -1,0 +1,59 @@
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { removeDirectory, runToEnd } from '@bellwether/testbed';
+import { expect, it, onTestFinished } from 'vitest';
+
+/** Each defines `open`, whose result reports its warnings to `onWarning`. */
+const STORES = {
+  joinCluster: `
+    import { joinCluster } from 'bellwether';
+    async function open() {
+      const log = { debug() {}, info() {}, warn: onWarning, error: onWarning };
+      const app = await joinCluster({ dataDir, log });
+      const map = await app.map('m');
+      return { write: (it) => map.set('k', it), read: () => map.get('k'), close: () => app.close() };
+    }`,
+  SQLite: `
+    import { openDatabase } from 'bellwether/sqlite';
+    process.on('warning', ({ message }) => onWarning(message));
+    async function open() {
+      const db = await openDatabase({ dataDir, migrations: ['CREATE TABLE t (k PRIMARY KEY, v)'] });
+      const write = (it) => db.run('REPLACE INTO t VALUES (1, ?)', it);
+      return { write, read: async () => (await db.get('SELECT v FROM t')).v, close: () => db.close() };
+    }`,
+};
+
+const HOST = `
+  import { closeSync, openSync } from 'node:fs';
+  const dataDir = process.argv[1];
+  const leaked = [];
+  function onWarning(...parts) {
+    if (/no free file descriptor/.test(JSON.stringify(parts))) leaked.splice(0).forEach((it) => closeSync(it));
+  }
+  const store = await open();
+  try {
+    for (;;) leaked.push(openSync('/dev/null'));
+  } catch {}
+  for (let i = 0; leaked.length > 0; i++) await store.write(String(i).padEnd(250_000)).catch(() => {});
+  await store.write('resumed').catch(() => store.write('resumed'));
+  await store.close();
+  const restarted = await open();
+  console.log('stored:', await restarted.read());
+  await restarted.close();`;
+
+it.skipIf(process.platform === 'win32').each(Object.entries(STORES))(
+  '%s waits while its program has used up the descriptors, and then resumes',
+  async (_, store) => {
+    const directory = mkdtempSync(join(tmpdir(), 'bellwether-descriptors-'));
+    onTestFinished(() => removeDirectory(directory));
+    const program = [process.execPath, '--input-type=module', '-e', store + HOST, directory];
+    const result = await runToEnd(
+      ['sh', '-c', 'ulimit -n 256 && exec "$@"', 'sh', ...program],
+      50_000,
+    );
+    expect(result.output).toContain('stored: resumed');
+    expect(result.code).toBe(0);
+  },
+  60_000,
+);
