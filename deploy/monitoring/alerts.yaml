@@ -153,13 +153,29 @@ groups:
             {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the memory of its
             {{ $labels.process }} process
       - alert: BellwetherMemoryNearlyFull
-        expr: bellwether_memory_bytes / bellwether_memory_max_bytes > 0.75
+        expr: >-
+          sum without (process) (bellwether_memory_bytes)
+          / max without (process) (bellwether_memory_max_bytes) > 0.75
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
             {{ $labels.instance }} uses {{ $value | humanizePercentage }} of the memory of its
             container or machine
+      - alert: BellwetherQuotaNearlyFull
+        expr: bellwether_quota_used / bellwether_quota_max > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota of
+            {{ $labels.resource }}
+      - alert: BellwetherQuotaReached
+        expr: increase(bellwether_quota_refusals_total[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} refuses clients' requests at its quota of {{ $labels.resource }}
       - alert: BellwetherConnectionsRejected
         expr: >-
           (increase(bellwether_connections_rejected_total[5m])

@@ -77,7 +77,11 @@ export class ClientError extends Error {
   constructor(code: ClientErrorCode, details: ClientErrorDetails = {}) {
     const { operation, path, indeterminate = false, number = 0, cause, message } = details;
     const { tlsFailure } = details;
-    super(message ?? describe(code, details), cause === undefined ? undefined : { cause });
+    const advice = code === 'quotaExceeded' ? QUOTA_ADVICE : '';
+    super(
+      (message ?? describe(code, details)) + advice,
+      cause === undefined ? undefined : { cause },
+    );
     this.name = code === 'aborted' ? 'AbortError' : 'ClientError';
     this.code = code;
     this.operation = operation;
@@ -89,6 +93,9 @@ export class ClientError extends Error {
     Object.defineProperty(this, MARK, { value: true });
   }
 }
+
+const QUOTA_ADVICE =
+  ": the memory quota or another limit is reached; delete data or watches, or see the node's log";
 
 function describe(code: ClientErrorCode, details: ClientErrorDetails): string {
   const { operation, path, indeterminate, number, why } = details;

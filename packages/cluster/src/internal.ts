@@ -4,6 +4,7 @@
  *
  * @internal
  */
+export { residentBytes } from './channel/resident-bytes.ts';
 export { Cluster } from './cluster.ts';
 export type { PendingWork } from './cluster.ts';
 export type { ReadOptions } from './embedding/calls.ts';

@@ -292,4 +292,6 @@ export interface ConsensusLoop {
   readonly delayMs: Measured;
   readonly heapBytes: number;
   readonly heapBytesMax: number;
+  /** Undefined unless the consensus has its own process. */
+  readonly residentBytes?: number | undefined;
 }

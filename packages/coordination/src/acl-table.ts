@@ -1,6 +1,7 @@
 import { OPEN_ACL, READ_ACL, type Acl } from '@bellwether/protocol';
 import { assert } from './assert.ts';
 import { hashOfAcl } from './digest.ts';
+import { aclListCost } from './memory-costs.ts';
 
 /** A list of ACLs that any number of znodes share. */
 export interface AclList {
@@ -22,6 +23,8 @@ interface Shared {
 
 /** Interns ACL lists, since a million znodes typically share a handful. */
 export class AclTable {
+  /** The estimated memory of all lists. */
+  bytes = 0;
   private readonly byKey = new Map<string, Shared>();
   private readonly byId: (Shared | undefined)[] = [];
   private readonly freeIds: number[] = [];
@@ -33,10 +36,14 @@ export class AclTable {
   /** Returns the interned list with these contents, and increments its reference count. */
   acquire(acls: readonly Acl[]): AclList {
     if (acls === OPEN_ACL && this.open !== undefined) return this.reuse(this.open);
-    const key = JSON.stringify(acls.map(({ perms, scheme, id }) => [perms, scheme, id]));
+    const key = keyOf(acls);
     const shared = this.byKey.get(key) ?? this.add(key, acls);
     shared.uses++;
     return shared.list;
+  }
+
+  has(acls: readonly Acl[]): boolean {
+    return acls === OPEN_ACL || this.byKey.has(keyOf(acls));
   }
 
   /** Increments a list's reference count. */
@@ -54,6 +61,7 @@ export class AclTable {
     this.byId[list.id] = undefined;
     this.freeIds.push(list.id);
     this.byKey.delete(shared.key);
+    this.bytes -= aclListCost(list.acls);
   }
 
   /** Returns the list with this id, which must be in use. */
@@ -83,8 +91,13 @@ export class AclTable {
     const shared = { key, list, uses: 0 };
     this.byKey.set(key, shared);
     this.byId[id] = shared;
+    this.bytes += aclListCost(acls);
     return shared;
   }
+}
+
+function keyOf(acls: readonly Acl[]): string {
+  return JSON.stringify(acls.map(({ perms, scheme, id }) => [perms, scheme, id]));
 }
 
 function worldPerms(acls: readonly Acl[]): number {

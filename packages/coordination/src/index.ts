@@ -66,3 +66,12 @@ export {
   znodeAt,
 } from './whole-state.ts';
 export { REPLACEMENT_ZXID_MAX, SNAPSHOT_CHUNK_BYTES_MAX } from './limits.ts';
+export {
+  growthBound,
+  growthOf,
+  sessionBytes,
+  treeBytes,
+  treeHeapBytes,
+  type Growth,
+} from './growth.ts';
+export { failedResults } from './operations/multi.ts';

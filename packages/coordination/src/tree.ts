@@ -2,6 +2,7 @@ import { assert } from './assert.ts';
 import { AdoptedSessions } from './adopted-sessions.ts';
 import { StateDigest, type DigestValue } from './digest.ts';
 import type { AclList, AclTable } from './acl-table.ts';
+import { COST } from './memory-costs.ts';
 import { CONFIG_PATH, SYSTEM_PATHS } from './path.ts';
 import { Quotas } from './quotas.ts';
 import type { ZnodeId } from './store/layout.ts';
@@ -48,6 +49,7 @@ export class Tree {
   readonly expirable = new Set<ZnodeId>();
   private readonly ephemerals = new Map<number, Set<ZnodeId>>();
   private dataSizeNow = 0;
+  private ephemeralCountNow = 0;
   private undos: Undo[] | undefined = undefined;
   /** The digest to restore on rollback. */
   private digestBefore: DigestValue = this.digest;
@@ -69,9 +71,12 @@ export class Tree {
   }
 
   get ephemeralCount(): number {
-    let count = 0;
-    for (const owned of this.ephemerals.values()) count += owned.size;
-    return count;
+    return this.ephemeralCountNow;
+  }
+
+  /** The estimated memory on the JavaScript heap. */
+  get heapBytes(): number {
+    return this.znodes.heapBytes + (this.ephemeralCountNow + this.expirable.size) * COST.setEntry;
   }
 
   ephemeralsOf(sessionId: number): Znode[] {
@@ -309,6 +314,7 @@ export class Tree {
     this.quotas.onInserted(znode);
     if (znode.kind === PERSISTENT) return;
     if (znode.kind < 0) return void this.expirable.add(znode.id);
+    this.ephemeralCountNow++;
     const owned = this.ephemerals.get(znode.kind);
     if (owned !== undefined) owned.add(znode.id);
     else this.ephemerals.set(znode.kind, new Set([znode.id]));
@@ -325,6 +331,7 @@ export class Tree {
     this.quotas.onRemoved(znode);
     if (znode.kind === PERSISTENT) return;
     if (znode.kind < 0) return void this.expirable.delete(znode.id);
+    this.ephemeralCountNow--;
     const owned = this.ephemerals.get(znode.kind);
     owned?.delete(znode.id);
     if (owned?.size === 0) this.ephemerals.delete(znode.kind);

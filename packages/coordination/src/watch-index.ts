@@ -1,6 +1,7 @@
 import { Permission } from '@bellwether/protocol';
 import { permits } from './acl-rules.ts';
 import type { AclList } from './acl-table.ts';
+import { stringCost } from './memory-costs.ts';
 import type { Watcher } from './watch-table.ts';
 
 /** The watchers of one path. They share one copy of the path string. */
@@ -46,6 +47,8 @@ export class WatchIndex {
   private readonly persistent = new Map<Watcher, Map<string, number>>();
   private pairs = 0;
   private recursivePairs = 0;
+  /** The estimated memory of all pairs. */
+  bytes = 0;
 
   /** Number of watched paths. */
   get pathCount(): number {
@@ -148,6 +151,7 @@ export class WatchIndex {
   /** Returns the path string to store, which may be a shared copy. */
   private addToPath(path: string, watcher: Watcher): string {
     this.pairs++;
+    this.bytes += stringCost(path);
     const watchers = this.byPath.get(path);
     if (watchers instanceof WatcherSet) return watchers.add(watcher).path;
     this.byPath.set(
@@ -159,6 +163,7 @@ export class WatchIndex {
 
   private removeFromPath(path: string, watcher: Watcher): void {
     this.pairs--;
+    this.bytes -= stringCost(path);
     const watchers = this.byPath.get(path);
     if (!(watchers instanceof WatcherSet)) {
       this.byPath.delete(path);

@@ -71,6 +71,11 @@ export class WatchTable {
     return this.data.pairCount + this.child.pairCount;
   }
 
+  /** The estimated memory of all watches. */
+  get bytes(): number {
+    return this.data.bytes + this.child.bytes;
+  }
+
   /** Returns all watchers, for reports. */
   watchers(): ReadonlySet<Watcher> {
     return new Set([...this.data.watchers(), ...this.child.watchers()]);

@@ -37,6 +37,11 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions {
    * voters are provably gone. Infinity: never.
    */
   readonly recoverAfterMs?: number | undefined;
+  /**
+   * Above this much shared data, writes that add to maps and queues reject with `quotaExceeded`.
+   * The lowest value among the replicas applies. 0: no limit. Default: 1/64 of the memory.
+   */
+  readonly memoryQuotaBytes?: number | undefined;
   /** Also serves ZooKeeper's protocol on this port of 127.0.0.1, for `bellwether shell`. */
   readonly clientPort?: number | undefined;
   /** Uses these Bellwether or ZooKeeper servers, instead of a cluster inside the replicas. */
@@ -79,6 +84,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   metadata: true,
   dataDir: 'text',
   recoverAfterMs: 'positive',
+  memoryQuotaBytes: true,
   clientPort: 'positive',
   servers: true,
   client: true,
@@ -109,6 +115,7 @@ const EMBEDDED_ONLY = [
   'zone',
   'dataDir',
   'recoverAfterMs',
+  'memoryQuotaBytes',
   'clientPort',
 ] as const;
 
@@ -143,6 +150,7 @@ const VARIABLES: readonly (readonly [keyof JoinOptions, string, Parse])[] = [
   ['leaseMs', 'BELLWETHER_LEASE_MS', asInteger],
   ['dataDir', 'BELLWETHER_DATA_DIR', asText],
   ['recoverAfterMs', 'BELLWETHER_RECOVER_AFTER_MS', asInteger],
+  ['memoryQuotaBytes', 'BELLWETHER_MEMORY_QUOTA_BYTES', asInteger],
   ['servers', 'BELLWETHER_SERVERS', asText],
 ];
 
@@ -210,7 +218,7 @@ function problemsIn(settings: AppSettings): readonly string[] {
 }
 
 function problemsInEmbedded(settings: AppSettings): readonly string[] {
-  const { dataDir, recoverAfterMs, clientPort, zone, leaseMs } = settings;
+  const { dataDir, recoverAfterMs, clientPort, zone, leaseMs, memoryQuotaBytes = 0 } = settings;
   const { durationMsMin, durationMsMax } = LEASE_LIMITS;
   const { recoverAfterMsMin } = FORMATION_LIMITS;
   const problems = [...problemsInDiscovery(settings)];
@@ -223,6 +231,9 @@ function problemsInEmbedded(settings: AppSettings): readonly string[] {
   }
   if (leaseMs !== undefined && (leaseMs < durationMsMin || leaseMs > durationMsMax)) {
     problems.push(`leaseMs: must be from ${durationMsMin} to ${durationMsMax}`);
+  }
+  if (!Number.isSafeInteger(memoryQuotaBytes) || memoryQuotaBytes < 0) {
+    problems.push('memoryQuotaBytes: must be a whole number of bytes, or 0 for no limit');
   }
   if (zone !== undefined && !isZone(zone)) problems.push(`zone: must be ${ZONE_RULE}`);
   if (clientPort !== undefined && (!Number.isInteger(clientPort) || clientPort > 65_535)) {

@@ -15,6 +15,7 @@ export const LIMITS_DEFAULT: LimitsConfig = {
   frameBytesMax: SERVER_LIMITS.frameBytesMax,
   outstandingMax: SERVER_LIMITS.outstandingMax,
   watchesPerSessionMax: SERVER_LIMITS.watchesPerSessionMax,
+  memoryQuotaBytes: undefined,
   quotas: 'reported',
   containerCheckMs: SERVER_LIMITS.containerCheckMs,
   containerNeverUsedMsMax: 0,

@@ -240,6 +240,7 @@ const limitsSchema = group({
   frameBytesMax: whole(1_024, SERVER_LIMITS.frameBytesMaxMax, ' (bytes)').optional(),
   outstandingMax: whole(SERVER_LIMITS.outstandingPerConnectionMax + 1, 10_000_000).optional(),
   watchesPerSessionMax: whole(0, 1_000_000_000).optional(),
+  memoryQuotaBytes: whole(0, Number.MAX_SAFE_INTEGER, ' (bytes)').optional(),
   quotas: oneOf(['enforced', 'reported']).optional(),
   containerCheckMs: whole(CONTAINER_CHECK_MS_MIN, DAY_MS, ' (milliseconds)').optional(),
   containerNeverUsedMsMax: whole(0, 365 * DAY_MS, ' (milliseconds)').optional(),

@@ -32,6 +32,7 @@ export const MessageKind = {
   clientsAnswer: -111,
   loadQuestion: -112,
   loadAnswer: -113,
+  quota: -140,
 } as const;
 export type MessageKind = (typeof MessageKind)[keyof typeof MessageKind];
 

@@ -41,6 +41,10 @@ import { PeerMessages } from './peer-messages.ts';
 import type { ProtocolService } from './protocol-service.ts';
 import { type GroupFigures, modeOf, nodeIdsOf, type NodeReport } from './reports/node-report.ts';
 import { viewOf } from './reports/node-view.ts';
+import { NO_BUDGETS } from './resources/budgets.ts';
+import { GroupAccount } from './resources/group-account.ts';
+import { NodeResources } from './resources/node-resources.ts';
+import { QuotaExchange } from './resources/quota-exchange.ts';
 import type { System } from './system.ts';
 import { Waits } from './waits.ts';
 
@@ -50,6 +54,8 @@ export interface ReplicaOptions extends System {
   readonly settings: NodeConfig;
   readonly log: Logger;
   readonly node?: NodeFacts;
+  /** Shared by all groups of the node. Default: no limits. */
+  readonly resources?: NodeResources | undefined;
   /** The node cannot continue. */
   readonly onFatal: (error: Error) => void;
 }
@@ -78,6 +84,10 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   /** Only the default group's catalogue has entries. */
   readonly catalogue: ReplicatedCatalogue;
   readonly loopDelay = new LoopDelay(NODE_LIMITS.loopDelayMs);
+  readonly resources: NodeResources;
+  readonly account: GroupAccount;
+  /** Only the default group has one. */
+  readonly #quotas: QuotaExchange | undefined;
   readonly #handOvers: HandOvers;
   readonly #leaderless: LeaderlessWatch;
   readonly #reads = new Map<RequestId, (index: LogIndex) => void>();
@@ -106,6 +116,11 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.messages = new PeerMessages();
     this.waits = new Waits(nowMs);
     this.catalogue = new ReplicatedCatalogue(consensus, (error) => this.onFatal(error));
+    this.resources = options.resources ?? new NodeResources(NO_BUDGETS, log, nowMs);
+    this.account = new GroupAccount(this.resources, settings.groupName);
+    if (options.resources !== undefined && settings.groupName === undefined) {
+      this.#quotas = new QuotaExchange(this.resources, consensus, this.messages);
+    }
     this.#handOvers = new HandOvers(consensus);
     this.#leaderless = new LeaderlessWatch(log, nowMs, () => this.status);
     this.#startedMs = nowMs();
@@ -176,6 +191,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     await this.service.close();
     this.#stopTicking();
     this.waits.close();
+    this.account.close();
   }
 
   /** Disconnects all clients at once, because the consensus is gone. */
@@ -183,6 +199,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.#stopTicking();
     this.waits.close();
     this.service.abandon();
+    this.account.close();
   }
 
   /** Calls `listener` after every change of role, term, leader or `isServing`. */
@@ -236,6 +253,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
       leaving: status === undefined ? [] : members.stillLeaving(status).map(memberConfigOf),
       appliedIndex: service.appliedIndex,
       load: service.load(),
+      resources: this.resources,
       uptimeMs: this.options.nowMs() - this.#startedMs,
       leadingSinceMs: this.#leadingSince?.wallMs,
       leaderUptimeMs: this.#elapsedMs(this.#leadingSince?.ms) ?? 0,
@@ -347,8 +365,18 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
 
   #tick(): void {
     this.service.tick?.();
+    this.#tickResources();
     this.#leaderless.tick();
     this.waits.check();
+  }
+
+  #tickResources(): void {
+    const { status } = this;
+    if (status === undefined) return;
+    this.account.tick(status.peers);
+    if (this.#quotas === undefined) return;
+    this.#quotas.tick(status);
+    this.resources.tick();
   }
 
   #elapsedMs(sinceMs: number | undefined): number | undefined {

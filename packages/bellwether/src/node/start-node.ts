@@ -18,6 +18,7 @@ import { probeListener } from './probes/probe-routes.ts';
 import type { ProtocolService } from './protocol-service.ts';
 import type { NodeExtension, Protocol } from './protocol.ts';
 import { type NodeFacts, Replica } from './replica.ts';
+import type { NodeResources } from './resources/node-resources.ts';
 import { SYSTEM } from './system.ts';
 
 export interface NodeOptions<S extends ProtocolService> {
@@ -28,6 +29,8 @@ export interface NodeOptions<S extends ProtocolService> {
   readonly consensusAs: 'process' | 'thread';
   /** For a caller that reports on the node while it starts. */
   readonly condition?: NodeCondition;
+  /** Default: no limits. */
+  readonly resources?: NodeResources | undefined;
   /** The node cannot continue. Its clients are disconnected when this returns. */
   readonly onFatal: (error: Error) => void;
 }
@@ -84,8 +87,11 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
   #schedule: BackupSchedule | undefined;
   #clientAddress: AddressInfo | undefined;
 
-  constructor(options: Required<NodeOptions<S>>, health: HttpListener | undefined) {
-    const { config, protocol, log, condition } = options;
+  constructor(
+    options: NodeOptions<S> & { readonly condition: NodeCondition },
+    health: HttpListener | undefined,
+  ) {
+    const { config, protocol, log, condition, resources } = options;
     const security =
       config.security &&
       new NodeSecurity(config.security, log, (keys) => this.#consensus.renewCertificates(keys));
@@ -104,7 +110,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     this.#security = security;
     this.#health = health;
     this.defaultGroup = new Replica(
-      { ...SYSTEM, consensus, settings: config, log, node, onFatal },
+      { ...SYSTEM, consensus, settings: config, log, node, resources, onFatal },
       createService,
     );
     this.groups = new NodeGroups({ ...shared, defaultGroup: this.defaultGroup, createService });

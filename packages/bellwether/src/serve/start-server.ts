@@ -1,10 +1,13 @@
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { EXIT_FATAL } from '../common/exit-codes.ts';
-import { createLogger } from '../common/log/logger.ts';
+import { createLogger, type Logger } from '../common/log/logger.ts';
 import { logFatalError } from '../node/log/zookeeper-lines.ts';
 import type { NodeCondition } from '../node/probes/node-condition.ts';
+import { processLimits, serverBudgets } from '../node/resources/budgets.ts';
+import { NodeResources } from '../node/resources/node-resources.ts';
 import { type RunningNode, startNode } from '../node/start-node.ts';
+import { mibText } from '../remote/reports/quota-view.ts';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
 import { zookeeperProtocol } from '../zookeeper/zookeeper-protocol.ts';
 import type { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
@@ -37,5 +40,27 @@ export function startServer(
     if (!isClusterError(error, 'CONSENSUS_FAILED')) process.exit(EXIT_FATAL);
     realTime.setTimeout(() => process.exit(EXIT_FATAL), EXIT_DELAY_MS);
   };
-  return startNode({ config, protocol, log, consensusAs: 'process', condition, onFatal });
+  const resources = resourcesOf(config, log);
+  return startNode({
+    config,
+    protocol,
+    log,
+    resources,
+    consensusAs: 'process',
+    condition,
+    onFatal,
+  });
+}
+
+function resourcesOf({ limits, security }: ServerConfig, log: Logger): NodeResources {
+  const given = processLimits();
+  const clients = security?.clients === undefined ? 'plaintext' : 'tls';
+  const budgets = serverBudgets(given, limits.memoryQuotaBytes, clients);
+  log.event('limits', 'resource limits', {
+    memory: mibText(given.memoryBytes),
+    memoryQuota: budgets.data < Infinity ? mibText(budgets.data) : 'off',
+    descriptors: given.descriptors < Infinity ? given.descriptors : undefined,
+    connectionsMax: Math.min(budgets.connections, budgets.descriptors, limits.connectionsMax),
+  });
+  return new NodeResources(budgets, log, () => realTime.nowMs());
 }

@@ -6,6 +6,7 @@ import { assert } from '../common/assert.ts';
 import type { Logger } from '../common/log/logger.ts';
 import { NODE_LIMITS } from '../node/limits.ts';
 import type { Replica } from '../node/replica.ts';
+import type { ClaimSlot } from '../node/resources/client-slots.ts';
 import { PEER_GROUPS_WORD } from '../remote/reports/group-report.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
@@ -94,11 +95,18 @@ export class ClientSide implements ConnectionEvents {
   }
 
   /** @param proved the identities from the client's certificate, if it has presented one */
-  onSocket(socket: ClientSocket, proved: readonly Identity[], reads: ReadGuarantee): void {
+  onSocket(
+    socket: ClientSocket,
+    proved: readonly Identity[],
+    reads: ReadGuarantee,
+    claimSlot?: ClaimSlot,
+  ): void {
     const { settings, connections, nowMs, wallMs } = this.#parts;
     const connection = new Connection(socket, {
       events: this,
       buffers: this.#buffers,
+      budget: this.#parts.replica.resources.buffers,
+      claimSlot,
       longReplies: this.#longReplies,
       stats: this.#stats,
       frameBytesMax: settings.limits.frameBytesMax,
@@ -121,6 +129,10 @@ export class ClientSide implements ConnectionEvents {
     if (connection.isOpen) return this.#intake.onRequest(connection, bytes, start, end);
     assert(connection.state === 'greeting', 'frames after the first one wait for the handshake');
     this.#stats.connectionRequests++;
+    if (connection.claimSlot?.() === false) {
+      this.#stats.connectionsRejected++;
+      return connection.destroy();
+    }
     const { handshake, connections, consensus } = this.#parts;
     handshake.onConnect(connection, consensus.nodeId, bytes, start, end);
     if (connection.isReadOnly && connection.isOpen) connections.onOpen(connection);
@@ -173,9 +185,12 @@ export class ClientSide implements ConnectionEvents {
 
   onOverflow(connection: Connection): void {
     this.#stats.connectionsDropped++;
-    const { remote: client, unsentBytes } = connection;
-    const text = 'client does not read its replies';
-    this.#parts.log.event('slowClient', text, { client, unsentBytes });
+    const { remote: client, unsentBytes, bufferedBytes } = connection;
+    const text =
+      2 * unsentBytes >= bufferedBytes
+        ? 'client does not read its replies'
+        : 'client holds too much memory in requests';
+    this.#parts.log.event('slowClient', text, { client, unsentBytes, bufferedBytes });
   }
 
   onEnding(connection: Connection): void {
@@ -240,8 +255,7 @@ export class ClientSide implements ConnectionEvents {
   #disconnectSlowest(): void {
     const { connections } = this.#parts;
     for (const connection of connections.slowest(SERVER_LIMITS.outputBytesOfAllMax)) {
-      this.onOverflow(connection);
-      connection.destroy();
+      connection.onOverflow();
     }
   }
 

@@ -8,6 +8,7 @@ import type { Connection } from './connections/connection.ts';
 import type { ServerStats } from './connections/server-stats.ts';
 import { type WaitingRequest, WaitKind } from './connections/waiting-request.ts';
 import { configurationOf } from './members/configuration-view.ts';
+import type { Admission } from './requests/admission.ts';
 import type { OwnEntries } from './requests/own-entries.ts';
 import type { ReplyOrder } from './requests/reply-order.ts';
 import { withoutStaleExpiry } from './sessions/expiry-command.ts';
@@ -17,6 +18,7 @@ import type { SessionManager } from './sessions/session-tracker.ts';
 /** Applies committed entries, and answers this node's clients that wait for them. */
 export class EntryApplier {
   readonly #coordinator: Coordinator;
+  readonly #admission: Admission;
   readonly #own: OwnEntries;
   readonly #order: ReplyOrder;
   readonly #handshake: SessionHandshake;
@@ -30,6 +32,7 @@ export class EntryApplier {
 
   constructor(options: {
     readonly coordinator: Coordinator;
+    readonly admission: Admission;
     readonly own: OwnEntries;
     readonly order: ReplyOrder;
     readonly handshake: SessionHandshake;
@@ -40,6 +43,7 @@ export class EntryApplier {
     readonly audit: AuditLog | undefined;
   }) {
     this.#coordinator = options.coordinator;
+    this.#admission = options.admission;
     this.#own = options.own;
     this.#order = options.order;
     this.#handshake = options.handshake;
@@ -65,12 +69,13 @@ export class EntryApplier {
     this.#sessionManager.onApplied(payload);
     this.#audit?.beforeApply(payload, this.#coordinator);
     const own = entry.isOwn ? this.#own.take(entry.sequence, this.#onLost) : undefined;
+    if (own !== undefined) this.#admission.settle(own);
     if (own !== undefined) this.#order.beforeApply(own);
     if (own?.connection !== undefined) {
       return this.#applyOwn(own, own.connection, entry, payload);
     }
     if (own !== undefined) this.#order.requests.release(own);
-    this.#coordinator.apply(entry.index, entry.timeMs, payload, 'none');
+    this.#admission.apply(entry.index, entry.timeMs, payload, 'none');
   }
 
   /** The entry may be one of several steps towards the same membership. */
@@ -91,7 +96,7 @@ export class EntryApplier {
   ): void {
     const { index, timeMs } = entry;
     this.#applying = connection;
-    const outcome = this.#coordinator.apply(index, timeMs, payload, 'outcome');
+    const outcome = this.#admission.apply(index, timeMs, payload, 'outcome');
     this.#applying = undefined;
     assert(outcome !== undefined, 'an outcome was requested');
     if (own.kind === WaitKind.write)
@@ -114,6 +119,7 @@ export class EntryApplier {
    * The entry was never applied here, so the outcome is unknown, and the client is disconnected.
    */
   #lose(request: WaitingRequest): void {
+    this.#admission.settle(request);
     request.connection?.destroy();
     this.#order.requests.release(request);
   }

@@ -68,6 +68,12 @@ export const SERVER_LIMITS = {
    * limit.
    */
   watchesMax: 14_000_000,
+  /** The reserve above the quotas of data and watches, which keeps locks working. */
+  reserveShare: 1 / 8,
+  reserveBytesMin: 2 * MIB,
+  /** A session may use it for ephemerals and watches of this size, while it has fewer than this. */
+  modestBytesMax: 4 * KIB,
+  modestCountMax: 256,
   /** Bytes proposed and not yet applied. Above this, reading from all clients pauses. */
   pendingProposalBytesMax: 16 * MIB,
   /** Reading resumes below this. */

@@ -53,6 +53,8 @@ export interface LimitsConfig {
   readonly outstandingMax: number;
   /** Watches of one session on this node; 0: unlimited. */
   readonly watchesPerSessionMax: number;
+  /** The memory for the trees of all groups; 0: unlimited. Default: a share of the node's memory. */
+  readonly memoryQuotaBytes?: number | undefined;
   /** Whether hard quotas reject requests through this node (ZooKeeper's enforceQuota). */
   readonly quotas: 'enforced' | 'reported';
   /** The interval at which the leader deletes empty containers and expired TTL znodes. */

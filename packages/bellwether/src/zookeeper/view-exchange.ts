@@ -1,6 +1,8 @@
 import { realTime } from '@bellwether/basics';
 import type { Logger } from '../common/log/logger.ts';
 import type { ViewExchange } from '../node/discovery/startup-ports.ts';
+import { processLimits, serverBudgets } from '../node/resources/budgets.ts';
+import { ClientSlots } from '../node/resources/client-slots.ts';
 import { askServer } from '../remote/server-answer.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
 import { ClientListener } from './connections/client-listener.ts';
@@ -29,6 +31,7 @@ export function viewExchange(settings: ServerConfig, log: Logger): ViewExchange 
       const listener = new ClientListener({
         options: { settings, log, tls: security?.clients },
         stats: new ServerStats(),
+        slots: new ClientSlots(serverBudgets(processLimits(), undefined, 'tls'), () => undefined),
         onConnection: (socket) => answerFirstWord(socket, answer),
       });
       const close = (): void => {

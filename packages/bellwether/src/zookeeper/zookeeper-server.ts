@@ -31,6 +31,7 @@ import { LockReleases } from './recipes/lock-releases.ts';
 import { Inspection } from './reports/inspection.ts';
 import { SessionClients } from './reports/session-clients.ts';
 import { unimportedData } from './reports/unimported-data.ts';
+import { Admission } from './requests/admission.ts';
 import { Answers } from './requests/answers.ts';
 import { OwnEntries } from './requests/own-entries.ts';
 import { QuotaWarnings } from './requests/quota-warnings.ts';
@@ -66,6 +67,7 @@ export class ZookeeperServer implements ProtocolService {
   readonly #connections = new ClientConnections();
   readonly #sessions = new LocalSessions();
   readonly #own = new OwnEntries();
+  readonly #admission: Admission;
   readonly #order: ReplyOrder;
   readonly #clients: ClientSide;
   readonly #applier: EntryApplier;
@@ -81,11 +83,12 @@ export class ZookeeperServer implements ProtocolService {
     const [connections, sessions, own] = [this.#connections, this.#sessions, this.#own];
     const coordinator = this.#coordinatorWith(new QuotaWarnings(log, nowMs));
     const readOnly = new ReadOnlyMode(settings.readOnly === 'served', replica);
-    const answers = new Answers(coordinator);
+    const admission = new Admission(coordinator, replica);
+    const answers = new Answers(coordinator, admission);
     const order = new ReplyOrder(coordinator, answers, stats, options);
     const parts = { options, replica, coordinator, stats, connections, sessions, own, order };
-    const intake = new RequestIntake({ ...parts, answers });
-    const handshake = new SessionHandshake({ ...parts, intake, readOnly });
+    const intake = new RequestIntake({ ...parts, answers, admission });
+    const handshake = new SessionHandshake({ ...parts, intake, readOnly, admission });
     const maintenance = new Maintenance(parts);
     const { sessions: sessionManager, contact } = maintenance;
     const inspection = new Inspection({ ...parts, sessionManager });
@@ -98,6 +101,7 @@ export class ZookeeperServer implements ProtocolService {
     this.lockReleases = new LockReleases(coordinator);
     this.backups = maintenance.backups;
     this.access = adminAccess(inspection, maintenance.backups, audit);
+    this.#admission = admission;
     this.#order = order;
     this.#readOnly = readOnly;
     this.#maintenance = maintenance;
@@ -107,7 +111,7 @@ export class ZookeeperServer implements ProtocolService {
       onDecided: (request) => order.onReconfigDecided(request),
     });
     order.beginReconfig = (request) => this.#reconfigurations.begin(request);
-    this.#applier = new EntryApplier({ ...parts, sessionManager, handshake, audit });
+    this.#applier = new EntryApplier({ ...parts, sessionManager, handshake, audit, admission });
     this.#clients = new ClientSide({
       ...options,
       ...parts,
@@ -120,7 +124,8 @@ export class ZookeeperServer implements ProtocolService {
     });
     this.#listener = new ClientListener({
       ...parts,
-      onConnection: (socket, proved, reads) => this.#clients.onSocket(socket, proved, reads),
+      slots: replica.resources.slots,
+      onConnection: (...client) => this.#clients.onSocket(...client),
     });
   }
 
@@ -192,6 +197,7 @@ export class ZookeeperServer implements ProtocolService {
   }
 
   tick(): void {
+    this.#admission.measure();
     this.#clients.tick();
     this.#maintenance.tick(this.#clients.dependants);
     // The pending bytes may have been reduced only after the last batch was applied.
@@ -204,6 +210,7 @@ export class ZookeeperServer implements ProtocolService {
     this.stats.beginTurn(nowMs());
     this.stats.rounds.begin(parts);
     while (batch.next()) this.#applier.apply(batch);
+    this.#admission.measure();
     this.#order.afterBatch();
     this.#clients.endTurn();
     this.stats.rounds.end(parts, batch, wallMs());
@@ -261,6 +268,7 @@ export class ZookeeperServer implements ProtocolService {
 
   onRestoreEnd(appliedIndex: LogIndex): void {
     this.coordinator.restoreEnd(appliedIndex);
+    this.#admission.measure();
     this.lockReleases.forgetAll();
   }
 

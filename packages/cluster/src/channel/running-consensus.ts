@@ -1,5 +1,6 @@
 import { foreignLeader } from '../driver/foreign-leader.ts';
 import { getHeapStatistics } from 'node:v8';
+import { isMainThread } from 'node:worker_threads';
 import { LoopDelay } from '@bellwether/basics';
 import type { LogStore } from '@bellwether/storage';
 import { systemClock } from '../clock.ts';
@@ -26,6 +27,7 @@ import { hasSharedLog, openSharedLog, type NodeLog } from './open-log.ts';
 import { QuietSnapshots } from './quiet-snapshots.ts';
 import { raftConfig } from './raft-config.ts';
 import { Ticker } from './ticker.ts';
+import { residentBytes } from './resident-bytes.ts';
 import { YoungCollector } from './young-collector.ts';
 
 /** The channel to the service, which runs on another thread or in another process. */
@@ -271,7 +273,12 @@ export class RunningConsensus {
 
   #status(): ToService {
     const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
-    const loop = { delayMs: this.#delay.ms.measured, heapBytes, heapBytesMax };
+    const loop = {
+      delayMs: this.#delay.ms.measured,
+      heapBytes,
+      heapBytesMax,
+      residentBytes: isMainThread ? residentBytes() : undefined,
+    };
     return { type: 'status', status: { ...this.#files.addTo(statusOf(this.#driver)), loop } };
   }
 

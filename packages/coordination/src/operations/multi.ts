@@ -78,7 +78,7 @@ function created(znode: Znode): MultiResult {
 }
 
 /** As in ZooKeeper: ok before the failed operation, and runtimeInconsistency after it. */
-function failedResults(count: number, failedAt: number, error: ErrorCode): MultiResult[] {
+export function failedResults(count: number, failedAt: number, error: ErrorCode): MultiResult[] {
   return Array.from({ length: count }, (_, i) => ({
     opCode: OpCode.error,
     error: i < failedAt ? ErrorCode.ok : i === failedAt ? error : ErrorCode.runtimeInconsistency,

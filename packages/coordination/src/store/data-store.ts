@@ -21,6 +21,12 @@ export class DataStore {
   readonly slab = new Slab();
   private readonly large: Uint8Array[] = [];
   private readonly freeNumbers: number[] = [];
+  /** Total length of the data that has its own array. */
+  largeBytes = 0;
+
+  get largeCount(): number {
+    return this.large.length - this.freeNumbers.length;
+  }
 
   /** A view of the data, not a copy. */
   at({ dataCode, dataSlot }: DataPlace): Uint8Array | null {
@@ -47,6 +53,7 @@ export class DataStore {
       place.dataSlot = this.freeNumbers.pop() ?? this.large.length;
       // Not slice(): on a subclass it may return a view, which is neither a copy nor aligned.
       this.large[place.dataSlot] = new Uint8Array(data);
+      this.largeBytes += data.length;
     }
   }
 
@@ -74,6 +81,7 @@ export class DataStore {
   free({ dataCode, dataSlot }: DataPlace): void {
     if (dataCode > 0) this.slab.free(dataSlot);
     if (dataCode !== LARGE) return;
+    this.largeBytes -= this.large[dataSlot]!.length;
     this.large[dataSlot] = NO_BYTES;
     this.freeNumbers.push(dataSlot);
   }

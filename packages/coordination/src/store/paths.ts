@@ -1,3 +1,4 @@
+import { stringCost } from '../memory-costs.ts';
 import { PATH_LENGTH_MASK, ROW_BYTES, RowWord, type ZnodeId } from './layout.ts';
 import type { PathKey } from './path-key.ts';
 import { copyBytes, offsetOf, type Page, type Slab } from './slab.ts';
@@ -14,6 +15,8 @@ const lengthIn = (page: Page, id: ZnodeId): number =>
 export class Paths {
   private readonly rows: Slab;
   private readonly strings = new Map<ZnodeId, string>();
+  /** The estimated memory of the paths that are strings. */
+  stringBytes = 0;
 
   constructor(rows: Slab) {
     this.rows = rows;
@@ -27,12 +30,17 @@ export class Paths {
     const row = offsetOf(id) >> 2;
     for (let i = 0; i << 2 < length; i++) words[row + RowWord.path + i] = key.words[i]!;
     words[row + RowWord.lengths] = length;
-    if (length === 0) this.strings.set(id, key.text!);
+    if (length > 0) return id;
+    this.strings.set(id, key.text!);
+    this.stringBytes += stringCost(key.text!);
     return id;
   }
 
   freeRow(id: ZnodeId): void {
-    if (this.strings.size > 0) this.strings.delete(id);
+    if (this.strings.size > 0 && this.strings.has(id)) {
+      this.stringBytes -= stringCost(this.strings.get(id)!);
+      this.strings.delete(id);
+    }
     this.rows.free(id);
   }
 

@@ -90,10 +90,13 @@ export class Slab {
   private readonly pages: (Page | undefined)[] = [undefined];
   private readonly freeNumbers: number[] = [];
   private readonly sizeClasses: (SizeClass | undefined)[] = [];
-
+  private liveBytes = 0;
   /** Total size of all pages. */
-  get bytes(): number {
-    return this.sizeClasses.reduce((sum, sizeClass) => sum + (sizeClass?.bytes ?? 0), 0);
+  bytes = 0;
+
+  /** A free slot counts half, so that every deletion makes room and fragmentation stays bounded. */
+  get chargedBytes(): number {
+    return (this.bytes + this.liveBytes) / 2;
   }
 
   pageOf(slot: Slot): Page {
@@ -110,6 +113,7 @@ export class Slab {
     });
     if (sizeClass.open.length === 0) this.addPage(sizeClass);
     const page = sizeClass.open[sizeClass.open.length - 1]!;
+    this.liveBytes += slotBytes;
     if (++page.live === page.capacity) sizeClass.open.pop();
     const { freed, fresh } = page;
     if (freed === NO_SLOT) {
@@ -126,10 +130,12 @@ export class Slab {
     const { sizeClass } = page;
     page.words[offsetOf(slot) >> 2] = page.freed;
     page.freed = slot;
+    this.liveBytes -= sizeClass.slotBytes;
     if (page.live-- === page.capacity) sizeClass.open.push(page);
     // Keep the last open page, or every lock acquisition would allocate a new one.
     if (page.live > 0 || sizeClass.open.length === 1) return;
     sizeClass.open.splice(sizeClass.open.lastIndexOf(page), 1);
+    this.bytes -= page.bytes.length;
     sizeClass.bytes -= page.bytes.length;
     this.pages[slot >> PLACE_BITS] = undefined;
     this.freeNumbers.push(slot >> PLACE_BITS);
@@ -156,6 +162,7 @@ export class Slab {
     const page = new Page(sizeClass, number << PLACE_BITS, Math.floor(bytes / sizeClass.slotBytes));
     this.pages[number] = page;
     sizeClass.open.push(page);
+    this.bytes += page.bytes.length;
     sizeClass.bytes += page.bytes.length;
   }
 }

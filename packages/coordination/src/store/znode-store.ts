@@ -1,6 +1,7 @@
 import type { OwnerWords } from '@bellwether/protocol';
 import { AclTable, type AclList } from '../acl-table.ts';
 import { assert } from '../assert.ts';
+import { COST } from '../memory-costs.ts';
 import { Znode } from '../znode.ts';
 import { ChildLists } from './child-lists.ts';
 import { DataStore } from './data-store.ts';
@@ -29,6 +30,16 @@ export class ZnodeStore {
 
   get size(): number {
     return this.index.size;
+  }
+
+  get offHeapBytes(): number {
+    const { rows, annexes, data } = this;
+    const slabs = rows.chargedBytes + annexes.chargedBytes + data.slab.chargedBytes;
+    return slabs + data.largeBytes + this.size * COST.indexCell;
+  }
+
+  get heapBytes(): number {
+    return this.acls.bytes + this.paths.stringBytes + this.data.largeCount * COST.array;
   }
 
   get(path: string): Znode | undefined {

@@ -13,6 +13,8 @@ import type { Logger } from '../../common/log/logger.ts';
 import { completeConfig } from '../../config/complete-config.ts';
 import { consensusOptionsOf } from '../../node/consensus-options.ts';
 import type { Replica } from '../../node/replica.ts';
+import { replicaBudgets } from '../../node/resources/budgets.ts';
+import { NodeResources } from '../../node/resources/node-resources.ts';
 import { SYSTEM } from '../../node/system.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { encodeExpiry } from '../../zookeeper/sessions/expiry-command.ts';
@@ -52,9 +54,12 @@ const ROUTINE_EVENTS: ReadonlySet<string> = new Set([
 
 /** Replaces advice that names a server's commands or settings. */
 const ADVICE: Readonly<Partial<Record<LogEvent, string>>> = {
+  diskFull: 'free up space in dataDir; after EMFILE, close files and sockets or raise ulimit -n',
   leaderOutOfReach: 'check the other replicas, and the network between them',
   slowFlush: 'give the process more CPU time, or put dataDir on a faster disk',
 };
+const QUOTA_ADVICE =
+  'delete map entries or queue items, give every replica more memory, or set memoryQuotaBytes';
 
 export interface EmbeddedServerOptions {
   readonly setup: NodeSetup;
@@ -89,10 +94,13 @@ export class EmbeddedServer {
       },
       (text, { event, peer }) => log.event(event, text, { peer }),
     );
+    const limits = platform.processLimits?.();
+    const budgets = limits && replicaBudgets(limits, settings.memoryQuotaBytes);
     this.replica = zookeeperReplica({
       ...SYSTEM,
       consensus: this.consensus,
       settings: config,
+      resources: budgets && new NodeResources(budgets, log, SYSTEM.nowMs),
       isOnlyServer: true,
       // A client that connects to the port may have any timeout.
       contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
@@ -181,8 +189,10 @@ function forReplica(log: Logger): Logger {
     event(event, message, fields) {
       // The first state of a cluster arrives the way a backup does.
       if (event === 'backupRestored' && fields?.['sessionsEnded'] === 0) return;
+      const isQuota = event === 'limitReached' && fields?.['resource'] === 'data';
+      const advice = isQuota ? QUOTA_ADVICE : (ADVICE[event] ?? fields?.['advice']);
       if (ROUTINE_EVENTS.has(event)) log.info(message, { ...fields, event });
-      else log.event(event, message, { ...fields, advice: ADVICE[event] ?? fields?.['advice'] });
+      else log.event(event, message, { ...fields, advice });
     },
   };
 }

@@ -6,6 +6,7 @@ import {
   type OnEvent,
   processNowMs,
 } from '@bellwether/cluster/internal';
+import { type ProcessLimits, processLimits } from '../../node/resources/budgets.ts';
 
 export type ReplicaNode = Pick<
   DiscoveredNode,
@@ -18,10 +19,13 @@ export interface Platform {
   createConsensus(options: ConsensusOptions, onEvent: OnEvent): ConsensusClient;
   /** The clock that the program's thread shares with the consensus. */
   readonly processNowMs: () => number;
+  /** Without it, the replica has no quotas. */
+  readonly processLimits?: () => ProcessLimits;
 }
 
 export const REAL_PLATFORM: Platform = {
   createNode: (options) => new DiscoveredNode(options),
   createConsensus: (options, onEvent) => new ConsensusClient(options, onEvent),
   processNowMs,
+  processLimits,
 };

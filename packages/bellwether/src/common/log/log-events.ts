@@ -82,6 +82,9 @@ const OWN_EVENTS = {
     repeats: 'any',
   },
   listening: STEP,
+  limitCleared: NOTE,
+  limitReached: { level: 'warn' },
+  limits: NOTE,
   loginFailed: {
     level: 'warn',
     advice: "compare the client's user and password with those of this node",

@@ -47,6 +47,7 @@ export const USED: readonly string[] = [
   'bellwether.history.ageMsMax',
   'bellwether.history.bytesMax',
   'bellwether.linearizablePort',
+  'bellwether.memoryQuotaBytes',
   'bellwether.placement',
   'bellwether.reads',
   'bellwether.removeDeadAfterMs',

@@ -31,6 +31,7 @@ export function readZooLimits(settings: ZooSettings): LimitsConfig {
     containerNeverUsedMsMax:
       settings.whole('znode.container.maxNeverUsedIntervalMs', 0, INT_MAX) ??
       LIMITS_DEFAULT.containerNeverUsedMsMax,
+    memoryQuotaBytes: settings.whole('bellwether.memoryQuotaBytes', 0, Number.MAX_SAFE_INTEGER),
     quotas: settings.switch('enforceQuota') === true ? 'enforced' : 'reported',
   };
 }

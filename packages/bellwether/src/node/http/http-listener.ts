@@ -5,7 +5,9 @@ import type { ListenConfig } from '../../common/addresses.ts';
 import { type Logger, onReportFailed } from '../../common/log/logger.ts';
 import { Refusal } from '../../common/refusal.ts';
 import type { TlsListener } from '../../tls/tls-listener.ts';
+import { descriptorLimit, HTTP_DESCRIPTOR_SHARE } from '../resources/budgets.ts';
 import { send, sendJson, TEXT } from './bodies.ts';
+import { HttpConnections } from './http-connections.ts';
 import { hasOtherOrigin, type HostRule, type NamedNode, refusalOfOrigin } from './origin-rule.ts';
 
 export interface Exchange {
@@ -54,7 +56,7 @@ export class HttpListener {
   readonly #http: Server;
   /** The listening socket: the HTTP server itself, unless TLS comes first. */
   readonly #port: Server | ReturnType<typeof createTcpServer>;
-  #connections = 0;
+  readonly #connections: HttpConnections;
 
   constructor(options: HttpOptions) {
     const { limits, tls } = options;
@@ -69,12 +71,10 @@ export class HttpListener {
       },
       (request, response) => void this.#serve({ request, response, ...targetOf(request) }),
     );
-    this.#http.on('connection', (socket) => {
-      this.#connections += 1;
-      socket.once('close', () => (this.#connections -= 1));
-    });
     this.#port = tls === undefined ? this.#http : this.#tlsPort(tls);
-    this.#port.maxConnections = limits.connectionsMax;
+    const descriptors = Math.ceil(descriptorLimit() * HTTP_DESCRIPTOR_SHARE);
+    this.#connections = new HttpConnections(Math.min(limits.connectionsMax, descriptors));
+    this.#port.on('connection', (socket: Socket) => this.#connections.add(socket));
   }
 
   /** Undefined unless it is listening. */
@@ -124,7 +124,8 @@ export class HttpListener {
   async #serve(exchange: Exchange): Promise<void> {
     const { request, response } = exchange;
     const { limits, routeOf } = this.#options;
-    if (this.#connections > (limits.connectionsKeptMax ?? Infinity)) {
+    this.#connections.onRequest(request.socket, response);
+    if (this.#connections.size > (limits.connectionsKeptMax ?? Infinity)) {
       response.setHeader('Connection', 'close');
     }
     let isLimited = false;

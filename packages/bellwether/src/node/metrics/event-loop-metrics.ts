@@ -1,5 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
-import type { ConsensusLoop } from '@bellwether/cluster/internal';
+import { type ConsensusLoop, residentBytes } from '@bellwether/cluster/internal';
 import { memoryLimits } from '../../common/memory-limits.ts';
 import type { NodeReport } from '../reports/node-report.ts';
 import { type Metric, type Sample, secondsOf } from './metric.ts';
@@ -22,13 +22,12 @@ const heap = (
   ],
 });
 
-/** No sample while the process has no free file descriptor, which Linux needs for this figure. */
-function residentMemory(): readonly Sample[] {
-  try {
-    return [{ labels: SERVICE, value: process.memoryUsage.rss() }];
-  } catch {
-    return [];
-  }
+function residentMemory({ status }: NodeReport): readonly Sample[] {
+  const [service, consensus] = [residentBytes(), status?.loop?.residentBytes];
+  return [
+    ...(service === undefined ? [] : [{ labels: SERVICE, value: service }]),
+    ...(consensus === undefined ? [] : [{ labels: CONSENSUS, value: consensus }]),
+  ];
 }
 
 /**
@@ -60,7 +59,7 @@ export const EVENT_LOOP_METRICS: readonly Metric[] = [
   {
     name: 'bellwether_memory_bytes',
     type: 'gauge',
-    help: 'resident memory of the process that has the tree',
+    help: 'resident memory of each process',
     samples: residentMemory,
   },
   {

@@ -8,6 +8,7 @@ import { CERTIFICATE_METRICS } from './certificate-metric.ts';
 import { EVENT_LOOP_METRICS } from './event-loop-metrics.ts';
 import { FAILOVER_METRICS } from './failover-metrics.ts';
 import { counter, gauge, type Metric, type Sample, samplesOf, secondsOf } from './metric.ts';
+import { QUOTA_METRICS } from './quota-metrics.ts';
 import { REPAIR_METRICS } from './repair-metrics.ts';
 
 const STALLS = ['disk', 'service', 'overload'] as const;
@@ -96,6 +97,7 @@ export const NODE_METRICS: readonly Metric[] = [
     samples: batches,
   },
   ...EVENT_LOOP_METRICS,
+  ...QUOTA_METRICS,
 ];
 
 function plaintextPeers({ status }: NodeReport): number | undefined {

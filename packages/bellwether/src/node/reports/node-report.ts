@@ -5,6 +5,7 @@ import { leaderIdAmong } from '../../common/server-id.ts';
 import type { AdminAddress, BackupStatus, ServerMode } from '../../remote/reports/node-view.ts';
 import type { MemberConfig, NodeConfig } from '../node-config.ts';
 import type { ClientLoad } from '../protocol-service.ts';
+import type { NodeResources } from '../resources/node-resources.ts';
 
 /**
  * The state of one replica at one moment. The view, the heartbeat, the metrics and the admin
@@ -27,6 +28,7 @@ export interface NodeReport {
   readonly leaving: readonly MemberConfig[];
   readonly appliedIndex: LogIndex;
   readonly load: ClientLoad;
+  readonly resources: Pick<NodeResources, 'report'>;
   readonly uptimeMs: number;
   /** When this node began to serve as the leader, in ms since 1970; undefined on a follower. */
   readonly leadingSinceMs: number | undefined;

@@ -1,9 +1,10 @@
 import { type DatedCertificate, daysLeft, overdueMs, realTime } from '@bellwether/basics';
 import type { HistoryStatus } from '@bellwether/cluster';
 import type { LinkStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
-import { stallOf } from '@bellwether/cluster/internal';
+import { residentBytes, stallOf } from '@bellwether/cluster/internal';
 import { type Membership, NO_NODE } from '@bellwether/raft';
 import { disksOf } from '../../common/disk-space.ts';
+import { memoryLimits } from '../../common/memory-limits.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { finiteOrNull, type ZoneLayout } from '../../remote/cluster-check/zone-layout.ts';
 import type {
@@ -53,6 +54,7 @@ export function viewOf(report: NodeReport): NodeView {
     ...(report.isCatchingUp && { isCatchingUp: true }),
     ...(backups && { backups }),
     ...dataFields(report),
+    ...resourceFields(report),
   };
 }
 
@@ -65,6 +67,17 @@ function dataFields({ status, groups, leaderlessMs }: NodeReport): Partial<NodeV
     ...(status?.repair && { repair: repairViewOf(status.repair) }),
     ...(groupRepairs.length > 0 && { groupRepairs }),
     ...(leaderlessMs !== undefined && { leaderlessMs: Math.round(leaderlessMs) }),
+  };
+}
+
+function resourceFields({ resources, status }: NodeReport): Partial<NodeView> {
+  const quotas = resources.report();
+  const ofConsensus = status?.loop?.residentBytes;
+  return {
+    ...(quotas.length > 0 && { quotas }),
+    ...(ofConsensus !== undefined && {
+      memory: { bytes: ofConsensus + (residentBytes() ?? 0), bytesMax: memoryLimits().memoryBytes },
+    }),
   };
 }
 

@@ -19,6 +19,7 @@ import {
 } from './node-health.ts';
 import { anyOf, LAG_ADVICE, type Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
+import { resourceProblems } from './resource-problems.ts';
 
 /**
  * @param groupOutages follow the faults of the data and of the default group, which may cause them
@@ -58,6 +59,7 @@ export function problemsOf(
       ...fullDisk(node),
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
+    ...views.flatMap(resourceProblems),
     ...links.map(linkProblem),
     ...(isServing ? [] : groupOutages),
     ...backupProblems(views),

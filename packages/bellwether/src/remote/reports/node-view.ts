@@ -5,6 +5,7 @@ import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
 import type { ZoneLayout } from '../cluster-check/zone-layout.ts';
 import type { GroupReport } from './group-report.ts';
+import type { QuotaView } from './quota-view.ts';
 
 /**
  * A node's state and its view of the cluster: the answer to the four-letter word and the admin
@@ -38,6 +39,10 @@ export interface NodeView {
   readonly stall: Stall | null;
   /** The data or the log file system, whichever has less free space; null when unknown. */
   readonly disk: DiskSpace | null;
+  /** The limits that all groups of the node share. Absent in older releases. */
+  readonly quotas?: readonly QuotaView[];
+  /** The resident memory of a server's two processes, and its limit. Absent in older releases. */
+  readonly memory?: { readonly bytes: number; readonly bytesMax: number };
   readonly admin: AdminAddress | null;
   /** Days until its first certificate expires; null without TLS, absent in older releases. */
   readonly certificateDaysLeft?: number | null;

@@ -1,3 +1,4 @@
+import { largest } from '../../node/resources/client-buffers.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { Connection } from './connection.ts';
 import { Hold } from './hold.ts';
@@ -99,17 +100,7 @@ export class ClientConnections {
    * `bytesMax`. Each connection has its own limit too, but that does not bound their number.
    */
   slowest(bytesMax: number): readonly Connection[] {
-    let bytes = 0;
-    for (const { unsentBytes } of this.#all) bytes += unsentBytes;
-    if (bytes <= bytesMax) return [];
-    const slowest: Connection[] = [];
-    const unsent = [...this.#all].map((one) => ({ one, bytes: one.unsentBytes }));
-    for (const each of unsent.sort((a, b) => b.bytes - a.bytes)) {
-      slowest.push(each.one);
-      bytes -= each.bytes;
-      if (bytes <= bytesMax) break;
-    }
-    return slowest;
+    return largest(this.#all, (connection) => connection.unsentBytes, bytesMax);
   }
 
   /** Stops reading from all clients. */

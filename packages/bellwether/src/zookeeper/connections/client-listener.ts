@@ -3,6 +3,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { Identity } from '@bellwether/protocol';
 import { type ListenConfig, plainAddress } from '../../common/addresses.ts';
 import { assert } from '../../common/assert.ts';
+import type { ClaimSlot, ClientSlots } from '../../node/resources/client-slots.ts';
 import { certifiedIdentities } from '../../tls/certified.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ReadGuarantee } from '../server-config.ts';
@@ -16,11 +17,13 @@ export interface ClientListenerParts {
   /** `tls` is present if the settings have TLS for clients. */
   readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'tls'>;
   readonly stats: ServerStats;
+  readonly slots?: ClientSlots | undefined;
   /** @param proved the identities from the client's certificate */
   readonly onConnection: (
     socket: ClientSocket,
     proved: readonly Identity[],
     reads: ReadGuarantee,
+    claimSlot?: ClaimSlot,
   ) => void;
 }
 
@@ -29,6 +32,7 @@ export class ClientListener {
   readonly #options: ClientListenerParts['options'];
   readonly #stats: ServerStats;
   readonly #onConnection: ClientListenerParts['onConnection'];
+  readonly #slots: ClientSlots | undefined;
   readonly #reads: ReadGuarantee;
   readonly #countByAddress = new Map<string, number>();
   readonly #servers: Server[] = [];
@@ -36,7 +40,8 @@ export class ClientListener {
   /** The TLS-only port, if there is one. */
   secureAddress: AddressInfo | undefined;
 
-  constructor({ options, stats, onConnection }: ClientListenerParts) {
+  constructor({ options, stats, slots, onConnection }: ClientListenerParts) {
+    this.#slots = slots;
     this.#options = options;
     this.#stats = stats;
     this.#reads = options.settings.reads ?? 'sequential';
@@ -90,12 +95,13 @@ export class ClientListener {
   ): Promise<AddressInfo> {
     const onSocket =
       takes === 'plain'
-        ? (socket: Socket): void => this.accept(socket, NONE, reads)
+        ? (socket: Socket): void => this.#acceptPlain(socket, reads)
         : (socket: Socket): void => this.#handshake(socket, takes, reads);
     const server = createServer({ noDelay: true }, onSocket);
     this.#servers.push(server);
     server.listen({ port, host: address, backlog: SERVER_LIMITS.listenBacklog });
     await once(server, 'listening');
+    this.#slots?.addPort(server);
     server.on('error', (error) =>
       this.#options.log.event('clientPortFailed', 'client port failed', { error }),
     );
@@ -109,26 +115,31 @@ export class ClientListener {
     );
   }
 
-  /** Accepts a plaintext connection, or an in-process one with known identities. */
-  accept(socket: ClientSocket, proved: readonly Identity[] = NONE, reads = this.#reads): void {
-    if (this.#admit(socket)) this.#onConnection(socket, proved, reads);
+  /** Accepts a connection that did not come through a port. */
+  accept(socket: ClientSocket, proved: readonly Identity[] = NONE): void {
+    if (this.#admit(socket)) this.#onConnection(socket, proved, this.#reads);
+  }
+
+  #acceptPlain(socket: Socket, reads: ReadGuarantee): void {
+    if (this.#admit(socket)) this.#onConnection(socket, NONE, reads, this.#slots?.add(socket));
   }
 
   /** The connection counts against the limits from before its handshake. */
   #handshake(socket: Socket, takes: 'tls' | 'both', reads: ReadGuarantee): void {
     const { tls } = this.#options;
     if (tls === undefined || !this.#admit(socket)) return;
+    const claimSlot = this.#slots?.add(socket);
     const decided = this.#countHandshake(socket);
     const address = plainAddress(socket.remoteAddress ?? 'unknown');
     tls.open(socket, takes, {
       onPlain: () => {
         decided();
-        this.#onConnection(socket, NONE, reads);
+        this.#onConnection(socket, NONE, reads, claimSlot);
         socket.resume();
       },
       onSecure: (secure, certificate) => {
         decided();
-        this.#onConnection(secure, this.#provedBy(certificate), reads);
+        this.#onConnection(secure, this.#provedBy(certificate), reads, claimSlot);
       },
       onRefused: (reason) => {
         this.#stats.handshakesFailed++;

@@ -11,6 +11,8 @@ import {
   writeReplyHeader,
   writeWatcherEvent,
 } from '@bellwether/protocol';
+import type { BufferHolder, ClientBuffers } from '../../node/resources/client-buffers.ts';
+import type { ClaimSlot } from '../../node/resources/client-slots.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import { ClientTraits } from './client-traits.ts';
 import type { ClientSocket } from './client-socket.ts';
@@ -37,7 +39,7 @@ export type ConnectionState = 'greeting' | 'handshake' | 'open' | 'ending' | 'cl
 const LENGTH_BYTES = 4;
 
 /** One client's socket: frames in, replies out, and the requests that wait in between. */
-export class Connection implements FrameSink, Watcher {
+export class Connection implements FrameSink, Watcher, BufferHolder {
   readonly socket: ClientSocket;
   /** `address:port` of the client. */
   readonly remote: string;
@@ -73,6 +75,9 @@ export class Connection implements FrameSink, Watcher {
   readonly traits = new ClientTraits();
   /** The client's connect request; undefined once it is answered. */
   greeting: ConnectRequest | undefined;
+  /** Undefined for a client in this process. */
+  readonly claimSlot: ClaimSlot | undefined;
+  readonly #budget: ClientBuffers;
   readonly #events: ConnectionEvents;
   readonly #outbox: Outbox;
   readonly #stats: ServerStats;
@@ -85,6 +90,8 @@ export class Connection implements FrameSink, Watcher {
     options: {
       readonly events: ConnectionEvents;
       readonly buffers: OutputBuffers;
+      readonly budget: ClientBuffers;
+      readonly claimSlot: ClaimSlot | undefined;
       readonly longReplies: LongReplies;
       readonly stats: ServerStats;
       readonly frameBytesMax: number;
@@ -102,6 +109,9 @@ export class Connection implements FrameSink, Watcher {
     this.establishedMs = options.wallMs;
     this.watchesMax = options.watchesMax;
     this.#frameBytesMax = options.frameBytesMax;
+    this.claimSlot = options.claimSlot;
+    this.#budget = options.budget;
+    this.#budget.add(this);
     this.#events = options.events;
     this.#stats = options.stats;
     this.#outbox = new Outbox({ ...options, socket, events: this.#outboxEvents() });
@@ -146,9 +156,33 @@ export class Connection implements FrameSink, Watcher {
     return this.#outbox.unsentBytes;
   }
 
-  /** The client is not reading its replies, so no more are built. */
+  /** Identities are kept both as text and encoded. */
+  get bufferedBytes(): number {
+    const identityBytes = 3 * this.credentials.authenticatedBytes;
+    return this.unsentBytes + this.#reader.bytes + this.waiting.bytes + identityBytes;
+  }
+
+  onOverflow(): void {
+    this.#events.onOverflow(this);
+    this.#budget.onClosing(this);
+    this.destroy();
+  }
+
+  onMemoryShort(): void {
+    if (this.isOpen) this.hold(Hold.memory);
+  }
+
+  onMemoryFreed(): void {
+    this.#answerOn(Hold.memory);
+  }
+
+  get isShortOfMemory(): boolean {
+    return (this.#holds & Hold.memory) !== 0;
+  }
+
+  /** Replies are not being read, so no more are built. */
   get isCongested(): boolean {
-    return (this.#holds & Hold.output) !== 0;
+    return (this.#holds & (Hold.output | Hold.memory)) !== 0;
   }
 
   /** It waits for the outcome of a reconfig. */
@@ -289,6 +323,7 @@ export class Connection implements FrameSink, Watcher {
     this.#stats.bytesReceived += chunk.length;
     this.#events.onTurnBegin(this);
     this.#reader.feed(chunk);
+    this.#budget.onBuffered(chunk.length);
     this.#events.onTurnEnd(this);
   }
 
@@ -303,17 +338,16 @@ export class Connection implements FrameSink, Watcher {
   #outboxEvents(): OutboxEvents {
     return {
       onFull: () => this.hold(Hold.output),
-      onTaken: () => this.#onTaken(),
-      onOverflow: () => {
-        this.#events.onOverflow(this);
-        this.destroy();
-      },
+      onTaken: () => this.#answerOn(Hold.output),
+      onOverflow: () => this.onOverflow(),
+      onBuffered: (bytes) => this.#budget.onBuffered(bytes),
     };
   }
 
-  #onTaken(): void {
-    if ((this.#holds & Hold.output) === 0) return;
-    this.#holds &= ~Hold.output;
+  /** Like `release`, for a reason that also holds replies back. */
+  #answerOn(reason: number): void {
+    if ((this.#holds & reason) === 0) return;
+    this.#holds &= ~reason;
     this.#events.onTurnBegin(this);
     this.#events.onDrained(this);
     this.#events.onTurnEnd(this);
@@ -325,6 +359,7 @@ export class Connection implements FrameSink, Watcher {
     this.state = 'closed';
     this.#outbox.drop();
     this.#events.onClosed(this);
+    this.#budget.onClosed(this);
   }
 
   #beginEnding(): boolean {

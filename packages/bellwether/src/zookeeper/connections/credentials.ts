@@ -25,6 +25,11 @@ export class Credentials {
     return this.#encoded;
   }
 
+  /** The size of `encoded`, or 0 while the address is the only identity. */
+  get authenticatedBytes(): number {
+    return this.#identities.length > 1 ? this.#encoded.length : 0;
+  }
+
   /** Handles an auth request. Returns false for an unknown scheme, or too many identities. */
   authenticate(scheme: string, auth: Uint8Array | null, digest: DigestScheme): boolean {
     // The address is already known; ZooKeeper accepts this scheme anyway.

@@ -47,6 +47,11 @@ export class FrameReader {
     this.#sink = sink;
   }
 
+  /** The input that it has received and not passed on. */
+  get bytes(): number {
+    return (this.#partial === undefined ? 0 : this.#partialLength) + (this.#held?.length ?? 0);
+  }
+
   /** Sets the limits for frames whose length has not been read yet. */
   allow(bytesMax: number, skippedBytesMax: number): void {
     assert(skippedBytesMax >= bytesMax, 'the skip limit is at least the frame limit');

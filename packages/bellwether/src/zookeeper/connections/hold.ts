@@ -14,8 +14,10 @@ export const Hold = {
   crowd: 32,
   /** It has a pending reconfig, whose outcome affects its next requests. */
   reconfig: 64,
+  /** The buffers of disconnected clients have yet to be freed. */
+  memory: 128,
 } as const;
 
 /** The reasons that the client cannot influence. */
 export const HELD_BY_SERVER =
-  Hold.handshake | Hold.outstanding | Hold.proposals | Hold.crowd | Hold.reconfig;
+  Hold.handshake | Hold.outstanding | Hold.proposals | Hold.crowd | Hold.reconfig | Hold.memory;

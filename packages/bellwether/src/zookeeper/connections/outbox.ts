@@ -17,6 +17,8 @@ export interface OutboxEvents {
   onTaken(): void;
   /** The unsent output exceeds its limit. */
   onOverflow(): void;
+  /** The unsent output has grown by up to `bytes`. */
+  onBuffered(bytes: number): void;
 }
 
 /**
@@ -109,6 +111,8 @@ export class Outbox implements PartSender {
     this.#send(output);
     if (unsentBytes > SERVER_LIMITS.outputBytesMax) this.#events.onOverflow();
     else if (this.#socket.writableLength > SERVER_LIMITS.outputPauseBytes) this.#events.onFull();
+    const grownBytes = this.#socket.writableLength - unsentBytes;
+    if (grownBytes > 0) this.#events.onBuffered(grownBytes);
   }
 
   /** Sends a reply in parts, after the output collected so far. */
@@ -116,7 +120,8 @@ export class Outbox implements PartSender {
     if (this.#long === undefined) {
       this.flush();
       this.#begin(reply);
-      return this.#events.onFull();
+      this.#events.onFull();
+      return this.#events.onBuffered(reply.heldBytes + SERVER_LIMITS.longReplyUnsentBytes);
     }
     if (this.#output !== undefined) this.#queued.push(this.#output);
     this.#forgetOutput();

@@ -1,4 +1,5 @@
 import type { Members } from '@bellwether/cluster';
+import type { Outcome } from '@bellwether/coordination';
 import type { ErrorCode } from '@bellwether/protocol';
 import type { LogIndex, RequestId } from '@bellwether/raft';
 import { assert } from '../../common/assert.ts';
@@ -23,6 +24,8 @@ export const WaitKind = {
 export type WaitKind = (typeof WaitKind)[keyof typeof WaitKind];
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
+/** The memory of one result of a multi. */
+const RESULT_BYTES = 48;
 
 /** An outstanding request. Records are pooled: the code that answers one releases it. */
 export class WaitingRequest {
@@ -31,6 +34,11 @@ export class WaitingRequest {
   opCode = 0;
   /** The result of `propose`, which identifies its entry. */
   sequence = 0;
+  /** The growth that a write was admitted with, and the part of it from the reserve. */
+  bookedBytes = 0;
+  reserveBytes = 0;
+  /** The answer to a write that was not admitted. */
+  refusal: Outcome | undefined = undefined;
   /** The id of its `readIndex` request, and the answer; 0 until then. */
   readRequestId: RequestId = 0;
   readIndex: LogIndex = 0;
@@ -79,6 +87,9 @@ export class WaitingRequestPool {
     request.next = undefined;
     request.frame = NO_BYTES;
     request.sequence = 0;
+    request.bookedBytes = 0;
+    request.reserveBytes = 0;
+    request.refusal = undefined;
     request.readRequestId = 0;
     request.readIndex = 0;
     request.readRound = 0;
@@ -94,6 +105,20 @@ export class WaitingQueue {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** The memory that the requests keep alive. Neighbours may share a chunk of input. */
+  get bytes(): number {
+    let bytes = 0;
+    let counted = NO_BYTES;
+    for (let request = this.#first; request !== undefined; request = request.next) {
+      const { frame, refusal } = request;
+      if (refusal?.kind === 'multi') bytes += refusal.results.length * RESULT_BYTES;
+      if (frame === NO_BYTES || frame === counted) continue;
+      bytes += frame.length;
+      counted = frame;
+    }
+    return bytes;
   }
 
   first(): WaitingRequest | undefined {

@@ -18,8 +18,8 @@ import {
 } from '@bellwether/protocol';
 import type { LogIndex } from '@bellwether/raft';
 import type { Connection } from '../connections/connection.ts';
-import { SERVER_LIMITS } from '../limits.ts';
 import { asClientsSee, configurationAfter } from '../members/configuration-view.ts';
+import type { Admission } from './admission.ts';
 import { writeHeaderReply } from './header-reply.ts';
 import type { ReadOperation } from './read-operation.ts';
 import { readOperation, serveRead } from './reads.ts';
@@ -27,13 +27,15 @@ import { readOperation, serveRead } from './reads.ts';
 /** Writes replies to connections. A malformed request gets an error reply, and never throws. */
 export class Answers {
   readonly #coordinator: Coordinator;
+  readonly #admission: Admission;
   readonly #reader = new JuteReader();
 
-  constructor(coordinator: Coordinator) {
+  constructor(coordinator: Coordinator, admission: Admission) {
+    this.#admission = admission;
     this.#coordinator = coordinator;
   }
 
-  /** The reply to a write whose entry is applied. */
+  /** The reply to a write that is applied or refused. */
   toWrite(
     connection: Connection,
     xid: number,
@@ -59,7 +61,10 @@ export class Answers {
   ): void {
     const operation = readOperation(opCode);
     if (operation === undefined) return this.#toUnknown(connection, xid);
-    if (asksForWatch(operation, bytes, end) && this.#watchesTooMuch(connection)) {
+    if (
+      asksForWatch(operation, bytes, end) &&
+      !this.#admission.admitsWatch(connection, end - start)
+    ) {
       return this.refusal(connection, xid, ErrorCode.quotaExceeded);
     }
     try {
@@ -147,17 +152,6 @@ export class Answers {
   #toUnknown(connection: Connection, xid: number): void {
     this.header(connection, xid, -1, ErrorCode.unimplemented);
     connection.end();
-  }
-
-  /**
-   * Checked before the request is parsed, so one more watch, or one setWatches, may exceed the
-   * limit.
-   */
-  #watchesTooMuch(connection: Connection): boolean {
-    const { watches } = this.#coordinator;
-    if (watches.watchCount >= SERVER_LIMITS.watchesMax) return true;
-    const { watchesMax } = connection;
-    return watchesMax > 0 && watches.countOf(connection) >= watchesMax;
   }
 
   #syncPath(bytes: Uint8Array, start: number, end: number): string | undefined {

@@ -1,4 +1,5 @@
 import { type Coordinator, lastZxid, type Outcome } from '@bellwether/coordination';
+import { OpCode } from '@bellwether/protocol';
 import type { LogIndex, RequestId } from '@bellwether/raft';
 import { assert } from '../../common/assert.ts';
 import type { Connection } from '../connections/connection.ts';
@@ -21,6 +22,10 @@ const READ_ON = Hold.handshake | Hold.outstanding | Hold.reconfig;
 /** It waits for a read index, which may still arrive after the connection has closed. */
 function isSync({ kind }: WaitingRequest): boolean {
   return kind === WaitKind.sync || kind === WaitKind.reconfig;
+}
+
+function mayPileUp({ unsentBytes }: Connection, { opCode }: WaitingRequest): boolean {
+  return unsentBytes > 0 || opCode === OpCode.multiRead;
 }
 
 /**
@@ -106,6 +111,14 @@ export class ReplyOrder {
     if (this.#outstanding > this.#outstandingMax) this.#holdForGlobalLimit(connection);
   }
 
+  /** Answers a write that is not proposed. Like a read, it waits for the requests before it. */
+  refuse(connection: Connection, write: WaitingRequest, refusal: Outcome): void {
+    write.kind = WaitKind.read;
+    write.refusal = refusal;
+    this.push(connection, write);
+    this.drain(connection);
+  }
+
   /**
    * Answers the connection's earlier requests before a write is applied. This ignores backpressure,
    * so the connection may be closed here.
@@ -117,6 +130,8 @@ export class ReplyOrder {
       const first = connection.waiting.first();
       assert(first !== undefined, 'the write waits in its connection’s queue');
       if (first === write) return;
+      if (connection.isShortOfMemory && mayPileUp(connection, first))
+        return connection.onOverflow();
       // An earlier sync or read needs no read index, because the leader has ordered this write
       // after it.
       this.#answer(connection, first);
@@ -262,7 +277,7 @@ export class ReplyOrder {
   }
 
   #answer(connection: Connection, request: WaitingRequest): void {
-    const { kind, xid, opCode, frame, start, end, arrivedMs } = request;
+    const { kind, xid, opCode, frame, start, end, arrivedMs, refusal } = request;
     assert(kind === WaitKind.read || isSync(request), 'a write is answered by its entry');
     this.finish(request);
     this.#stats.onAnswered(arrivedMs);
@@ -273,6 +288,7 @@ export class ReplyOrder {
       this.#answers.toReconfig(connection, xid, request.verdict, request.lastMembers);
       this.readOnAfterTurn(connection);
     } else if (kind === WaitKind.sync) this.#answers.toSync(connection, xid, frame, start, end);
+    else if (refusal !== undefined) this.#answers.toWrite(connection, xid, opCode, zxid, refusal);
     else {
       this.#answers.toRead(connection, xid, opCode, frame, start, end);
       this.#measureRead(connection, frame, start);

@@ -20,6 +20,7 @@ import type { ServerStats } from '../connections/server-stats.ts';
 import { type WaitingRequest, WaitKind } from '../connections/waiting-request.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
+import type { Admission } from './admission.ts';
 import type { Answers } from './answers.ts';
 import type { OwnEntries } from './own-entries.ts';
 import { isRefusedWhenReadOnly } from './read-only-rules.ts';
@@ -34,6 +35,7 @@ const NO_BODY = new Uint8Array(0);
  * Everything else is queued.
  */
 export class RequestIntake {
+  readonly #admission: Admission;
   readonly #answers: Answers;
   readonly #order: ReplyOrder;
   readonly #own: OwnEntries;
@@ -50,12 +52,14 @@ export class RequestIntake {
   readonly #consensus: Consensus;
 
   constructor(parts: {
+    readonly admission: Admission;
     readonly answers: Answers;
     readonly order: ReplyOrder;
     readonly own: OwnEntries;
     readonly stats: ServerStats;
     readonly options: Pick<ZookeeperServerOptions, 'consensus' | 'settings' | 'log' | 'audit'>;
   }) {
+    this.#admission = parts.admission;
     this.#answers = parts.answers;
     this.#order = parts.order;
     this.#own = parts.own;
@@ -155,7 +159,10 @@ export class RequestIntake {
     const { nodeId } = this.#consensus;
     const { encoded } = credentials;
     encodeRequestCommand(command, sessionId, nodeId, opCode, encoded, body, this.#quotaRule);
-    this.propose(connection, request, command);
+    const refusal = this.#admission.admitWrite(connection, request, command);
+    if (refusal === undefined) return this.propose(connection, request, command);
+    this.#audit?.onRequest(connection, command.view(), opCode, refusal);
+    this.#order.refuse(connection, request, refusal);
   }
 
   #onCloseSession(connection: Connection, xid: number): void {

@@ -24,6 +24,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import type { Connection } from '../connections/connection.ts';
 import { Hold } from '../connections/hold.ts';
 import { type WaitingRequest, WaitKind } from '../connections/waiting-request.ts';
+import type { Admission } from '../requests/admission.ts';
 import type { ReplyOrder } from '../requests/reply-order.ts';
 import type { RequestIntake } from '../requests/request-intake.ts';
 import type { SessionConfig } from '../server-config.ts';
@@ -44,6 +45,7 @@ type Opened = Pick<ConnectResponse, 'sessionId' | 'wideSessionId' | 'timeoutMs' 
  * node's state is then at least as new as anything that the client has seen on any node.
  */
 export class SessionHandshake {
+  readonly #admission: Admission;
   readonly #intake: RequestIntake;
   readonly #order: ReplyOrder;
   readonly #sessions: LocalSessions;
@@ -58,6 +60,7 @@ export class SessionHandshake {
 
   constructor(parts: {
     readonly options: Pick<ZookeeperServerOptions, 'settings' | 'randomBytes' | 'log'>;
+    readonly admission: Admission;
     readonly intake: RequestIntake;
     readonly order: ReplyOrder;
     readonly sessions: LocalSessions;
@@ -67,6 +70,7 @@ export class SessionHandshake {
     this.#timeouts = parts.options.settings.session;
     this.#randomBytes = parts.options.randomBytes;
     this.#log = parts.options.log;
+    this.#admission = parts.admission;
     this.#intake = parts.intake;
     this.#order = parts.order;
     this.#sessions = parts.sessions;
@@ -169,6 +173,7 @@ export class SessionHandshake {
   }
 
   #create(connection: Connection, nodeId: NodeId, greeting: ConnectRequest): void {
+    if (!this.#admission.admitsSession(connection)) return connection.destroy();
     const command = this.#intake.command();
     const password = this.#randomBytes(PASSWORD_BYTES);
     encodeCreateSession(command, password, this.#timeoutMs(greeting), nodeId);

@@ -5,6 +5,8 @@ import { type AdminPages, AdminServer } from '../../../src/node/admin/admin-serv
 import { MetricsServer } from '../../../src/node/metrics/metrics-server.ts';
 import type { AdminConfig, MetricsConfig } from '../../../src/node/node-config.ts';
 import type { Replica } from '../../../src/node/replica.ts';
+import { type Budgets, NO_BUDGETS } from '../../../src/node/resources/budgets.ts';
+import { NodeResources } from '../../../src/node/resources/node-resources.ts';
 import { NodeSecurity } from '../../../src/tls/node-security.ts';
 import { zookeeperCommands } from '../../../src/zookeeper/admin/admin-commands.ts';
 import { AuditLog } from '../../../src/zookeeper/audit/audit-log.ts';
@@ -17,7 +19,7 @@ import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
 /** The settings that a test may override. */
-export type TestSettings = Partial<GivenConfig>;
+export type TestSettings = Partial<GivenConfig> & { readonly budgets?: Partial<Budgets> };
 
 function configOf(given: TestSettings): ServerConfig {
   return completeConfig({
@@ -61,7 +63,7 @@ export class TestServer {
   #admin: AdminServer<ZookeeperServer> | undefined;
   #tick: () => void = () => undefined;
 
-  private constructor(settings: TestSettings) {
+  private constructor({ budgets, ...settings }: TestSettings) {
     const sink: LogSink = { write: (line) => this.lines.push(line), nowMs: () => 0 };
     const config = configOf(settings);
     const log = createLogger({ level: 'debug', format: 'text' }, 'server', sink);
@@ -73,6 +75,7 @@ export class TestServer {
       consensus: this.consensus,
       settings: config,
       log,
+      resources: budgets && new NodeResources({ ...NO_BUDGETS, ...budgets }, log, () => this.nowMs),
       audit: this.audit,
       tls: this.security?.clients,
       node: {

@@ -1,0 +1,39 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { joinCluster } from '../../src/app/index.ts';
+
+it('refuses more data at the quota, while everything else goes on', async () => {
+  const app = await joinCluster({ memoryQuotaBytes: 2 ** 20, log: false, closeOnSignals: false });
+  onTestFinished(() => app.close());
+  const errors: unknown[] = [];
+  app.on('error', (error) => errors.push(error));
+  const map = app.map<string>('cache');
+  const queue = app.queue<string>('mail');
+  await queue.put('first');
+  for (const length of [100_000, 5_000, 1]) {
+    const fill = async (): Promise<void> => {
+      for (let i = 0; i < 1_000; i++) await map.set(`${length}-${i}`, 'x'.repeat(length));
+    };
+    await expect(fill()).rejects.toMatchObject({ code: 'quotaExceeded' });
+  }
+  await expect(queue.put('x'.repeat(1_000))).rejects.toMatchObject({ code: 'quotaExceeded' });
+
+  await new Promise<void>((resolve) => {
+    app.singleton('worker', ({ signal }) => {
+      resolve();
+      return new Promise<void>((stop) => signal.addEventListener('abort', () => stop()));
+    });
+  });
+  await new Promise<void>((resolve) => void app.cron('report', '* * * * * *', () => resolve()));
+  expect(await app.lock('invoice').use(() => 'held')).toBe('held');
+  expect(await app.counter('visits').add(1)).toBe(1);
+  expect(await queue.use(({ value }) => value)).toBe('first');
+  await map.set('100000-0', 'y'.repeat(100_000));
+
+  await map.delete('100000-1');
+  await map.set('new', 'x'.repeat(10_000));
+  expect(errors).toEqual([]);
+}, 30_000);
+
+it('rejects a quota that is not a number of bytes', async () => {
+  await expect(joinCluster({ memoryQuotaBytes: -1 })).rejects.toThrow(/memoryQuotaBytes: must be/);
+});
