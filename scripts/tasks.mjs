@@ -102,6 +102,11 @@ const GROUPS = {
       [BUILD, SQLITE_DRIVER],
       'chaos/dist/bank/run.js',
     ),
+    runaway: task(
+      'runaway clients against servers with capped memory (Linux, root)',
+      [BUILD],
+      'chaos/dist/runaway/run.js',
+    ),
     soak: task(
       "the client's recipes while processes are killed and frozen",
       [BUILD, testTools('client')],

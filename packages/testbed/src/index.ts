@@ -21,6 +21,7 @@ export {
   MACHINE_SETUPS,
   type MachineSetup,
 } from './machine.ts';
+export { MemoryCap, whyNoMemoryCaps } from './memory-cap.ts';
 export { NameServer } from './name-server.ts';
 export { Network, type Heal, type Slowness } from './network.ts';
 export { NodeFaults, type NodeFault } from './node-faults.ts';
