@@ -1,9 +1,15 @@
-import { isFileDamage, StorageError, type StorageErrorCode } from './errors.ts';
+import {
+  isFileDamage,
+  isMissing,
+  newLogError,
+  StorageError,
+  type StorageErrorCode,
+} from './errors.ts';
 import { SEGMENT_BYTES_MIN } from './limits.ts';
 import { LogStore, type LogStoreOptions } from './log-store.ts';
 import type { Log } from './log.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
-import { completeMove, isBeingMoved, setAside, type AsidePlace } from './set-aside.ts';
+import { completeMove, filesOfLog, isBeingMoved, setAside, type AsidePlace } from './set-aside.ts';
 
 const LOSSES: readonly StorageErrorCode[] = ['missingSegment', 'missingEntries'];
 
@@ -41,9 +47,10 @@ export function openLogForRepair(
 ): OpenedLog<LogStore> {
   const { fileSystem, directory } = options;
   const place: AsidePlace = { ...options, folder: '' };
+  const open = (): LogStore => openOrLeaveEmpty(place, () => LogStore.open(options));
   if (isBeingMoved(place)) whileLocked(place, () => completeMove(place));
   try {
-    return { log: LogStore.open(options) };
+    return { log: open() };
   } catch (error) {
     if (!mayRepair || !isDamage(error)) throw error;
     let unlock: (() => void) | undefined = fileSystem.lock(directory);
@@ -55,9 +62,34 @@ export function openLogForRepair(
     const replace = (nowMs: number): Replacement<LogStore> => {
       aside ??= setAside(place, nowMs);
       release();
-      return { aside, log: LogStore.open(options) };
+      return { aside, log: open() };
     };
     return deferredLog(error, replace, release);
+  }
+}
+
+/**
+ * A new log that is damaged at once has nothing to repair or keep. It is removed, and reported as
+ * `ioFailed`: otherwise each start would add a folder to `damaged/`.
+ */
+export function openOrLeaveEmpty<Opened>(place: AsidePlace, open: () => Opened): Opened {
+  const isNew = isEmpty(place);
+  try {
+    return open();
+  } catch (error) {
+    if (!isNew || !isDamage(error)) throw error;
+    whileLocked(place, () => filesOfLog(place).forEach((path) => place.fileSystem.remove(path)));
+    throw newLogError(error);
+  }
+}
+
+function isEmpty(place: AsidePlace): boolean {
+  try {
+    return filesOfLog(place).length === 0;
+  } catch (error) {
+    // A file is in the way, which opening the log reports better.
+    if (isMissing(error)) return false;
+    throw error;
   }
 }
 

@@ -256,6 +256,12 @@ export function ioFailedError(file: string, doing: string, cause: unknown): Stor
   );
 }
 
+export function newLogError(cause: StorageError): StorageError {
+  const { file } = cause;
+  const message = `the new file ${file} cannot be read back. Fix the disk, then restart the node.`;
+  return new StorageError('ioFailed', file, 0, message, cause);
+}
+
 export function filesLostError(file: string): StorageError {
   const message = `${file} cannot be written yet: files of this node were deleted or moved.`;
   return new StorageError('filesLost', file, 0, message);

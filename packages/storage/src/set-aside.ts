@@ -94,11 +94,28 @@ export function isBeingMoved({ fileSystem, directory, folder }: AsidePlace): boo
   }
 }
 
+function foldersOf({ fileSystem, directory, folder }: AsidePlace): string[] {
+  if (folder === '') return [folder];
+  const groups = fileSystem.list(directory + folder).filter((name) => GROUP_FOLDER.test(name));
+  return [folder, ...groups.map((name) => `${folder}/${name}`)];
+}
+
+/** The paths of the files that `setAside` would take away. */
+export function filesOfLog(place: AsidePlace): string[] {
+  const { fileSystem, directory, logDirectory = directory } = place;
+  const filesIn = (path: string): string[] =>
+    fileSystem
+      .list(path)
+      .filter((name) => isData(name) || ELSEWHERE_NAMES.includes(name))
+      .map((name) => `${path}/${name}`);
+  const roots = [...new Set([directory, logDirectory])];
+  return roots.flatMap((root) => foldersOf(place).flatMap((part) => filesIn(root + part)));
+}
+
 function move(place: AsidePlace, stamp: string): string {
   const { fileSystem, directory, logDirectory = directory, folder } = place;
   const asideOf = (root: string): string => `${root}/${DAMAGED_FOLDER}/${stamp}`;
-  const groups = fileSystem.list(directory + folder).filter((name) => GROUP_FOLDER.test(name));
-  const folders = [folder, ...(folder === '' ? [] : groups.map((name) => `${folder}/${name}`))];
+  const folders = foldersOf(place);
   for (const root of new Set([directory, logDirectory])) {
     for (const part of folders) moveFiles(fileSystem, root + part, asideOf(root) + part);
   }

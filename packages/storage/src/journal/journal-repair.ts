@@ -1,4 +1,4 @@
-import { isDamage, whileLocked } from '../deferred-log.ts';
+import { isDamage, openOrLeaveEmpty, whileLocked } from '../deferred-log.ts';
 import type { StorageError } from '../errors.ts';
 import { completeMove, isBeingMoved, placeOfGroups, setAside } from '../set-aside.ts';
 import { SharedLog, type SharedLogOptions } from './shared-log.ts';
@@ -16,12 +16,13 @@ export interface JournalRepair {
  */
 export function openJournalForRepair(options: SharedLogOptions, repair: JournalRepair): SharedLog {
   const place = placeOfGroups(options);
+  const open = (): SharedLog => openOrLeaveEmpty(place, () => new SharedLog(options));
   if (isBeingMoved(place)) whileLocked(place, () => completeMove(place));
   try {
-    return new SharedLog(options);
+    return open();
   } catch (error) {
     if (!repair.mayRepair || !isDamage(error)) throw error;
     whileLocked(place, () => repair.onSetAside(error, setAside(place, repair.nowMs)));
-    return new SharedLog(options);
+    return open();
   }
 }

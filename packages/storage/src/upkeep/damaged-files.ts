@@ -35,12 +35,14 @@ export class DamagedFiles {
 
   /**
    * Keeps a file as a hard link, which takes neither time nor space, and works for a file that
-   * cannot be read.
+   * cannot be read. A file that an earlier start has kept gets no second folder.
    *
    * @returns the folder
    */
   keepFile(path: string, note: string): string {
     const root = this.#roots.find((each) => path.startsWith(`${each}/`)) ?? dirname(path);
+    const earlier = this.#folderWith(root, path);
+    if (earlier !== undefined) return earlier;
     const folder = this.#newFolder(root, note);
     const kept = folder + path.slice(root.length);
     this.#options.fileSystem.makeDirectory(dirname(kept));
@@ -68,6 +70,16 @@ export class DamagedFiles {
   /** Removes the oldest folders beyond the limits, never the newest. Does not reject. */
   async prune(): Promise<void> {
     for (const root of this.#roots) await pruneIn(`${root}/${DAMAGED_FOLDER}`).catch(() => {});
+  }
+
+  #folderWith(root: string, path: string): string | undefined {
+    const { fileSystem } = this.#options;
+    const id = fileSystem.identify(path);
+    if (id === undefined) throw new Error('it no longer exists');
+    return fileSystem
+      .list(`${root}/${DAMAGED_FOLDER}`)
+      .map((name) => `${root}/${DAMAGED_FOLDER}/${name}`)
+      .find((folder) => fileSystem.identify(folder + path.slice(root.length)) === id);
   }
 
   #newFolder(root: string, note: string): string {
