@@ -24,6 +24,8 @@ export const GROUP_LIMITS = {
   namesShownMax: 10,
   /** A completed bootstrap or move is proposed to the catalogue again after this many reports. */
   recordRetryStatuses: 8,
+  /** A node that lacks a group's copy stays unready for this long while the group has no leader. */
+  leaderlessCopyMsMax: 10_000,
   /** Interval between checks whether the shared log can be compacted. */
   compactionTicks: 20,
   /** Groups that report their status in one tick. */
@@ -34,6 +36,8 @@ export const GROUP_LIMITS = {
   balanceTurnTicks: 20,
   /** All nodes must have been healthy for this many turns before a leader is moved. */
   steadyTurns: 5,
+  /** A peer that fails again within this time has not recovered in between. */
+  sameFailureMsMax: 1_000,
   movesPerTurnMax: 32,
   /** Writes per second that weigh as much as leading one more group. */
   writesPerLoad: 100,

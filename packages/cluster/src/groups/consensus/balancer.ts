@@ -1,6 +1,7 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { isFit } from '../../detection/stall.ts';
 import { GROUP_LIMITS } from '../limits.ts';
+import { FlappingPeers } from './flapping-peers.ts';
 import type { HostedGroup } from './hosted-group.ts';
 import { planMoves, type Movable } from './plan-moves.ts';
 import type { SharedParts } from './shared-parts.ts';
@@ -17,18 +18,29 @@ interface Rate {
  * Balances leaders across nodes. A group weighs 1, plus more for its writes, and a node's load is
  * the weight of the groups that it leads. Nodes take turns by the cluster clock, so that two do not
  * fill the same gap. Nothing moves while any node is down or unhealthy, and nothing moves to a
- * node that would lead badly.
+ * node that would lead badly or keeps failing.
  */
 export class Balancer {
   /** This node's load at the last turn. */
   load = 0;
   readonly #node: SharedParts;
   readonly #rates = new WeakMap<HostedGroup, Rate>();
+  readonly #flapping = new FlappingPeers();
   #steadyTurns = 0;
 
   constructor(node: SharedParts) {
     this.#node = node;
   }
+
+  /** Called on every tick, with the cluster's voters. */
+  watch(voters: readonly NodeId[]): void {
+    this.#flapping.observe(voters, this.#isUp, this.#node.health.nowMs);
+  }
+
+  readonly #isUp = (id: NodeId): boolean => {
+    const peer = this.#node.peers.get(id);
+    return peer !== undefined && peer.fault === undefined;
+  };
 
   /** Called once per turn. Also tracks the rates of followers, which may become leaders. */
   weigh(groups: Iterable<HostedGroup>): void {
@@ -64,7 +76,9 @@ export class Balancer {
     const turn = Math.floor(health.timeMs / this.#turnMs) % (2 * voters.length);
     if (voters[turn / 2] !== id) return;
     const loads = new Map<NodeId, number>();
-    for (const peer of peers.values()) if (peer.beat) loads.set(peer.id, peer.beat.load);
+    for (const { id: peer, beat } of peers.values()) {
+      if (beat && !this.#flapping.isAvoided(peer, health.nowMs)) loads.set(peer, beat.load);
+    }
     for (const { group, to } of planMoves(this.load, loads, this.#movable(groups))) {
       group.driver.handOverTo(to, 'balancing');
     }

@@ -187,6 +187,7 @@ export class GroupHost implements SharedParts {
     if (this.groups.size === 0) return;
     const isUrgent = this.deafness.update(this.#unheardMs());
     this.#judge();
+    this.#balancer.watch(this.#options.defaultGroup.core.membership.voters);
     for (const group of this.awake) group.poll();
     if (this.#ticks % GROUP_LIMITS.balanceTurnTicks < due) this.#balance();
     if (!isUrgent && this.#ticks % this.timing.heartbeatTicks >= due) return;
