@@ -263,6 +263,8 @@ export interface NodeStatus {
   readonly history?: HistoryStatus | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
+  /** For a named group: true until this node has its data, and its vote if it is to have one. */
+  readonly lacksCopy?: boolean;
   /** Repairs started since the node started. */
   readonly repairs?: RepairCounts;
   /** Covers the files of all groups. Absent from the status of a named group. */

@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { Client } from '@bellwether/client';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
@@ -82,6 +83,23 @@ describe.skipIf(SERVER === 'zookeeper')('groups on chosen nodes', { timeout: 120
       await expect.poll(() => probe(id, `/ready?group=${GROUP}`), PATIENTLY).toMatch(/^200/);
     }
     expect(await probe(3, '/heartbeat?group=solo')).toContain('"ready":true,"role":"leader"');
+  });
+
+  it('keep a node with a new disk unready until it has copied them', async () => {
+    showLogs();
+    await node(1).stop();
+    rmSync(node(1).dataDirectory, { recursive: true });
+    node(1).start();
+    const answers: string[] = [];
+    while (answers.at(-1)?.startsWith('200') !== true) {
+      answers.push(await probe(1, '/ready').catch(String));
+    }
+    const copied = new RegExp(`^(?=.*event=repairDone).*${GROUP}`, 'm');
+    expect(answers).toContain(
+      `503 no: the node is rebuilding: it does not have its copy of group ${GROUP} yet`,
+    );
+    await expect.poll(() => node(1).output, PATIENTLY).toMatch(copied);
+    await untilHealthy();
   });
 
   it('are listed with the port of each node, which zoo.cfg does not name', async () => {

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { findFreePorts } from '@bellwether/testbed';
@@ -80,6 +80,18 @@ describe.skipIf(SERVER === 'zookeeper')(
       await expect
         .poll(() => metricsOf(node), PATIENTLY)
         .toMatch(/^bellwether_repairs_total\{cause="damage"\} [1-9]/m);
+    });
+
+    it('writes back the directories of all nodes, which then survive a kill', async () => {
+      for (const { dataDirectory } of cluster.nodes) {
+        rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 9 });
+      }
+      for (const node of cluster.nodes) {
+        await expect.poll(() => node.output, PATIENTLY).toContain('event=filesWrittenBack');
+      }
+      await Promise.all(cluster.nodes.map((node) => node.kill()));
+      for (const node of cluster.nodes) node.start();
+      for (const node of cluster.nodes) await expectWell(node);
     });
 
     it.each([

@@ -40,6 +40,8 @@ export interface NodeSetup {
 export interface RunningNode extends ManagedNode {
   /** Sets the listener that is called after each new `status`. */
   watchStatus(listener: () => void): void;
+  /** Why the node does not have all of its data yet; undefined if it does. */
+  missingCopy(): string | undefined;
 }
 
 export interface DiscoveredNodeOptions extends Pick<
@@ -74,6 +76,7 @@ export class DiscoveredNode {
   readonly #waits = new Set<() => void>();
   readonly #directories: ReplicaDirectories | undefined;
   #formation: Formation | undefined;
+  #node: RunningNode | undefined;
   /** A new replica has none until it has chosen its cluster. */
   #directory: ReplicaDirectory | undefined;
   #adoptionTimer: NodeJS.Timeout | undefined;
@@ -111,7 +114,8 @@ export class DiscoveredNode {
   /** Why this replica is not ready to serve; undefined if it is. */
   get problem(): string | undefined {
     if (this.#failure !== undefined) return this.#failure.message;
-    return this.#formation === undefined ? 'this replica is starting' : this.#formation.problem;
+    if (this.#formation === undefined) return 'this replica is starting';
+    return this.#formation.problem ?? this.#node?.missingCopy();
   }
 
   /**
@@ -319,6 +323,7 @@ export class DiscoveredNode {
     const dataDir = await this.#store(plan, address.port);
     const clusterId = `${name}.${cluster.id}`;
     const node = await startNode({ id, clusterId, peers, start, dataDir });
+    this.#node = node;
     if (this.#discovery === undefined) this.#checkIsOnlyVoter(node);
     const watch =
       dataDir === undefined ? undefined : new DirectoryWatch(this.#options.dataDir!, dataDir);

@@ -4,6 +4,7 @@ import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import { isClusterId } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
+import { missingCopyOf } from '../repair/missing-copy.ts';
 import { isDurable } from '../state-machine.ts';
 import { checkFixedDirectory, type DataOwner } from './data-ownership.ts';
 import { DiscoveredNode, type RunningNode } from './discovered-node.ts';
@@ -13,7 +14,6 @@ import {
   replicaTlsOf,
   type DiscoveryOptions,
 } from './discovery-options.ts';
-import type { ManagedNode } from './environment.ts';
 
 /** The options that discovery decides itself. */
 const DECIDED = [
@@ -52,7 +52,9 @@ export function usesDiscovery<Options>(given: unknown): given is WithDiscovery<O
 /** More elections than another cluster can have had in the seconds since it was last heard. */
 const UNSEEN_TERMS = 100;
 
-interface NodeHooks extends Partial<Pick<ManagedNode, 'votesElsewhere' | 'tokens'>> {
+interface NodeHooks extends Partial<
+  Pick<RunningNode, 'votesElsewhere' | 'tokens' | 'missingCopy'>
+> {
   readonly promotionChecks?: number;
   readonly onStatus?: () => void;
 }
@@ -71,6 +73,7 @@ export function managedNodeOf(
       raiseAbove: (term) => consensus.skipTerms(term),
     },
     promotionMs: promotionChecks * LIMITS.membershipCheckMsMax,
+    missingCopy: () => missingCopyOf(consensus.status),
     ...hooks,
     watchStatus(listener) {
       consensus.onStatus = () => {

@@ -30,6 +30,7 @@ import {
 import { participants, type Member } from '../membership/members.ts';
 import { checkOptions } from '../options-check.ts';
 import type { ClusterOptions } from '../options.ts';
+import { missingCopyOf } from '../repair/missing-copy.ts';
 import type { NodeStatus } from '../service.ts';
 import type { AnyStateMachine } from '../state-machine.ts';
 import {
@@ -41,7 +42,7 @@ import {
   type HostOptions,
 } from './host-options.ts';
 import { startCatalogue, type CatalogueCluster } from './service/catalogue-cluster.ts';
-import { Catalogue, livesOn, type GroupRecord } from './service/catalogue.ts';
+import { Catalogue, livesOn, moveCommand, type GroupRecord } from './service/catalogue.ts';
 import { GroupKeeper } from './service/group-keeper.ts';
 import { checkGroupName, checkGroupNodes, membersOfGroup } from './service/group-plans.ts';
 
@@ -87,7 +88,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   /**
    * Starts this node: opens its data, and connects to the peers. With `discovery`, it waits until
-   * this node is a member.
+   * this node is a member, and has no `missingCopy`.
    *
    * @throws ClusterError as `Cluster.start`
    */
@@ -108,7 +109,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
         host.#discovered = discovered;
         return [
           host,
-          managedNodeOf(parts.defaultGroup, { votesElsewhere: () => host.#votesInGroup() }),
+          managedNodeOf(parts.defaultGroup, {
+            votesElsewhere: () => host.#votesInGroup(),
+            missingCopy: () => host.missingCopy,
+          }),
         ];
       },
     });
@@ -122,6 +126,14 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   /** The status of this node and its connections. */
   get status(): NodeStatus {
     return this.#cluster.status;
+  }
+
+  /**
+   * Why this node is not ready to stand in for another: it is still copying the list of groups, or a
+   * group that is opened here. Undefined otherwise. A group that is down does not count.
+   */
+  get missingCopy(): string | undefined {
+    return missingCopyOf(this.status) ?? this.#keeper.missingCopy;
   }
 
   /** The hosts; undefined until this node has joined. */
@@ -205,8 +217,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       checkGroupNodes(nodes, members);
       const group = { ...this.#recordOf(name), up: nodesUp(this.status) };
       throwIfRefused(refusalOfMove(group, members, nodes));
-      const all = members.map(({ id }) => id);
-      await this.#cluster.propose({ type: 'move', name, nodes, all }, { signal });
+      await this.#cluster.propose(moveCommand(name, nodes, members), { signal });
       await this.#until(() => this.#recordOf(name).leaving === undefined, signal);
       await this.#keeper.catchUp();
       return this.#infoOf(this.#recordOf(name));

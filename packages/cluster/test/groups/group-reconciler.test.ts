@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import type { GroupControl } from '../../src/groups/control-messages.ts';
 import { GROUP_LIMITS } from '../../src/groups/limits.ts';
-import { Catalogue, type CatalogueCommand } from '../../src/groups/service/catalogue.ts';
+import {
+  Catalogue,
+  livesOn,
+  moveCommand,
+  type CatalogueCommand,
+} from '../../src/groups/service/catalogue.ts';
 import { GroupReconciler } from '../../src/groups/service/group-reconciler.ts';
 import { memberOf } from '../../src/membership/initial-membership.ts';
 import type { NodeStatus } from '../../src/service.ts';
@@ -61,4 +66,16 @@ it('erases a removed group only after its replica has closed', () => {
   reconciler.reconcile();
   for (const onClosed of closes.slice(1)) onClosed();
   expect(orders.at(-1)).toEqual({ type: 'keep', groups: [], newest: 3 });
+});
+
+it('keeps a moving group on a node that the request did not know as a member', () => {
+  const { catalogue, reconciler } = node();
+  const members = [2, 3].map((id) => memberOf({ id, host: `db${id}`, port: 1 }));
+  for (const nodes of [[2], [3]]) {
+    expect(livesOn(catalogue.apply(moveCommand('a', nodes, members))!, 1)).toBe(true);
+  }
+  const placed = catalogue.apply({ type: 'placed', name: 'a', id: 1, version: 2 })!;
+  expect([1, 2, 3].filter((id) => livesOn(placed, id))).toEqual([3]);
+  expect(reconciler.settingsOf(placed).age).toBe('founded');
+  expect(livesOn(catalogue.apply(moveCommand('a', [2], members))!, 1)).toBe(false);
 });

@@ -42,6 +42,10 @@ describe('hosts that lose data', { timeout: 60_000 }, () => {
 
     rmSync(join(directory, '3'), { recursive: true });
     const wiped = await start(3);
+    expect(wiped.missingCopy).toBeDefined();
+    // The lost group must not keep the node from being ready.
+    await expect.poll(() => wiped.missingCopy, { ...PATIENTLY, interval: 1 }).toBeUndefined();
+    expect(newest()).toBeDefined();
     expect(await (await counterOn(wiped, 'shared')).read(undefined)).toBe(300);
     const lost = await counterOn(wiped, 'alone');
     await expect.poll(() => lost.status.repair?.phase, PATIENTLY).toBe('blocked');

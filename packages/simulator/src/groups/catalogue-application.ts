@@ -1,5 +1,5 @@
 import type { CatalogueCommand, GroupRecord } from '@bellwether/cluster/internal';
-import { livesOn } from '@bellwether/cluster/internal';
+import { livesOn, moveCommand } from '@bellwether/cluster/internal';
 import { membersOfGroup } from '@bellwether/cluster/testing';
 import type { GroupId } from '@bellwether/storage';
 import type { Application, Stage } from '../application.ts';
@@ -56,7 +56,7 @@ class CatalogueClients extends RegisterClients {
     const { world, nodes } = this.#stage;
     const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);
     awaitGroups(world, 'convergence', () => this.#stuckOn(able()));
-    const hasHalted = [...this.#groups.keys()].some((id) => awaitsRecovery(id, nodes));
+    const hasHalted = [...this.#groups.values()].some((group) => group.awaitsRecovery);
     if (!hasHalted) awaitGroups(world, 'groupsRest', () => able().flatMap(awakeOn));
     const isReadable = (id: number) => nodes.some((it) => it.id === id && !it.disk.isSpoiled);
     for (const { invariants } of this.#groups.values()) invariants.checkEverything(isReadable);
@@ -108,8 +108,7 @@ class CatalogueClients extends RegisterClients {
     const members = defaultGroup.status.members?.members ?? [];
     const all = members.map(({ id }) => id);
     const name = random.pick(NAMES);
-    // On fewer nodes, those that lose their disks could be a majority.
-    const isPinned = all.length > 0 && !this.#stage.settings.rotsDisks && random.chance(0.7);
+    const isPinned = all.length > 0 && random.chance(0.7);
     const nodes = isPinned
       ? random.shuffled(all).slice(0, random.between(1, all.length))
       : undefined;
@@ -117,9 +116,7 @@ class CatalogueClients extends RegisterClients {
     if (!founders.some(({ role }) => role === 'voter')) return undefined;
     if (!catalogue.groups.has(name)) return { type: 'create', plan: { name, nodes, founders } };
     if (random.chance(0.3)) return { type: 'remove', name };
-    // A node that holds the group but is missing from `all` would leave too early: this list is
-    // complete even while the members change. See "The catalogue" in docs/internals/groups.md.
-    return { type: 'move', name, nodes, all: this.#stage.settings.nodeIds };
+    return moveCommand(name, nodes, members);
   }
 
   #stuckOn(nodes: readonly SimulatedNode[]): string[] {
@@ -135,24 +132,12 @@ class CatalogueClients extends RegisterClients {
 
   #whatIsStuckIn(record: GroupRecord, able: readonly SimulatedNode[]): string[] {
     const { id, leaving, nodes = this.#stage.settings.nodeIds } = record;
-    if (awaitsRecovery(id, this.#stage.nodes)) return [];
+    if (this.#groupOf(id).awaitsRecovery) return [];
     const own = able.filter((node) => livesOn(record, node.id));
     const stuck = this.#groupOf(id).whatIsStuck(own, nodes);
     if (leaving === undefined) return stuck;
     return [`group ${id} is still moving to ${nodes.join(' ')}`, ...stuck];
   }
-}
-
-/**
- * One lost disk leaves a majority without data if other nodes have not received a new group yet.
- * They cannot prove that they never had it, so the group must halt and ask for an operator.
- */
-function awaitsRecovery(group: GroupId, nodes: readonly SimulatedNode[]): boolean {
-  const blocked = nodes.filter(({ process }) => {
-    const driver = process?.groups?.replicas.get(group)?.group.driver;
-    return driver?.core.lastIndex === 0 && driver.history.repair?.phase === 'blocked';
-  });
-  return 2 * blocked.length > nodes.length && blocked.some(({ disk }) => disk.isSpoiled);
 }
 
 /** Describes the replicas that should be closed, and the data that should be erased. */

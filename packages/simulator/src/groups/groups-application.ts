@@ -47,7 +47,8 @@ class GroupsClients extends RegisterClients {
     const { world, nodes, random, settings } = this.#stage;
     const able = (): SimulatedNode[] => nodes.filter(({ refusal }) => refusal === undefined);
     awaitGroups(world, 'convergence', () => this.whatIsStuckOn(able()));
-    awaitGroups(world, 'groupsRest', () => able().flatMap(awakeOn));
+    const hasHalted = this.#groups.some((group) => group.awaitsRecovery);
+    if (!hasHalted) awaitGroups(world, 'groupsRest', () => able().flatMap(awakeOn));
     const isReadable = (id: number) => nodes.some((it) => it.id === id && !it.disk.isSpoiled);
     for (const { invariants } of this.#groups) invariants.checkEverything(isReadable);
     if (nodes.length < 3 || nodes.some(({ disk }) => disk.isSpoiled)) return;

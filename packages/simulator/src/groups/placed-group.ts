@@ -21,7 +21,7 @@ export class PlacedGroup extends SimulatedGroup {
     const { random } = this;
     this.#openWhereMissing();
     super.start();
-    if (settings.rotsDisks || random.chance(0.5)) return;
+    if (random.chance(0.5)) return;
     this.repeat(2000, () => {
       const count = random.between(1, nodes.length);
       this.#moveTo(random.shuffled(settings.nodeIds).slice(0, count));

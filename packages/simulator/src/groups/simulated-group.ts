@@ -2,9 +2,9 @@ import { LIMITS } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { Stage } from '../application.ts';
-import { Invariants } from '../invariants/invariants.ts';
 import type { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
+import { GroupInvariants } from './group-invariants.ts';
 import type { Replica, ReplicaSettings } from './process-groups.ts';
 
 const PENDING_MAX = 100;
@@ -22,7 +22,7 @@ function nodesWithLeases(group: GroupId, { random, settings }: Stage): readonly 
 /** One named group across all nodes, with its own invariants and workload. */
 export class SimulatedGroup {
   readonly number: GroupId;
-  readonly invariants: Invariants;
+  readonly invariants: GroupInvariants;
   protected readonly stage: Stage;
   protected readonly random: RandomSource;
   readonly #leases: readonly NodeId[];
@@ -31,7 +31,7 @@ export class SimulatedGroup {
 
   constructor(number: GroupId, stage: Stage) {
     this.number = number;
-    this.invariants = new Invariants(stage.disturbances);
+    this.invariants = new GroupInvariants(stage.disturbances);
     this.stage = stage;
     this.random = stage.random.fork(`group ${number}`);
     this.#leases = nodesWithLeases(number, stage);
@@ -75,8 +75,30 @@ export class SimulatedGroup {
     });
   }
 
+  /**
+   * True if the group must halt, because a lost disk has left it without a quorum that has its
+   * data. A voter that has not received a new group yet cannot prove that, and counts as lost too.
+   */
+  get awaitsRecovery(): boolean {
+    const { nodes } = this.stage;
+    const driverOn = (node: SimulatedNode) => this.replicaOn(node)?.group.driver;
+    const lost = nodes.filter((node) => {
+      const driver = driverOn(node);
+      return Boolean(node.refusal ?? driver?.core.state.amnesia) || driver?.repairs.isRebuilding;
+    });
+    const isLost = (voters: readonly NodeId[]): boolean => {
+      const own = lost.filter(({ id }) => voters.includes(id));
+      return 2 * own.length >= voters.length && own.some(({ disk }) => disk.isSpoiled);
+    };
+    const known = nodes.map((node) => driverOn(node)?.core.membership);
+    return [this.invariants.committedMembership, ...known].some(
+      (it) => it !== undefined && (isLost(it.voters) || isLost(it.votersOutgoing)),
+    );
+  }
+
   /** Describes what has not converged on these nodes; empty if everything has. */
   whatIsStuck(nodes: readonly SimulatedNode[], voters: readonly NodeId[]): string[] {
+    if (this.awaitsRecovery) return [];
     const replicas = nodes.map((node) => this.replicaOn(node));
     const views = replicas.map((replica) => this.#viewOf(replica));
     const leads = replicas.some((replica) => replica?.service.leadership?.role === 'leader');

@@ -7,6 +7,7 @@ import {
   checkGroupNodes,
   GROUP_LIMITS,
   type GroupRecord,
+  moveCommand,
   nodesUp,
   refusalOfMove,
 } from '@bellwether/cluster/internal';
@@ -49,8 +50,7 @@ export class GroupChanges {
     const up = nodesUp(this.#defaultGroup.options.consensus.status);
     const refusal = refusalOfMove({ ...group, up }, this.#members, nodes);
     if (refusal !== undefined) throw new Refusal(409, refusal.message);
-    const all = this.#members.map(({ id }) => id);
-    await this.#commit({ type: 'move', name, nodes, all });
+    await this.#commit(moveCommand(name, nodes, this.#members));
   }
 
   /** @param checkRights called if the group exists; rejects to prevent the removal */

@@ -1,4 +1,4 @@
-import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
+import { type GroupRecord, livesOn, OTHER_NODES } from '@bellwether/cluster/internal';
 import { type Membership, NO_NODE, type NodeId } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { nameOf } from '../../remote/ask-word.ts';
@@ -33,7 +33,7 @@ export function reportOf(
     leader: null,
     sessions: null,
     ...(nodes && { placedOn: nodes.map(serverIdOf) }),
-    ...(leaving && { leaving: leaving.map(serverIdOf) }),
+    ...(leaving && { leaving: leaving.filter((id) => id !== OTHER_NODES).map(serverIdOf) }),
     ...(open && fieldsOfReplica(open, members)),
   };
 }

@@ -53,6 +53,11 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     return this.defaultGroup.catalogue.state.groups;
   }
 
+  /** Undefined if the node has the copies of its groups. The default group must have caught up. */
+  get missingCopy(): string | undefined {
+    return this.records.size === 0 ? undefined : this.#keeper.missingCopy;
+  }
+
   /** Undefined until `start`. */
   get changes(): GroupChanges | undefined {
     return this.#changes;

@@ -35,7 +35,7 @@ export class GroupConditions {
   #ofClosed(name: string, { records, defaultGroup }: NodeGroups): Condition {
     const { phase, text } = this.#node;
     // Until the default group serves, its list of groups may be outdated.
-    if (phase !== 'serving') return unready(phase, text);
+    if (phase !== 'serving' && phase !== 'rebuilding') return unready(phase, text);
     const group = records.get(name);
     if (group === undefined) throw new Refusal(404, 'there is no such group');
     return livesOn(group, defaultGroup.settings.nodeId)

@@ -1,14 +1,15 @@
 import type { NodeStatus } from '@bellwether/cluster';
-import type { OnEvent } from '@bellwether/cluster/internal';
+import { missingCopyOf, type OnEvent } from '@bellwether/cluster/internal';
 import { assert } from '../../common/assert.ts';
+import { withServerIds } from '../../common/server-id.ts';
 import type { NodeGroups } from '../groups/node-groups.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
 import { type Condition, type Phase, PHASE_TEXTS, ReplicaCondition } from './replica-condition.ts';
 
 /**
- * The node's liveness, and the readiness of its default group, for load balancers, orchestrators
- * and systemd.
+ * The node's liveness and readiness, for load balancers, orchestrators and systemd. It is ready when
+ * its default group serves and it has its copies, because the next node may then be taken down.
  */
 export class NodeCondition implements Condition {
   /** The reason why the start is waiting: discovery, or a full disk. */
@@ -51,6 +52,7 @@ export class NodeCondition implements Condition {
   }
 
   get phase(): Phase {
+    if (this.#missingCopy !== undefined) return 'rebuilding';
     return this.#stage === 'running' ? this.#running.phase : this.#stage;
   }
 
@@ -73,6 +75,8 @@ export class NodeCondition implements Condition {
   get text(): string {
     if (!this.isAlive) return "the node's consensus is not responding";
     if (this.waitsFor !== undefined) return `the node is waiting: ${this.waitsFor}`;
+    const missing = this.#missingCopy;
+    if (missing !== undefined) return `${PHASE_TEXTS.rebuilding}: ${missing}`;
     return this.#stage === 'running' ? this.#running.text : PHASE_TEXTS[this.#stage];
   }
 
@@ -82,6 +86,12 @@ export class NodeCondition implements Condition {
     const status = this.replica?.status;
     this.#missedChecks = status === this.#lastStatus ? this.#missedChecks + 1 : 0;
     this.#lastStatus = status;
+  }
+
+  get #missingCopy(): string | undefined {
+    if (this.#stage !== 'running' || this.#running.phase !== 'serving') return undefined;
+    const own = missingCopyOf(this.replica?.status ?? {});
+    return own === undefined ? this.#groups?.missingCopy : withServerIds(own);
   }
 
   get #running(): ReplicaCondition {

@@ -6,18 +6,27 @@ import type { Replica } from '../replica.ts';
  * - starting: waiting in discovery, opening the log, or waiting for a group's client port.
  * - restoring: the state is being replaced by a snapshot, the node's own or a peer's.
  * - catchingUp: the node has a leader, and lacks committed entries.
+ * - rebuilding: requests are answered, but the node lacks a copy that it should have.
  * - serving: requests are answered.
  * - leaderless: there has been no leader for longer than a failover takes.
  * - noMember: the node was removed from the cluster or the group, or has yet to be added.
  * - stopping: the node is shutting down.
  */
 export type Phase =
-  'starting' | 'restoring' | 'catchingUp' | 'serving' | 'leaderless' | 'noMember' | 'stopping';
+  | 'starting'
+  | 'restoring'
+  | 'catchingUp'
+  | 'rebuilding'
+  | 'serving'
+  | 'leaderless'
+  | 'noMember'
+  | 'stopping';
 
 export const PHASE_TEXTS: Readonly<Record<Exclude<Phase, 'serving'>, string>> = {
   starting: 'the node is starting',
   restoring: 'the node is restoring a snapshot',
   catchingUp: 'the node is catching up with the leader',
+  rebuilding: 'the node is rebuilding',
   leaderless: 'the node has no leader',
   noMember: 'the node is not a member of the cluster',
   stopping: 'the node is stopping',

@@ -227,6 +227,9 @@ export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle 
   const hosts = isCounted ? health.nodes.filter(({ node }) => node === voter.node) : [];
   const [groups] = hosts.flatMap(waitingGroups);
   if (groups !== undefined) return { reason: groups.what, advice: groups.advice };
+  const { repair } = health.nodes.find(({ node }) => node === voter.node) ?? {};
+  if (repair && state === 'serving')
+    return { reason: `${name} is not repaired yet`, advice: repair.message };
   switch (state) {
     case 'serving':
     case 'heard':

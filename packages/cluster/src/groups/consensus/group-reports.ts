@@ -8,13 +8,13 @@ import type { GroupHost } from './group-host.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
 /** A quiescent leader gets no ticks, so the node's verdict decides which peers are active. */
-export function groupStatus({ driver, transport }: HostedGroup): ToService {
+export function groupStatus({ driver, transport, lacksCopy }: HostedGroup): ToService {
   const status = statusOf(driver);
   const progress = status.raft.progress.map((peer) => ({
     ...peer,
     recentlyActive: transport.isConnected(peer.nodeId),
   }));
-  return { type: 'status', status: { ...status, raft: { ...status.raft, progress } } };
+  return { type: 'status', status: { ...status, lacksCopy, raft: { ...status.raft, progress } } };
 }
 
 /**

@@ -65,6 +65,7 @@ export class HostedGroup {
   #commitIndex: LogIndex = 0;
   /** A sum of monotonic indexes. If it changes, the status has changed. */
   #progress = 0;
+  #lackedCopy = true;
   /** Ticks that the group receives regardless of its state. */
   #ticksOwed = 1;
   /** Polls that found unfinished work: consecutively, and since the last commit. */
@@ -124,6 +125,15 @@ export class HostedGroup {
     return core.state.tracker.peers.every(
       ({ nodeId, state }) => state === 'replicate' && this.transport.isConnected(nodeId),
     );
+  }
+
+  /** True until this node has the group's data, and the vote that it is meant to have. */
+  get lacksCopy(): boolean {
+    const { core, repairs, membership } = this.driver;
+    const { id } = this.#node;
+    if (core.state.amnesia !== undefined || repairs.isRebuilding) return true;
+    if (core.membership.voters.includes(id)) return false;
+    return membership.members?.members.find((it) => it.id === id)?.role !== 'learner';
   }
 
   /** Hands over if this node leads and another would lead clearly better. Returns true if so. */
@@ -218,6 +228,8 @@ export class HostedGroup {
     const progress = core.commitIndex + core.appliedIndex + log.firstIndex();
     if (core.commitIndex !== this.#commitIndex) this.#stuckPolls = 0;
     if (progress !== this.#progress || this.#busyPolls > 0) this.#onStatusChanged?.();
+    if (this.#lackedCopy) this.#onStatusChanged?.();
+    this.#lackedCopy = this.lacksCopy;
     this.#leadership = leadership;
     this.#commitIndex = core.commitIndex;
     this.#progress = progress;

@@ -1,4 +1,4 @@
-import type { NodeId } from '@bellwether/raft';
+import { NO_NODE, type NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import { jsonCodec, jsonRestore, jsonSnapshot } from '../../embedding/codecs.ts';
 import { CommandRejected } from '../../errors.ts';
@@ -6,6 +6,13 @@ import type { Member } from '../../membership/members.ts';
 import type { RestoreSink, StateMachine } from '../../state-machine.ts';
 import { GROUP_LIMITS } from '../limits.ts';
 import { withFormat, withoutFormat } from './catalogue-version.ts';
+
+/**
+ * Among the departing nodes, this stands for all that are not named. A group on all nodes follows
+ * the cluster's members with a delay, so no list of them is sure to have all of its voters. Older
+ * releases carry it like any id, so all catalogues stay equal.
+ */
+export const OTHER_NODES = NO_NODE;
 
 /** The parameters with which a group is created. */
 export interface GroupPlan {
@@ -49,7 +56,7 @@ export type CatalogueCommand =
       readonly type: 'move';
       readonly name: string;
       readonly nodes?: readonly NodeId[] | undefined;
-      /** The members of the cluster. */
+      /** The members of the cluster, and OTHER_NODES. */
       readonly all: readonly NodeId[];
     }
   | {
@@ -153,6 +160,17 @@ export class Catalogue implements StateMachine<CatalogueCommand, GroupRecord | u
   }
 }
 
+/** @param members the cluster's members, which may be out of date */
+export function moveCommand(
+  name: string,
+  nodes: GroupPlan['nodes'],
+  members: readonly Member[],
+): CatalogueCommand {
+  return { type: 'move', name, nodes, all: [...members.map(({ id }) => id), OTHER_NODES] };
+}
+
 /** True if the node holds a replica of the group. */
 export const livesOn = ({ nodes, leaving }: GroupRecord, id: NodeId): boolean =>
-  nodes === undefined || nodes.includes(id) || leaving?.includes(id) === true;
+  nodes === undefined ||
+  nodes.includes(id) ||
+  leaving?.some((it) => it === id || it === OTHER_NODES) === true;

@@ -1,3 +1,4 @@
+import { realTime } from '@bellwether/basics';
 import type { GroupId } from '@bellwether/storage';
 import { mayBootstrap } from '../../backup/restored-groups.ts';
 import type { ConsensusClient } from '../../channel/consensus-client.ts';
@@ -12,6 +13,7 @@ import type { GroupRecord } from './catalogue.ts';
 import type { GroupChannels } from './group-channels.ts';
 import { GroupClient } from './group-client.ts';
 import { GroupReconciler, type ReconcilerOptions } from './group-reconciler.ts';
+import { MissingCopies } from './missing-copies.ts';
 
 export interface GroupKeeperOptions extends ReconcilerOptions {
   readonly channels: GroupChannels;
@@ -26,6 +28,8 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   readonly #replicas = new Map<GroupId, Promise<Replica>>();
   readonly #closing = new Map<GroupId, Promise<void>>();
   readonly #reconciler: GroupReconciler;
+  readonly #missing = new MissingCopies(() => realTime.nowMs());
+  #hasBegun = false;
   #onLeft: (() => void) | undefined;
 
   constructor(options: GroupKeeperOptions) {
@@ -39,8 +43,19 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       outcome.type === 'left' ? this.#onLeft?.() : this.#reconciler.onOutcome(outcome);
   }
 
+  /** Why another node must not be taken down yet; undefined if this one has its groups. */
+  get missingCopy(): string | undefined {
+    return this.#hasBegun ? this.#missing.text : 'it does not know its groups yet';
+  }
+
   /** Call once the catalogue is current. */
   begin(): void {
+    if (this.#hasBegun) return;
+    this.#hasBegun = true;
+    const { catalogue, defaultGroup } = this.#options;
+    for (const { id, nodes } of catalogue.groups.values()) {
+      if (nodes?.includes(defaultGroup.nodeId) !== false) this.#missing.expect(id);
+    }
     this.#reconciler.begin();
   }
 
@@ -58,7 +73,9 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
   ): Promise<Replica> {
     const earlier = this.#closing.get(group.id);
     const forget = (): void => {
-      if (this.#replicas.get(group.id) === opened) this.#replicas.delete(group.id);
+      if (this.#replicas.get(group.id) !== opened) return;
+      this.#replicas.delete(group.id);
+      this.#missing.forget(group.id);
     };
     let consensus: ConsensusClient | undefined;
     const opened = this.#opening.run(async () => {
@@ -73,6 +90,7 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
     opened.catch(() => consensus ?? forget());
     this.#closing.delete(group.id);
     this.#replicas.set(group.id, opened);
+    this.#missing.onOpening(group);
     this.#reconciler.reconcile();
     return opened;
   }
@@ -114,7 +132,9 @@ export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
       isDurable: options.isDurable,
     };
     const channel = channels.channelOf(group.id, settings, onClosed);
-    return new GroupClient({ ...options, ...settings }, onEvent, channel, defaultGroup);
+    const client = new GroupClient({ ...options, ...settings }, onEvent, channel, defaultGroup);
+    client.onStatus = () => this.#missing.onStatus(group, client.status);
+    return client;
   }
 
   #close(id: GroupId): Promise<void> {

@@ -89,6 +89,8 @@ export class GroupReconciler {
     const { nodeId } = this.#options.defaultGroup;
     const { id, founders: members, left, isFounded } = group;
     const isInitialMember = members.some((it) => it.id === nodeId) && !left.includes(nodeId);
+    // A move has completed, and this node may have left as one of its OTHER_NODES.
+    if (isInitialMember && left.length > 0) return { members, start: 'founds', age: 'founded' };
     return {
       members,
       start: isInitialMember ? 'founds' : 'joins',
