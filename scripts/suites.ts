@@ -49,13 +49,14 @@ const INTEGRATION = [
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
-     peer-tls repair/damaged-files repair/full-disk repair/lost-files repair/rebuild tcp-transport`,
+     peer-tls repair/damaged-files repair/full-disk repair/lost-files
+     repair/old-disks repair/rebuild tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),
   ...tests('dashboard', 'playground/stories'),
   ...tests(
     'simulator',
-    `cluster-time faulty-parts formation groups running-repairs seeds-3 shrink`,
+    `cluster-time disks faulty-parts formation groups running-repairs seeds-3 shrink`,
   ),
   ...tests(
     'sqlite',

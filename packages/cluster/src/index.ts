@@ -72,5 +72,11 @@ export type {
   SurvivorReport,
   WithDiscovery,
 } from './internal.ts';
-export type { ForeignPeer, HistoryStatus, RepairStatus } from './history/history-status.ts';
+export type {
+  DiskRepair,
+  DiskStatus,
+  ForeignPeer,
+  HistoryStatus,
+  RepairStatus,
+} from './history/history-status.ts';
 export type { LinkStatus } from './transport/transport.ts';

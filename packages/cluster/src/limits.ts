@@ -207,6 +207,19 @@ export const LIMITS = {
   repairLeaderlessTicks: 3_000,
   /** A node with a different history is reported for this long after it was last refused. */
   foreignPeerMs: 10_000,
+  /** A copy of a disk that has been started more often than this is recognized only by its log. */
+  diskRunsKept: 64,
+  /** A voter whose log has grown tells its peers this often. */
+  diskProgressMs: 1_000,
+  /** They write that down when it is this old, or when a node stops or starts. */
+  diskProgressAgeMs: 30_000,
+  /** The disks of former members that a node remembers. */
+  formerDisksMax: 8,
+  /** Two logs can be compared for this many leader changes after they have parted. */
+  lineageTerms: 64,
+  /** Nodes whose logs conflict compare them again this often. */
+  conflictCheckMs: 1_000,
+  abandonedAddressesKept: 32,
   hostCharactersMax: 255,
   memberNoteCharactersMax: 1_024,
 } as const;

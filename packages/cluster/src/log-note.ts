@@ -2,11 +2,13 @@ import type { NodeId } from '@bellwether/raft';
 
 export type LogNoteEvent =
   | 'aloneWithoutPort'
+  | 'clusterMoved'
   | 'damageFound'
   | 'deadNodeRemoved'
   | 'deadNodeReplaced'
   | 'diskFull'
   | 'diskHasSpace'
+  | 'diskOutdated'
   | 'fileDamaged'
   | 'fileRepaired'
   | 'filesLost'

@@ -68,7 +68,12 @@ export type ServiceRequest =
   /** Reply to `nextSnapshotChunk`; undefined after the last chunk. */
   | { readonly type: 'snapshotChunk'; readonly chunk: Uint8Array | undefined }
   /** Reply to `beginSnapshot` or `nextSnapshotChunk`. */
-  | { readonly type: 'snapshotFailed'; readonly id: number; readonly reason: string }
+  | {
+      readonly type: 'snapshotFailed';
+      readonly id: number;
+      readonly reason: string;
+      readonly storedIndex?: LogIndex | undefined;
+    }
   | { readonly type: 'renewLease'; readonly request: LeaseRequest }
   /** Starts an election above this term. */
   | { readonly type: 'skipTerms'; readonly term: Term }

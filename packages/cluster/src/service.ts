@@ -111,7 +111,10 @@ export interface Recovered {
 export type Outage = 'rebuild' | 'diskFull';
 
 /** A non-fatal failure of a service's snapshot. The consensus retries later. */
-export class SnapshotFailure extends Error {}
+export class SnapshotFailure extends Error {
+  /** Set if a durable state already has the entries up to here, which have not been delivered. */
+  storedIndex?: LogIndex;
+}
 
 /**
  * The replicated state machine and its clients, called on the service thread. Calls never overlap;
@@ -261,6 +264,8 @@ export interface NodeStatus {
   readonly peersInClear?: readonly NodeId[] | undefined;
   /** Undefined for a named group, which shares its node's history. */
   readonly history?: HistoryStatus | undefined;
+  /** The members whose recorded address is not dialled, because the cluster was moved or cloned. */
+  readonly moved?: readonly NodeId[] | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
   /** For a named group: true until this node has its data, and its vote if it is to have one. */

@@ -26,3 +26,5 @@ export { membersOfGroup } from './groups/service/group-plans.ts';
 export type { GroupControl } from './groups/control-messages.ts';
 export { RoutedTransport, type RoutedTransportOptions } from './routing/routed-transport.ts';
 export { NO_COUNTS } from './work/no-counts.ts';
+export { withFields } from './membership/members-codec.ts';
+export { StateDirectory } from './durable/state-directory.ts';

@@ -1,5 +1,5 @@
 /*
- * A node with an empty disk may have voted and acknowledged entries before. It handles no messages
+ * A node with an empty or outdated disk may have lost votes and entries. It handles no messages
  * until the runtime has learned from the peers what it may have promised. Then it follows a leader,
  * but until its own log reaches the floor it does not campaign, and votes only for a log that
  * reaches the floor. docs/internals/identity.md has the argument.
@@ -7,7 +7,6 @@
  * Throughout, its hard state has term 0, so that a restart begins the process again.
  */
 import { truncate } from './append.ts';
-import { assert } from './assert.ts';
 import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './roles.ts';
 import { isElectionTerm } from './terms.ts';
@@ -28,7 +27,6 @@ export interface Promises {
 
 /** Suspends the node's participation until `assumePromises`. */
 export function forgetPromises({ state }: Node): void {
-  assert(!state.isLeader, 'a leader knows what it has promised');
   becomeFollower(state, state.term, NO_NODE);
   state.amnesia = { floor: undefined };
 }
@@ -44,12 +42,20 @@ export function assumePromises({ state }: Node, { term, floor }: Promises): void
   state.amnesia = state.log.reaches(floor) ? undefined : { floor };
 }
 
-/** True if a candidate with that log may lack an entry that this node acknowledged and lost. */
-export function isBelowFloor({ amnesia }: RaftState, last: EntryId): boolean {
-  if (amnesia === undefined) return false;
-  const { floor } = amnesia;
-  if (floor === undefined) return true;
-  return last.term < floor.term || (last.term === floor.term && last.index < floor.index);
+/**
+ * Names entries that peers know to be committed. A candidate without one of them can win only with
+ * the vote of a disk that went back in time, so this node does not support it.
+ */
+export function setCommittedElsewhere({ state }: Node, entries: readonly EntryId[]): void {
+  state.committedElsewhere = entries;
+}
+
+/** True if a candidate with that log lacks a committed entry, or may lack one that this node lost. */
+export function isBelowFloor({ amnesia, committedElsewhere }: RaftState, last: EntryId): boolean {
+  const lacks = ({ term, index }: EntryId): boolean =>
+    last.term < term || (last.term === term && last.index < index);
+  if (committedElsewhere.some(lacks)) return true;
+  return amnesia !== undefined && (amnesia.floor === undefined || lacks(amnesia.floor));
 }
 
 /** Ends the amnesia once the log reaches the floor. The hard state is written after those entries. */

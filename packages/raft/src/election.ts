@@ -1,3 +1,4 @@
+import { isBelowFloor } from './amnesia.ts';
 import { allVoters } from './membership.ts';
 import type { Message, RequestPreVote } from './messages.ts';
 import { voteResult } from './quorum.ts';
@@ -64,7 +65,8 @@ export function recordPreVote(state: RaftState, voter: NodeId, ballot: Ballot): 
   // A voter that refused because it still heard the leader may have lost it since.
   if (ballot === 'granted') state.votes.delete(voter);
   const result = record(state, voter, ballot);
-  if (result === 'won') startElection(state, 'preVoteWon');
+  const mayWin = !isBelowFloor(state, lastEntryId(state));
+  if (result === 'won' && mayWin) startElection(state, 'preVoteWon');
   if (result === 'lost') becomeFollower(state, state.term, NO_NODE);
 }
 

@@ -8,11 +8,17 @@
 export * from './types.ts';
 export type * from './messages.ts';
 export type * from './ready.ts';
-export { assumePromises, dropUncommitted, forgetPromises, type Promises } from './amnesia.ts';
+export {
+  assumePromises,
+  dropUncommitted,
+  forgetPromises,
+  setCommittedElsewhere,
+  type Promises,
+} from './amnesia.ts';
 export { AssertionFailure } from './assert.ts';
 export { checkNodeInvariants } from './invariants.ts';
 export type { InvariantSnapshot } from './invariants.ts';
-export { skipRecovered } from './recovered.ts';
+export { recallCommit, skipRecovered } from './recovered.ts';
 export {
   campaign,
   extendElection,

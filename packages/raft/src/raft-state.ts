@@ -61,6 +61,8 @@ export class RaftState {
   isHeldBack = false;
   /** Set while this node may lack what it has promised: see amnesia.ts. */
   amnesia: { readonly floor: EntryId | undefined } | undefined;
+  /** See `setCommittedElsewhere`. */
+  committedElsewhere: readonly EntryId[] = [];
   /** The newest pre-vote request, with its tick, if it was refused because the leader was alive. */
   refusedPreVote: { readonly request: RequestPreVote; readonly tick: number } | undefined;
   /** This node grants no vote before its clock shows this time: see demand-lease.ts. */

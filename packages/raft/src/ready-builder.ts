@@ -35,6 +35,7 @@ export function buildReady(state: RaftState): Ready {
   releaseUncommitted(state, committedEntries);
   const isNewVote = hasTermOrVoteChanged(state) && state.vote !== NO_NODE;
   const hasRecovered = state.wasAmnesiac && state.amnesia === undefined;
+  const hasForgotten = state.amnesia !== undefined && state.lastHardState.term > 0;
   state.wasAmnesiac = state.amnesia !== undefined;
   const hardState = takeHardState(state);
   state.readyNumber += 1;
@@ -45,7 +46,8 @@ export function buildReady(state: RaftState): Ready {
   // A term in which nothing was promised may be forgotten, as if its message had been lost.
   const isPromise = messagesAfterPersist.length > 0 && state.flushedTerm !== state.term;
   const isWritten = entries.length > 0 || snapshot !== undefined;
-  const mustFlush = isWritten || isNewVote || isPromise || (hasRecovered && state.term > 0);
+  const isOfAmnesia = hasForgotten || (hasRecovered && state.term > 0);
+  const mustFlush = isWritten || isNewVote || isPromise || isOfAmnesia;
   if (mustFlush) state.flushedTerm = state.term;
   return {
     number: state.readyNumber,

@@ -12,3 +12,11 @@ export function skipRecovered({ state }: RaftNode): LogIndex {
   assert(!state.isLeader, 'a leader counts the entries that it hands out');
   return state.log.skipCommitted();
 }
+
+/**
+ * Tells a new leader that it applied the entries up to `index` before a crash lost the record of
+ * their commit. It has every committed entry, so those in its log are the same.
+ */
+export function recallCommit({ state }: RaftNode, index: LogIndex): void {
+  if (state.isLeader && index < state.termStartIndex) state.log.commitTo(index);
+}

@@ -1,3 +1,4 @@
+import { disksApplication } from './disks/simulate-disks.ts';
 import { formationApplication, replicasApplication } from './formation/simulate-formation.ts';
 import { catalogueApplication } from './groups/catalogue-application.ts';
 import { groupsApplication } from './groups/groups-application.ts';
@@ -23,7 +24,11 @@ export const APPLICATIONS = {
 export type ApplicationName = keyof typeof APPLICATIONS;
 
 /** These include the applications that `runSeed` cannot run, because they await promises. */
-export const ALL_APPLICATIONS = { ...APPLICATIONS, replicas: replicasApplication } as const;
+export const ALL_APPLICATIONS = {
+  ...APPLICATIONS,
+  replicas: replicasApplication,
+  disks: disksApplication,
+} as const;
 
 /** The register, on disks that are damaged and wiped on any number of nodes. */
 function disastersApplication(): Application {

@@ -19,6 +19,7 @@ export function disturbancesOf(
     roundTripMs: world.conditions.roundTripMs,
     nodeDisturbedMs: (nodeId) => nodeOf(nodeId)?.disturbedMs ?? Infinity,
     isSpoiled: (nodeId) => nodeOf(nodeId)?.disk.isSpoiled === true,
+    isExchanged: (nodeId) => nodeOf(nodeId)?.disk.isExchanged === true,
     linkDisturbedMs: (one, other) =>
       Math.max(network.link(one, other).disturbedMs, network.link(other, one).disturbedMs),
   };

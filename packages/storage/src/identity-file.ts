@@ -8,11 +8,14 @@
  * the times when the log has none: before a cluster is bootstrapped on an initial snapshot, and
  * while a damaged log is repaired. Releases without identities ignore it.
  */
-import { crcOfRange } from './crc.ts';
+import { checkedJson, readCheckedJson } from './checked-json.ts';
 import type { FileSystem } from './file-system.ts';
-import { readSmallFile, replaceSmallFile } from './small-file.ts';
+import { replaceSmallFile } from './small-file.ts';
 
 export const IDENTITY_FILE = 'identity';
+/** The identities of this disk, and of the peers' disks. The runtime defines their content. */
+export const DISK_FILE = 'disk';
+export const PEER_DISKS_FILE = 'peer-disks';
 
 const ORIGINS = ['bootstrap', 'upgrade', 'import', 'restore', 'recovery'] as const;
 const TEXT = /^[\w.:-]{1,128}$/;
@@ -32,19 +35,12 @@ export interface Identity {
 
 /** Writes durably. Throws system errors. */
 export function writeIdentity(fileSystem: FileSystem, directory: string, identity: Identity): void {
-  const line = JSON.stringify(identity);
-  replaceSmallFile(fileSystem, directory, IDENTITY_FILE, `${line}\n${checksumOf(line)}\n`);
+  replaceSmallFile(fileSystem, directory, IDENTITY_FILE, checkedJson(identity));
 }
 
 /** Returns undefined if the file is missing or damaged. */
 export function readIdentity(fileSystem: FileSystem, directory: string): Identity | undefined {
-  try {
-    const text = readSmallFile(fileSystem, directory, IDENTITY_FILE) ?? '';
-    const [line = '', checksum] = text.trim().split(/\r?\n/);
-    return checksum === checksumOf(line) ? identityIn(JSON.parse(line)) : undefined;
-  } catch {
-    return undefined;
-  }
+  return identityIn(readCheckedJson(fileSystem, directory, IDENTITY_FILE));
 }
 
 /** Validates parsed JSON as an identity. Returns undefined if it is invalid. */
@@ -59,8 +55,3 @@ export function identityIn(value: unknown): Identity | undefined {
 
 const isText = (value: unknown): value is string | undefined =>
   value === undefined || (typeof value === 'string' && TEXT.test(value));
-
-function checksumOf(line: string): string {
-  const bytes = Buffer.from(line, 'utf8');
-  return crcOfRange(bytes, 0, bytes.length).toString(16).padStart(8, '0');
-}

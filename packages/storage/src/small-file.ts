@@ -1,6 +1,6 @@
 import type { FileSystem } from './file-system.ts';
 
-const BYTES_MAX = 8192;
+export const SMALL_FILE_BYTES_MAX = 8192;
 
 /** The first 8 KiB of a text file; undefined when it does not exist. */
 export function readSmallFile(
@@ -11,7 +11,7 @@ export function readSmallFile(
   if (!fileSystem.list(directory).includes(name)) return undefined;
   const file = fileSystem.open(`${directory}/${name}`, 'read');
   try {
-    const bytes = Buffer.alloc(Math.min(file.size(), BYTES_MAX));
+    const bytes = Buffer.alloc(Math.min(file.size(), SMALL_FILE_BYTES_MAX));
     return bytes.toString('utf8', 0, file.read(bytes, 0));
   } finally {
     file.close();

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { realTime } from '@bellwether/basics';
+import { DISK_FILE, PEER_DISKS_FILE } from '@bellwether/storage';
 import { copyOwner, IDENTITY_FILE, PRIVATE_DIRECTORY, RealFileSystem } from '@bellwether/storage';
 import { STATE_FOLDER } from '../durable/state-directory.ts';
 import { REPLICA_FILE } from '../formation/replica-file.ts';
@@ -26,6 +27,8 @@ const NODE_NAMES = [
   GROUPS_FOLDER,
   STATE_FOLDER,
   IDENTITY_FILE,
+  DISK_FILE,
+  PEER_DISKS_FILE,
   REPLICA_FILE,
   'rollback-guard.snap',
   'discovered.json',

@@ -138,7 +138,8 @@ export class DurableInbox {
     if (!(error instanceof SnapshotFailure)) throw error;
     this.#snapshot = undefined;
     if (this.#state.isStopped) return;
-    this.#owner.post({ type: 'snapshotFailed', id: this.#snapshotId, reason: error.message });
+    const { message: reason, storedIndex } = error;
+    this.#owner.post({ type: 'snapshotFailed', id: this.#snapshotId, reason, storedIndex });
   }
 
   #abandonSnapshot(): void {

@@ -10,6 +10,7 @@ import { retentionFor } from '../driver/snapshot-taker.ts';
 import { statusOf } from '../driver/status.ts';
 import { RunningGroups } from '../groups/consensus/running-groups.ts';
 import { GROUP_LIMITS } from '../groups/limits.ts';
+import type { History } from '../history/history.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { FirstElection } from '../membership/first-election.ts';
@@ -19,7 +20,7 @@ import { openWhenSpace } from '../repair/wait-for-space.ts';
 import { RoutedTransport, type RoutedTransportOptions } from '../routing/routed-transport.ts';
 import { afterInput, asInput } from '../transport/input.ts';
 import { TcpTransport } from '../transport/tcp-transport.ts';
-import type { PeerHistories, Transport, TransportHandler } from '../transport/transport.ts';
+import type { Transport, TransportHandler } from '../transport/transport.ts';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import { fatalMessage, type ToConsensus, type ToService } from '../messages.ts';
 import { DeferredReports } from './deferred-reports.ts';
@@ -234,15 +235,15 @@ export class RunningConsensus {
           onPinnedGroups: (groups) => this.#driver.membership.onPinnedGroups(groups),
           handler: this.#guarded(defaultGroup),
           post: (message) => this.#post(message),
-          connect: (router) => this.#connect(router, defaultGroup.history.identity),
+          connect: (router) => this.#connect(router, defaultGroup.history),
         });
         return this.#groups.host.transport;
       },
     });
   }
 
-  #connect(router: TransportHandler, identity: PeerHistories | undefined): Transport {
-    const options = this.#options;
+  #connect(router: TransportHandler, { identity, addresses }: History): Transport {
+    const options = { ...this.#options, mayDial: addresses.mayDial };
     const onEvent = this.#onEvent;
     const routing: RoutedTransportOptions = {
       id: options.id,

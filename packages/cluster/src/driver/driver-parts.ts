@@ -1,6 +1,7 @@
 /* Wires the parts of a driver that need nothing of its private state. */
 import type { NodeId } from '@bellwether/raft';
 import { commitAllowanceMs } from '../detection/stall.ts';
+import type { OwnAddresses } from '../membership/own-addresses.ts';
 import type { DriverOptions } from './driver-options.ts';
 import type { DriverFailureDetector } from './failure-detector.ts';
 import { HoldRenewal, RENEWAL_REQUEST } from './hold-renewal.ts';
@@ -11,6 +12,7 @@ import { Transfers } from './transfers.ts';
 
 interface Owner extends LocalNode {
   readonly health: DriverFailureDetector;
+  readonly history: { readonly addresses: OwnAddresses };
 }
 
 /** The service's requests that wait for a leader or a quorum, other than commands. */
@@ -33,6 +35,7 @@ export function membershipDutiesOf(
   const { service, incarnation, clock, seeds = [] } = options;
   return new MembershipDuties(owner, {
     seeds,
+    addresses: owner.history.addresses,
     priorities,
     incarnation,
     clock,

@@ -183,6 +183,7 @@ export class ConsensusDriver implements TransportHandler {
   stop(): void {
     if (!this.isStopped && this.#isStarted) this.#sayFarewell();
     this.isStopped = true;
+    this.history.stop();
     this.#waits.holds.stop();
     this.leases.own.onRequest(undefined);
     this.transport.close();
@@ -294,7 +295,7 @@ export class ConsensusDriver implements TransportHandler {
   }
 
   onSnapshot(offer: InstallSnapshot): SnapshotSink | undefined {
-    if (!this.history.onSnapshot(offer.from)) return undefined;
+    if (!this.history.onSnapshot(offer)) return undefined;
     return this.repairs.onOffer(offer, () => receiveSnapshot(this, offer, () => this.#schedule()));
   }
 

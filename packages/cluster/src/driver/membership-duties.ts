@@ -11,6 +11,7 @@ import { problemsInMembers } from '../membership/members-check.ts';
 import type { MembersMessage } from '../membership/members-message.ts';
 import type { Members, MembersChange, MembersOutcome } from '../membership/members.ts';
 import { versionText } from '../membership/members.ts';
+import type { OwnAddresses } from '../membership/own-addresses.ts';
 import type { SelfReport } from '../membership/self-report.ts';
 import type { PeerAddress } from '../transport/transport.ts';
 import { MembershipLeader } from './membership-leader.ts';
@@ -23,6 +24,7 @@ export interface MembershipSettings extends DeadVoterRules, PromotionRule, SelfR
 
 export interface MembershipDutiesOptions {
   readonly seeds: readonly PeerAddress[];
+  readonly addresses: OwnAddresses;
   /** The core's map, which is updated in place. */
   readonly priorities: Map<NodeId, number>;
   readonly incarnation: number;

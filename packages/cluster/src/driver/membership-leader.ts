@@ -16,6 +16,7 @@ import type { Member, Members, MembersOutcome, MembersRefusal } from '../members
 import { participants, versionText } from '../membership/members.ts';
 import type { MembershipStep } from '../membership/next-step.ts';
 import { isReached, nextStep, stepTo } from '../membership/next-step.ts';
+import type { OwnAddresses } from '../membership/own-addresses.ts';
 import { withCurrentReports } from '../membership/self-report.ts';
 import type { LocalNode } from './local-node.ts';
 
@@ -39,6 +40,7 @@ export class MembershipLeader {
   readonly #owner: LocalNode;
   readonly #members: () => Members | undefined;
   readonly #send: SendMembersMessage;
+  readonly #addresses: OwnAddresses;
   readonly #clock: Clock;
   readonly #commitAllowanceMs: () => number;
   readonly #logTimeMs: (newestMs: number) => number;
@@ -56,6 +58,7 @@ export class MembershipLeader {
     members: () => Members | undefined,
     send: SendMembersMessage,
     options: {
+      readonly addresses: OwnAddresses;
       readonly clock: Clock;
       readonly logTimeMs: (newestMs: number) => number;
       readonly commitAllowanceMs: () => number;
@@ -66,6 +69,7 @@ export class MembershipLeader {
     this.#owner = owner;
     this.#members = members;
     this.#send = send;
+    this.#addresses = options.addresses;
     this.#clock = options.clock;
     this.#logTimeMs = options.logTimeMs;
     this.#commitAllowanceMs = options.commitAllowanceMs;
@@ -200,7 +204,8 @@ export class MembershipLeader {
   #decide(change: Change, step: MembershipStep, current: Members): Members | undefined {
     const { core } = this.#owner;
     const next = this.#nextMembers(change, current, core.lastIndex + 1);
-    const context = encodeMembers(next, core.membership.context);
+    const encoded = encodeMembers(next, core.membership.context);
+    const context = this.#addresses.withAbandoned(encoded, next.members);
     const result = core.changeMembership({ ...step, context });
     if (result.outcome !== 'accepted') return undefined;
     this.#isComplete = false;

@@ -1,4 +1,4 @@
-import { type LogIndex, NO_NODE, type NodeId, skipTerms } from '@bellwether/raft';
+import { type LogIndex, NO_NODE, type NodeId, recallCommit, skipTerms } from '@bellwether/raft';
 import type { Departure } from '../failover/failover.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
 import type { Leases } from '../leases/leases.ts';
@@ -75,6 +75,8 @@ export class ServiceRequests {
       case 'snapshotChunk':
         return snapshots.onChunk(request.chunk);
       case 'snapshotFailed':
+        // The leader's next commit may need the follower that waits for this snapshot.
+        recallCommit(this.#owner.core, request.storedIndex ?? 0);
         return snapshots.onServiceFailed(request.id, request.reason);
       case 'renewHold':
         return this.#parts.holds.onRequest(request.request);

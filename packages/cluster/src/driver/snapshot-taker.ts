@@ -2,6 +2,7 @@ import type { LogIndex, RaftNode, SnapshotMetadata } from '@bellwether/raft';
 import type { Log, SnapshotWriter } from '@bellwether/storage';
 import { STORAGE_LIMITS } from '@bellwether/storage';
 import { assert } from '../assert.ts';
+import { withLineage } from '../history/lineage.ts';
 import { LIMITS } from '../limits.ts';
 import { isError } from '../traits.ts';
 import { Checkpoints } from './checkpoints.ts';
@@ -167,11 +168,12 @@ export class SnapshotTaker {
     if (!this.#isAsked || index < indexMin) return this.abandon();
     this.#previousIndex = this.#log.snapshot().index;
     this.#snapshotBytes = 0;
-    const metadata = {
+    const position = {
       index,
       term: this.#log.term(index),
       membership: this.#core.membershipAt(index),
     };
+    const metadata = withLineage(position, this.#log);
     this.#attempt(() => {
       this.#writer = this.#elsewhere?.(metadata) ?? this.#log.beginSnapshot(metadata);
       this.#writer.write(encodePreamble({ timeMs, isCheckpoint: this.#isCheckpoint }));

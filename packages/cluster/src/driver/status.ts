@@ -1,4 +1,3 @@
-import type { NodeId } from '@bellwether/raft';
 import type { NodeStatus } from '../service.ts';
 import type { ConsensusDriver } from './driver.ts';
 
@@ -6,14 +5,19 @@ import type { ConsensusDriver } from './driver.ts';
 export function statusOf(driver: ConsensusDriver): NodeStatus {
   const { flushes, msTotal, msMax } = driver.persister.statistics;
   const { membership } = driver;
-  const isFirst = (id: NodeId, at: number): boolean =>
-    membership.peers.findIndex((peer) => peer.id === id) === at;
-  const peers = membership.peers.filter(({ id }, at) => isFirst(id, at));
+  const { mayDial } = driver.history;
+  const { members = [], leaving = [] } = membership.members ?? {};
+  const moved = [...members, ...leaving].filter((it) => !mayDial(it)).map(({ id }) => id);
+  const peers = [...new Set(membership.peers.map(({ id }) => id))].flatMap((id) => {
+    const addresses = membership.peers.filter((peer) => peer.id === id);
+    return addresses.find(mayDial) ?? addresses.slice(0, 1);
+  });
   const raft = driver.core.status();
   const running = driver.repairs.status;
   return {
     members: membership.members,
     isMember: membership.isMember,
+    ...(moved.length > 0 && { moved }),
     raft,
     leadership: driver.leadership,
     peers: peers.map(({ id, host, port }) => ({
@@ -25,7 +29,7 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
       link: driver.transport.linkTo?.(id),
     })),
     peersInClear: driver.transport.peersInClear?.(),
-    history: driver.history.identity?.status(peers.map(({ id }) => id)),
+    history: driver.history.status(peers.map(({ id }) => id)),
     // A full disk holds up any other repair.
     repair: running?.cause === 'diskFull' ? running : (driver.history.repair ?? running),
     repairs: driver.repairs.counts,

@@ -143,7 +143,9 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   snapshot(purpose: 'log' | 'backup' = 'log'): AsyncIterableIterator<Uint8Array> {
     this.#checkRunning();
     if (purpose === 'log' && this.#deliveredIndex < this.#state.index) {
-      throw new SnapshotFailure('the log has not been read up to the stored state yet');
+      const failure = new SnapshotFailure('the log has not been read up to the stored state yet');
+      failure.storedIndex = this.#state.index;
+      throw failure;
     }
     return this.#state.snapshot();
   }

@@ -51,6 +51,7 @@ const warnOfData = (text: string): void => process.emitWarning(text, 'ClusterDat
 const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
   'damageFound',
   'filesLost',
+  'diskOutdated',
   'historyConflict',
   'repairBlocked',
 ]);

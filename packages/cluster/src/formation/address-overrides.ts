@@ -10,10 +10,14 @@ import { addressText, isSameAddress } from './announcement.ts';
 export class AddressOverrides {
   readonly #overrides = new Map<NodeId, { address: PeerAddress; recorded: string }>();
 
-  /** Returns all overrides if they have changed, and undefined otherwise. */
+  /**
+   * @param moved the members whose recorded address is dialled only as an override
+   * @returns all overrides if they have changed, and undefined otherwise
+   */
   update(
     members: readonly Member[],
     announced: readonly PeerAddress[],
+    moved: readonly NodeId[] = [],
   ): readonly PeerAddress[] | undefined {
     const before = this.#text();
     for (const [id, { recorded }] of this.#overrides) {
@@ -23,7 +27,7 @@ export class AddressOverrides {
     }
     for (const address of announced) {
       const member = members.find(({ id }) => id === address.id);
-      if (member === undefined || isSameAddress(member, address))
+      if (member === undefined || (isSameAddress(member, address) && !moved.includes(member.id)))
         this.#overrides.delete(address.id);
       else this.#overrides.set(address.id, { address, recorded: addressText(member) });
     }

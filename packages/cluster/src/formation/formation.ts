@@ -27,6 +27,7 @@ import { SplitWatch } from './split-watch.ts';
 import {
   CommittedCondition,
   hasItsRole,
+  isAbandoned,
   isRegistered,
   isReleased,
   leaderOf,
@@ -95,7 +96,13 @@ export class Formation {
     this.#id = stored?.id ?? environment.newNodeId();
     this.#tickedMs = environment.nowMs();
     const nowMs = (): number => this.#nowMs;
-    this.#table = new PeerTable({ settings, environment, nowMs, announce: () => this.#announce() });
+    this.#table = new PeerTable({
+      settings,
+      environment,
+      nowMs,
+      announce: () => this.#announce(),
+      isAbandoned: (address) => isAbandoned(this.#run?.node.status, address),
+    });
     if (stored !== undefined) this.#start(stored, []);
   }
 
@@ -149,15 +156,18 @@ export class Formation {
   #announce(receiver?: NodeId): Announcement {
     const recoverAfterMs = Math.ceil(this.#settings.recoverAfterMs ?? Infinity);
     const status = this.#run?.node.status;
-    const members = status?.members?.members.map(discoveryAddress);
     const heard = (): Located[] =>
       this.#table.announcements.map(({ id, host, port }) => ({ id, host, port }));
+    const own = { id: this.#id, ...this.#settings.address };
+    const locate = (it: Located): Located | undefined =>
+      isAbandoned(status, it) ? [own, ...heard()].find(({ id }) => id === it.id) : it;
+    const members = status?.members?.members.flatMap((it) => locate(discoveryAddress(it)) ?? []);
+    const leader = status && leaderOf(status);
     return {
       name: this.#settings.name,
-      id: this.#id,
-      ...this.#settings.address,
+      ...own,
       cluster: this.#cluster,
-      leader: status && leaderOf(status),
+      leader: leader && locate(leader),
       peers: (members ?? heard()).slice(0, FORMATION_LIMITS.addressesMax),
       isRunning: status !== undefined,
       isLeaving: this.#leavingSinceMs !== undefined,
@@ -258,9 +268,13 @@ export class Formation {
     else this.#giveUpIfDue(run, run.survivors);
   }
 
-  #followAddresses(run: Run, { members }: NodeStatus, fellows: readonly Announcement[]): void {
+  #followAddresses(
+    run: Run,
+    { members, moved }: NodeStatus,
+    fellows: readonly Announcement[],
+  ): void {
     const all = members === undefined ? [] : [...members.members, ...members.leaving];
-    const changed = run.overrides.update(all, fellows.map(consensusAddress));
+    const changed = run.overrides.update(all, fellows.map(consensusAddress), moved);
     if (changed !== undefined) run.node.setAddresses(changed);
   }
 
@@ -338,7 +352,7 @@ export class Formation {
     const leader = [this.#announce(this.#id), ...fellows].find((it) => it.leader?.id === it.id);
     const isUnknown = leader?.peers.every(({ id }) => id !== this.#id) === true;
     const isFree = isReleased(status) && run.node.votesElsewhere?.() !== true;
-    const isAbandoned = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
+    const isLeaderless = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
     // The others have stopped with their votes.
     const isLast = this.#settings.isDurable && status.isMember && !reachesMajority(status);
     const isLate = this.#nowMs - this.#leavingSinceMs! >= leaveMsMax;
@@ -347,7 +361,7 @@ export class Formation {
       run.released.isMet(isFree, status) ||
       leader?.isClosing === true ||
       (isUnknown && !status.isMember) ||
-      isAbandoned ||
+      isLeaderless ||
       isLast ||
       isLate;
   }

@@ -39,6 +39,8 @@ interface PeerTableOptions {
   readonly environment: Pick<FormationEnvironment, 'lookUp' | 'probe'>;
   readonly nowMs: () => number;
   readonly announce: () => Announcement;
+  /** True for an address at which the source of a cloned cluster may run. */
+  readonly isAbandoned?: (address: Address) => boolean;
 }
 
 /** The addresses that a replica knows, from lookups and from its peers, and what runs there. */
@@ -96,9 +98,16 @@ export class PeerTable {
     const sighting = this.at(address) ?? this.mention(address);
     if (sighting === undefined || sighting.isProbing) return;
     if (nowMs() - sighting.probedMs < intervalMs) return;
+    if (!this.#isOfThisCluster(sighting)) return;
     sighting.isProbing = true;
     sighting.probedMs = nowMs();
     environment.probe(sighting.address, announce(), (result) => this.#onResult(sighting, result));
+  }
+
+  #isOfThisCluster({ address, isListed, announcement }: Sighting): boolean {
+    const { settings, isAbandoned } = this.#options;
+    if (isListed || announcement !== undefined || isAbandoned?.(address) !== true) return true;
+    return settings.siblings?.some((it) => isSameAddress(it, address)) === true;
   }
 
   /** Probes every address that it knows, and the further ports of hosts with several replicas. */

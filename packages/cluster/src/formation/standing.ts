@@ -20,6 +20,15 @@ export function leaderOf({ members, leadership }: NodeStatus): Located | undefin
   return leader && discoveryAddress(leader);
 }
 
+/** True for a member's recorded address that this cluster may have left to its source. */
+export function isAbandoned(status: NodeStatus | undefined, address: Address): boolean {
+  const { members, moved = [] } = status ?? {};
+  return moved.some((id) => {
+    const member = members && findMember(members, id);
+    return member !== undefined && isSameAddress(discoveryAddress(member), address);
+  });
+}
+
 /** True if the target membership has this node, at its present address, and not as leaving. */
 export function isRegistered({ members, isMember, raft }: NodeStatus, address: Address): boolean {
   const own = members?.members.find(({ id }) => id === raft.id);

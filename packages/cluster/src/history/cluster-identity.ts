@@ -10,16 +10,19 @@ import type { PeerMessage } from '../wire/peer-message.ts';
 import { awaitsInitialMemberText, BootstrapGuard } from './bootstrap-guard.ts';
 import { areForeign, decodeClaim, describeClaim, encodeClaim, hasCommitted } from './claims.ts';
 import { replacesAnother, type Claim } from './claims.ts';
+import type { DiskFiles } from './disk-files.ts';
 import { ForeignPeers } from './foreign-peers.ts';
-import { encodeHistoryPayload } from './history-message.ts';
+import { sendHistory } from './history-message.ts';
 import type { HistoryStatus } from './history-status.ts';
 
-/** The identity file of a node. */
+/** The identity files of a node. */
 export interface IdentityStore {
   /** The identity on disk at startup. */
   readonly stored: Identity | undefined;
   /** Writes durably. Throws system errors. */
   write(identity: Identity): void;
+  /** Absent if the node has no disk. */
+  readonly diskFiles?: DiskFiles | undefined;
   /** Returns a unique id. */
   newId(): string;
 }
@@ -319,9 +322,7 @@ export class ClusterIdentity implements PeerHistories {
 
   #announceTo(to: NodeId): void {
     if (this.isLegacy(to)) return;
-    const { id: from, transport } = this.#node;
-    const bytes = encodeHistoryPayload({ kind: 'claim', claim: this.#claim });
-    transport.send({ type: 'History', from, to, bytes });
+    sendHistory(this.#node, to, { kind: 'claim', claim: this.#claim });
   }
 
   #compare(peer: NodeId): void {

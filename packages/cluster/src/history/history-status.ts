@@ -10,6 +10,24 @@ export interface HistoryStatus {
   readonly description: string;
   /** The peers that are refused because they hold a different history. */
   readonly foreign: readonly ForeignPeer[];
+  /** Absent on a node without a disk. */
+  readonly disk?: DiskStatus | undefined;
+}
+
+/** The identity of a node's data directory. */
+export interface DiskStatus {
+  readonly id: string;
+  /** Rises each time that the node copies its data from its peers. */
+  readonly generation: number;
+  /** The last time that it did so in place of data that it once had. */
+  readonly repair?: DiskRepair | undefined;
+}
+
+export interface DiskRepair {
+  /** The state of the directory at that time. */
+  readonly found: 'empty' | 'damaged' | 'outdated';
+  /** In ms since 1970. */
+  readonly atMs: number;
 }
 
 export interface ForeignPeer {
@@ -21,6 +39,11 @@ export interface ForeignPeer {
 /** An automatic repair in progress. */
 export interface RepairStatus {
   readonly cause: 'emptyDisk' | 'damage' | 'diverged' | 'diskFull' | 'filesLost';
+  /**
+   * - outdatedDisk: the `emptyDisk` has data, but was replaced or went back in time.
+   * - conflict: the node has `diverged` in its committed entries, and keeps them.
+   */
+  readonly finding?: 'outdatedDisk' | 'conflict' | undefined;
   /**
    * - waiting: for its peers, or for space on its disk.
    * - copying: from a peer.

@@ -3,6 +3,7 @@ import type { DeferredRepair, FileSystem } from '@bellwether/storage';
 import { readIdentity, writeIdentity } from '@bellwether/storage';
 import type { ConsensusOptions } from '../consensus-options.ts';
 import type { IdentityStore } from './cluster-identity.ts';
+import { DiskFiles } from './disk-files.ts';
 import type { HistoryOptions } from './history.ts';
 
 const ID_BYTES = 8;
@@ -17,6 +18,7 @@ export function identityStoreOf(
   return {
     stored: readIdentity(fileSystem, directory),
     write: (identity) => writeIdentity(fileSystem, directory, identity),
+    diskFiles: new DiskFiles(fileSystem, directory),
     newId,
   };
 }
@@ -28,10 +30,12 @@ export function mayRepair({ selfRepair, members, start }: ConsensusOptions): boo
 
 /** The options for the default group. */
 export function historyOptionsOf(
-  { start, firstElection = 'majority', emptyVoter }: ConsensusOptions,
-  identity: IdentityStore,
+  { start, firstElection = 'majority', emptyVoter, storage }: ConsensusOptions,
+  store: IdentityStore,
   damage: DeferredRepair | undefined,
 ): HistoryOptions {
   const bootstrap = emptyVoter === 'starts' ? 'unchecked' : firstElection;
+  const hasDisk = storage !== 'memory' && bootstrap !== 'unchecked';
+  const identity = hasDisk ? store : { ...store, diskFiles: undefined };
   return { bootstrap, isJoining: start === 'joins', identity, damage };
 }

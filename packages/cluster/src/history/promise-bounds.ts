@@ -11,7 +11,7 @@ export type Round = ReadonlyMap<NodeId, Report>;
 const NOTHING: EntryId = { index: 0, term: 0 };
 
 /** The report of the most complete log. */
-function bestOf(reports: Iterable<Report>): Report | undefined {
+export function bestOf(reports: Iterable<Report>): Report | undefined {
   const order = (a: Report, b: Report): number =>
     b.last.term - a.last.term || b.last.index - a.last.index;
   return [...reports].sort(order)[0];

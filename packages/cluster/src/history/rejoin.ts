@@ -1,13 +1,13 @@
-import type { EntryId, NodeId, Promises } from '@bellwether/raft';
+import type { EntryId, Membership, NodeId, Promises } from '@bellwether/raft';
 import { assumePromises, forgetPromises, hastenElection, NO_NODE } from '@bellwether/raft';
 import { findingOf, type DeferredRepair } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import { awaitsInitialMemberText } from './bootstrap-guard.ts';
-import { encodeHistoryPayload, type Report } from './history-message.ts';
+import { sendHistory, type Report } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
-import { boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
+import { bestOf, boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
 
 export interface RejoinOptions {
   /**
@@ -20,19 +20,25 @@ export interface RejoinOptions {
   /** The node has not been added yet, so an empty disk is expected. */
   readonly isJoining?: boolean | undefined;
   readonly damage?: DeferredRepair | undefined;
+  /** The disk has data, but a peer has proved that it is not the node's latest. */
+  readonly isOutdated: boolean;
   readonly incarnation: number;
   readonly wallMs: () => number;
   readonly isLegacy: (peer: NodeId) => boolean;
   /** Called before the node accepts anything from these peers. If it returns false, it must not. */
   readonly adoptFrom: (peers: readonly NodeId[]) => boolean;
+  /** Called once the repair is safe, until it returns true: see `OwnDisk.supersede`. */
+  readonly claimDisk: (members: Membership, answering: readonly NodeId[]) => boolean;
+  /** The node's log has reached the floor, in a repair that was reported. */
+  readonly onCopied: () => void;
   readonly onEvent: OnEvent;
 }
 
 const NO_PROMISES: Promises = { term: 0, floor: { index: 0, term: 0 } };
 
 /**
- * Lets a node with an empty disk participate without losing a write or voting twice. It queries its
- * peers in rounds until one of these holds (docs/internals/identity.md has the reasons):
+ * Lets a node that has lost its data participate without losing a write or voting twice. It queries
+ * its peers in rounds until one of these holds (docs/internals/identity.md has the reasons):
  *
  * - No peer has any data: the cluster is new.
  * - All members have answered twice, and those with amnesia are not a quorum.
@@ -56,6 +62,7 @@ export class Rejoin {
   #fence: (EntryId & { readonly leaderId: NodeId }) | undefined;
   #floor: EntryId | undefined;
   #obstacle: string | undefined;
+  #isClaimingDisk = false;
   #ticks = 0;
   /** Consecutive ticks in the copying phase without a leader. */
   #leaderlessTicks = 0;
@@ -89,6 +96,11 @@ export class Rejoin {
   }
 
   get status(): RepairStatus | undefined {
+    const status = this.#progress;
+    return status && this.#options.isOutdated ? { ...status, finding: 'outdatedDisk' } : status;
+  }
+
+  get #progress(): RepairStatus | undefined {
     const { damage, isJoining } = this.#options;
     const cause = damage === undefined ? 'emptyDisk' : 'damage';
     if (!this.#hasSeenHistory || this.isDone || (isJoining === true && !damage)) return undefined;
@@ -143,8 +155,8 @@ export class Rejoin {
       this.#phase = 'asking';
     }
     if (report.isLeader && this.#passesFence(peer, report)) return;
-    // While the repair is blocked, new rounds start only on ticks.
-    if (this.#obstacle !== undefined) return;
+    // While the repair is held up, new rounds start only on ticks.
+    if (this.#obstacle !== undefined || this.#isClaimingDisk) return;
     const round = this.#roundNumber;
     this.#decide();
     if (this.#roundNumber !== round) this.#askAll();
@@ -170,9 +182,7 @@ export class Rejoin {
     } else if (this.#phase === 'copying' && core.state.amnesia === undefined) {
       const isReported = this.status !== undefined;
       this.#phase = 'done';
-      if (!isReported) return;
-      const text = `this node has caught up to entry ${core.lastIndex} and participates fully`;
-      this.#options.onEvent(text, { event: 'repairDone' });
+      if (isReported) this.#options.onCopied();
     }
   }
 
@@ -196,12 +206,11 @@ export class Rejoin {
   }
 
   #ask(to: NodeId): void {
-    const { id: from, transport, core } = this.#node;
+    const { core } = this.#node;
     // Request an entry only after the members have had time to answer.
     const isDue = 2 * this.#ticks >= core.state.config.electionTicksMin;
     const fence = isDue && this.#fence?.leaderId === to ? this.#fence : undefined;
-    const bytes = encodeHistoryPayload({ kind: 'inquiry', round: this.#roundName, fence });
-    transport.send({ type: 'History', from, to, bytes });
+    sendHistory(this.#node, to, { kind: 'inquiry', round: this.#roundName, fence });
   }
 
   #passesFence(leaderId: NodeId, { term, last, commit }: Report): boolean {
@@ -263,8 +272,12 @@ export class Rejoin {
   }
 
   #copy(promises: Promises, sources: readonly NodeId[]): boolean {
-    const { damage, adoptFrom, onEvent } = this.#options;
+    const { damage, adoptFrom, claimDisk, isLegacy, onEvent } = this.#options;
     if (!adoptFrom(sources)) return this.#block(TWO_HISTORIES);
+    const members = bestOf(sources.flatMap((peer) => this.#round.get(peer) ?? []));
+    const answering = [...this.#round.keys(), ...[...this.#connected].filter(isLegacy)];
+    this.#isClaimingDisk = members !== undefined && !claimDisk(members, answering);
+    if (this.#isClaimingDisk) return false;
     try {
       const aside = damage?.repair(this.#options.wallMs());
       if (aside) onEvent(`the damaged files are kept in ${aside}`, { event: 'repairProgress' });
@@ -288,7 +301,9 @@ export class Rejoin {
     const { status } = this;
     const [peer] = this.#missing;
     const awaitsInitialMember = !this.#hasSeenHistory && this.isAsking && peer !== undefined;
-    const fault = this.#options.damage ? 'data is damaged' : 'data directory is empty';
+    const { damage, isOutdated } = this.#options;
+    const ofDirectory = `data directory is ${isOutdated ? 'outdated' : 'empty'}`;
+    const fault = damage ? 'data is damaged' : ofDirectory;
     const text = awaitsInitialMember
       ? awaitsInitialMemberText(peer)
       : status && `this node's ${fault}: ${status.message}`;

@@ -1,6 +1,12 @@
 /*
- * Encodes members as the context of a membership entry: JSON with the fields of `Members` and the
- * cluster's `identity`. It is small and rarely parsed, and can be read in a raw log.
+ * Encodes members as the context of a membership entry: JSON with the fields of `Members`. It is
+ * small and rarely parsed, and can be read in a raw log. Older releases ignore its other fields, and
+ * may drop them:
+ *
+ * - `identity`: the cluster's Identity.
+ * - `disks`: by node id, the DiskIdentity that has superseded that node's earlier ones.
+ * - `abandoned`: see OwnAddresses.
+ * - `lineage`: only valid in a snapshot, see Lineage.
  */
 import { decodeMembership } from '@bellwether/raft';
 import { identityIn, type Identity } from '@bellwether/storage';
@@ -8,20 +14,32 @@ import { isCount, isMembers, isRecord, parseJson, writeJson } from './json.ts';
 import { problemsInMembers } from './members-check.ts';
 import type { Members } from './members.ts';
 
-/** @param previous the context that this one replaces, whose identity it keeps */
+/** @param previous the context that this one replaces, whose other fields it keeps */
 export function encodeMembers(members: Members, previous?: Uint8Array): Uint8Array {
-  return writeJson({ ...members, identity: identityInContext(previous) });
+  return writeJson({ ...fieldsOf(previous), lineage: undefined, ...members });
+}
+
+type Field = 'identity' | 'disks' | 'abandoned' | 'lineage';
+
+function fieldsOf(context: Uint8Array | undefined): Record<string, unknown> {
+  const value = context && parseJson(context);
+  return isRecord(value) ? value : {};
+}
+
+export const fieldOfContext = (context: Uint8Array | undefined, name: Field): unknown =>
+  fieldsOf(context)[name];
+
+export function withFields(context: Uint8Array, fields: { [Name in Field]?: unknown }): Uint8Array {
+  return writeJson({ ...fieldsOf(context), lineage: undefined, ...fields });
 }
 
 export function identityInContext(context: Uint8Array | undefined): Identity | undefined {
-  const value = context && parseJson(context);
-  const identity = isRecord(value) ? identityIn(value['identity']) : undefined;
+  const identity = identityIn(fieldOfContext(context, 'identity'));
   return identity?.id === undefined ? undefined : identity;
 }
 
-export function withIdentity(context: Uint8Array, identity: Identity): Uint8Array {
-  return writeJson({ ...decodeMembers(context), identity });
-}
+export const withIdentity = (context: Uint8Array, identity: Identity): Uint8Array =>
+  withFields(context, { identity });
 
 /** Returns undefined if the context is missing or was not written by Bellwether. */
 export function decodeMembers(context: Uint8Array | undefined): Members | undefined {

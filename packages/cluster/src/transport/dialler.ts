@@ -11,8 +11,10 @@ import type { OpenSockets } from './open-sockets.ts';
 import type { PeerLink } from './peer-link.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
+import type { PeerAddress } from './transport.ts';
 
 const CLOSED = 'connection closed';
+const ABANDONED = 'the cluster was moved or cloned, so this recorded address is not dialled';
 
 /**
  * With this growth factor, the pause stays near a tenth of the time that the peer has been down.
@@ -39,6 +41,7 @@ export interface DiallerOptions {
   readonly security: PeerSecurity;
   /** Resolves names. Default: the process's address book. */
   readonly lookup: Lookup | undefined;
+  readonly mayDial: (address: PeerAddress) => boolean;
   /** Returns true while this node still needs that peer. */
   readonly isCurrent: (link: PeerLink) => boolean;
   /** Called when an established connection is lost. */
@@ -116,7 +119,10 @@ export class Dialler {
 
   /** @param offer the snapshot to carry; undefined for a connection of messages */
   open(link: PeerLink, offer: InstallSnapshot | undefined, then: OnOpened): void {
-    const { self, sockets, security } = this.#options;
+    const { self, sockets, security, mayDial } = this.#options;
+    if (!link.addresses.some(mayDial))
+      return void setImmediate(then.onFailed, new Error(ABANDONED));
+    while (!mayDial(link.address)) link.nextAddress();
     const { host, port } = link.address;
     const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;

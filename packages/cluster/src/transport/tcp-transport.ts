@@ -42,6 +42,8 @@ export interface TcpTransportOptions extends SecurityOptions {
   readonly partitionTable?: PartitionTable | undefined;
   /** If absent, every history is accepted. */
   readonly histories?: PeerHistories | undefined;
+  /** Filters the addresses of `setPeers`. A peer without any can still dial this node. */
+  readonly mayDial?: ((address: PeerAddress) => boolean) | undefined;
   /** Receives log messages about peers. */
   readonly onEvent: OnEvent;
 }
@@ -84,6 +86,7 @@ export class TcpTransport implements DirectTransport {
     this.#dialler = new Dialler({
       ...shared,
       lookup: options.lookup,
+      mayDial: this.#mayDial,
       isCurrent: (link) => this.#isCurrent(link),
       onLost: (link, error) => this.#onLost(link, error),
     });
@@ -122,11 +125,13 @@ export class TcpTransport implements DirectTransport {
    * a peer, and closes no connection.
    */
   setAddresses(addresses: readonly PeerAddress[]): void {
+    const dialled = (link: PeerLink): string =>
+      describeAddresses(link.addresses.filter(this.#mayDial));
+    const before = new Map([...this.#links.values()].map((link) => [link, dialled(link)]));
     this.#overrides = new Map(addresses.map((address) => [address.id, address]));
     for (const link of this.#links.values()) {
-      const before = describeAddresses(link.addresses);
       link.addresses = this.#addressesOf(link.id);
-      const hasMoved = describeAddresses(link.addresses) !== before;
+      const hasMoved = dialled(link) !== before.get(link);
       if (!hasMoved || link.isConnected || !this.#isListening || this.#isClosed) continue;
       // The peer may not know this node's address yet, so the lower id dials too.
       if (link.isDialled) this.#dialler.dial(link);
@@ -240,6 +245,9 @@ export class TcpTransport implements DirectTransport {
   }
 
   // --- links ---
+
+  readonly #mayDial = (address: PeerAddress): boolean =>
+    this.#overrides.get(address.id) === address || this.#options.mayDial?.(address) !== false;
 
   #addressesOf(id: NodeId): readonly PeerAddress[] {
     const stored = this.#peers.filter((peer) => peer.id === id);

@@ -52,6 +52,32 @@ describe.concurrent('with discovery', { timeout: 60_000 }, () => {
     expect(await Promise.all(after.map((it) => it.read({ account: 'ann' })))).toEqual([5, 5, 5]);
   });
 
+  it('a clone does not take the seat of a node that is down in its source', async (test) => {
+    const directory = temporaryDirectory(test.onTestFinished);
+    const startAll = (folder: string, discovery: string[], names: string[]): Promise<Bank[]> =>
+      Promise.all(
+        names.map(async (name) => {
+          const dataDir = join(directory, folder, name);
+          const options = { discovery, secret: SECRET, dataDir, expectedReplicas: 3 };
+          const node = await Cluster.start({ ...options, stateMachine: new Accounts() });
+          test.onTestFinished(() => node.stop());
+          return node;
+        }),
+      );
+    const [production, staging] = [await hosts(3), await hosts(3)];
+    const first = await startAll('source', production, ['a', 'b', 'c']);
+    await first[0]!.propose(deposit('ann', 5));
+    await Promise.all(first.map((node) => node.stop()));
+    cpSync(join(directory, 'source'), join(directory, 'clone'), { recursive: true });
+    const source = await startAll('source', production, ['a', 'b', 'c']);
+    await source[2]!.stop();
+
+    const clones = await startAll('clone', staging, ['a', 'b', 'c']);
+    for (const clone of clones) await clone.propose(deposit('ann'));
+    expect(await clones[0]!.read({ account: 'ann' })).toBe(8);
+    expect(await source[0]!.read({ account: 'ann' })).toBe(5);
+  });
+
   it.skipIf(whyNoCertificates())(
     titled('nodes may share one certificate', whyNoCertificates()),
     async (test) => {

@@ -28,7 +28,7 @@ export interface Site {
   readonly directory: string;
   /** The initial members, and one node that may join. */
   readonly peers: readonly ConsensusMember[];
-  readonly start: (id: number) => Promise<ClusterHost>;
+  readonly start: (id: number, more?: Partial<HostOptions>) => Promise<ClusterHost>;
 }
 
 /** Hosts that are started here are stopped when the test ends. */
@@ -39,7 +39,7 @@ export async function site(
   const directory = temporaryDirectory();
   const ports = await findFreePorts(founders + 1);
   const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
-  const start = async (id: number): Promise<ClusterHost> => {
+  const start = async (id: number, more: Partial<HostOptions> = {}): Promise<ClusterHost> => {
     const host = await ClusterHost.start({
       id,
       peers: peers.slice(0, Math.max(id, founders)),
@@ -47,6 +47,7 @@ export async function site(
       dataDir: join(directory, String(id)),
       retention: { snapshotAfterBytes: 2000, entriesKept: 0, segmentBytes: 65_536 },
       ...options,
+      ...more,
     });
     onTestFinished(() => host.stop());
     return host;

@@ -1,6 +1,7 @@
 import { promiseLease } from '../demand-lease.ts';
 import type { Heartbeat } from '../messages.ts';
 import type { RaftState } from '../raft-state.ts';
+import type { LogIndex } from '../types.ts';
 import { acceptLeader } from './leader-contact.ts';
 
 /** The leader is alive, and reports how much of this node's acknowledged log is committed. */
@@ -16,8 +17,11 @@ export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
     round,
     ...(leaseEndMs !== undefined && { leaseEndMs }),
   });
-  if (message.commit <= state.log.lastIndex) state.log.commitTo(message.commit);
-  else reportLoss(state, message);
+  // An outdated disk may have other entries where this node has acknowledged the leader's.
+  const { log, amnesia, matchedIndex } = state;
+  const held = amnesia === undefined ? log.lastIndex : Math.max(matchedIndex, log.commitIndex);
+  if (message.commit <= held) log.commitTo(message.commit);
+  else reportLoss(state, message, held);
 }
 
 /**
@@ -25,7 +29,7 @@ export function handleHeartbeat(state: RaftState, message: Heartbeat): void {
  * impossible, however late the message: a heartbeat's commit is at most what this leader has seen
  * acknowledged.
  */
-function reportLoss(state: RaftState, message: Heartbeat): void {
+function reportLoss(state: RaftState, message: Heartbeat, held: LogIndex): void {
   state.outbox.send({
     type: 'AppendEntriesResponse',
     from: state.id,
@@ -33,7 +37,7 @@ function reportLoss(state: RaftState, message: Heartbeat): void {
     term: state.term,
     accepted: false,
     index: 0,
-    hintIndex: state.log.lastIndex,
-    hintTerm: state.log.lastTerm,
+    hintIndex: held,
+    hintTerm: state.log.term(held),
   });
 }

@@ -10,7 +10,7 @@ import type {
 } from '../simulate.ts';
 import { World } from '../world.ts';
 import { AppWorkload } from './app/app-workload.ts';
-import { runWithEventLoops } from './app/event-loops.ts';
+import { runWithEventLoops } from '../event-loops.ts';
 import { Deployment } from './deployment.ts';
 import { drawFault, type ReplicaFault, strikeAlone, strikeSoon } from './faults.ts';
 import { drawSettings } from './settings.ts';

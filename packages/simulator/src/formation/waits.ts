@@ -1,9 +1,9 @@
+import type { Script } from '../event-loops.ts';
 import { type InvariantName, Violation } from '../invariants/violation.ts';
 import type { Deployment } from './deployment.ts';
 import type { Pod } from './pod.ts';
 
-/** A sequence of actions. It yields the times for which the world runs in between, in ms. */
-export type Script = Generator<number, void, void>;
+export type { Script };
 
 /** Bounds every wait. A bootstrap beside addresses that refuse takes longest. */
 const WAIT_MS_MAX = 60_000;

@@ -69,6 +69,9 @@ export class ProcessGroups {
       service: service.port(),
       incarnation: id.incarnation,
       retention: options.retention,
+      isDurable: options.isDurable,
+      onEvent:
+        options.onEvent && ((text, note) => options.onEvent?.(`group ${number}: ${text}`, note)),
       observe: (transport) =>
         new ObservedTransport(transport, (message) => {
           if (this.replicas.get(number)?.id === id) observer.onSend(id, group.driver, message);

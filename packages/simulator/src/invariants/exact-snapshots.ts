@@ -1,3 +1,4 @@
+import { withFields } from '@bellwether/cluster/testing';
 import type { LogIndex, Membership, NodeId, SnapshotMetadata, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
@@ -35,5 +36,7 @@ export class ExactSnapshots {
 
 function textOf({ voters, votersOutgoing, learners, context }: Membership): string {
   const groups = [voters, votersOutgoing, learners].map((ids) => ids.join(' ') || 'none').join('/');
-  return `${groups} (${context?.length ?? 0} bytes of context)`;
+  // A snapshot adds its lineage.
+  const rest = context && withFields(context, { lineage: undefined });
+  return `${groups} (${rest?.length ?? 0} bytes of context)`;
 }

@@ -89,7 +89,8 @@ export class Invariants implements Observer {
   onStarted(process: ProcessId, log: Log): void {
     const { nodeId, incarnation } = process;
     const recovered = { hardState: log.hardState(), lastIndex: log.lastIndex() };
-    if (recovered.hardState.term === 0 && this.#disturbances.isSpoiled?.(nodeId) === true) {
+    const isEmptied = recovered.hardState.term === 0 && this.#disturbances.isSpoiled?.(nodeId);
+    if (isEmptied === true || this.#disturbances.isExchanged?.(nodeId) === true) {
       this.#promises.onDiskLost(nodeId);
       this.#quorums.onDiskLost(nodeId);
     }

@@ -18,6 +18,8 @@ export interface Disturbances {
   linkDisturbedMs(one: NodeId, other: NodeId): number;
   /** Returns true if the node's disk has ever lost or corrupted durable data. */
   isSpoiled?(nodeId: NodeId): boolean;
+  /** True if the node may have started on an earlier disk. */
+  isExchanged?(nodeId: NodeId): boolean;
 }
 
 interface Tenure {

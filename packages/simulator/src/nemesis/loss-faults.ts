@@ -11,6 +11,7 @@ const SECTOR_BYTES = 512;
 /** The current segment and the preallocated next one. */
 const SEGMENTS_IN_USE = 2;
 const REPLACED_MS_MAX = 400;
+const UNMOUNTED_MS_MAX = 1500;
 const CUT_MS_MAX = 1500;
 
 /** Only a minority of the nodes ever loses data, except in a disaster run. */
@@ -84,13 +85,18 @@ const latentSectorError = rot('latentSectorError', ({ fileSystem, path, offset }
   fileSystem.makeUnreadable(path, offset);
 });
 
-/** Never wipes the last trace of the cluster; disasters/ covers a second history. */
-function wipe(victim: Victim, node: SimulatedNode): boolean {
+/** The last trace of the cluster is never wiped; disasters/ covers a second history. */
+function isLastTrace(victim: Victim, node: SimulatedNode): boolean {
   const others = victim.nodes.filter((other) => other !== node);
   const isNamed = ({ disk }: SimulatedNode): boolean =>
     readIdentity(disk.fileSystem, DATA_DIRECTORY) !== undefined;
-  if (others.some(({ disk }) => disk.isSpoiled) && !others.some(isNamed)) return false;
-  node.wipe();
+  return others.some(({ disk }) => disk.isSpoiled) && !others.some(isNamed);
+}
+
+/** Restarts the node on an empty disk, or on a copy of `image`. */
+export function wipe(victim: Victim, node: SimulatedNode, image?: FaultyFileSystem): boolean {
+  if (isLastTrace(victim, node)) return false;
+  node.wipe(image);
   victim.world.after(victim.random.range(0, victim.random.pick([5, REPLACED_MS_MAX])), () => {
     if (node.process === undefined) node.start();
   });
@@ -106,34 +112,77 @@ const wipedDisk: Fault = {
   },
 };
 
+/** Lets a follower share writes only with the leader, cuts the leader off, and calls `then`. */
+export function makeWitness(victim: Victim, witness: SimulatedNode, then: () => void): boolean {
+  const { world, random, nodes, network } = victim;
+  const leader = leaderOf(victim);
+  if (leader === undefined || leader === witness) return false;
+  const others = random.shuffled(nodes.filter((node) => node !== leader && node !== witness));
+  const behind = others.slice(0, Math.floor((nodes.length - 1) / 2));
+  const cutFrom = (some: readonly SimulatedNode[]): void => {
+    const links = some.flatMap(({ id }) => [
+      network.link(leader.id, id),
+      network.link(id, leader.id),
+    ]);
+    for (const link of links) link.cut();
+    later(victim, REPLACED_MS_MAX + random.range(0, CUT_MS_MAX), () => {
+      for (const link of links) link.heal();
+    });
+  };
+  world.note(`${witness.id} is the witness of ${leader.id}`);
+  cutFrom(behind);
+  sendBursts(victim, leader, 3, 5);
+  later(victim, random.range(20, 60), () => {
+    cutFrom([witness, ...others.slice(behind.length)]);
+    then();
+  });
+  return true;
+}
+
 /** Wipes a node that shares writes only with the leader. They are lost if it votes too soon. */
 const wipedWitness: Fault = {
   name: 'wipedWitness',
   weight: 2,
   strike: (victim) => {
-    const { world, random, nodes, network } = victim;
-    const leader = leaderOf(victim);
     const witness = pickSpoilable(victim);
-    if (leader === undefined || witness === undefined || leader === witness) return false;
-    const others = random.shuffled(nodes.filter((node) => node !== leader && node !== witness));
-    const behind = others.slice(0, Math.floor((nodes.length - 1) / 2));
-    const cutFrom = (some: readonly SimulatedNode[]): void => {
-      const links = some.flatMap(({ id }) => [
-        network.link(leader.id, id),
-        network.link(id, leader.id),
-      ]);
-      for (const link of links) link.cut();
-      later(victim, REPLACED_MS_MAX + random.range(0, CUT_MS_MAX), () => {
-        for (const link of links) link.heal();
+    if (witness === undefined) return false;
+    return makeWitness(victim, witness, () => maySpoil(victim, witness) && wipe(victim, witness));
+  },
+};
+
+/**
+ * A volume fails to mount, so the node repairs itself into the mount point. The volume returns when
+ * the node shares writes only with the leader. In a disaster, all that know of this may be wiped.
+ */
+const swappedDisk: Fault = {
+  name: 'swappedDisk',
+  weight: 3,
+  strike: (victim) => {
+    const node = pickSpoilable(victim);
+    if (node === undefined || victim.hasDisasters === true) return false;
+    if (node.process !== undefined) node.crash('power');
+    const volume = node.disk.image();
+    if (!wipe(victim, node)) node.start();
+    else {
+      later(victim, victim.random.range(0, UNMOUNTED_MS_MAX), () => {
+        const mount = (): void => void wipe(victim, node, volume);
+        if (!makeWitness(victim, node, mount)) mount();
       });
-    };
-    world.note(`${witness.id} is the witness of ${leader.id}`);
-    cutFrom(behind);
-    sendBursts(victim, leader, 3, 5);
-    later(victim, random.range(20, 60), () => {
-      cutFrom([witness, ...others.slice(behind.length)]);
-      if (maySpoil(victim, witness)) wipe(victim, witness);
-    });
+    }
+    return true;
+  },
+};
+
+/** The node writes its files back, unless it crashes first. */
+const deletedDirectory: Fault = {
+  name: 'deletedDirectory',
+  weight: 2,
+  strike: (victim) => {
+    const node = pickSpoilable(victim);
+    if (node?.process === undefined || isLastTrace(victim, node)) return false;
+    victim.world.note(`${node.id} has its directory deleted`);
+    node.disk.isSpoiled = true;
+    node.disk.fileSystem.deleteTree(DATA_DIRECTORY);
     return true;
   },
 };
@@ -144,4 +193,6 @@ export const LOSS_FAULTS: readonly Fault[] = [
   latentSectorError,
   wipedDisk,
   wipedWitness,
+  swappedDisk,
+  deletedDirectory,
 ];

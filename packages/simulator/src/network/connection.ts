@@ -8,6 +8,8 @@ export class ConnectionEnd {
   readonly pipe: Pipe;
   #other: ConnectionEnd | undefined;
   #isOpen = true;
+  /** Messages in flight that no other may overtake. */
+  #barriers = 0;
   /** True once this end has completed the handshake and accepts messages. */
   isAttached = false;
   /** Called when the connection is lost, but not if this end closed it. */
@@ -35,12 +37,22 @@ export class ConnectionEnd {
     this.pipe.send(() => other.#arrive(deliver));
   }
 
+  /** Like `send`, for a message that relies on the order of a real connection. */
+  sendAhead(deliver: () => void): void {
+    this.#barriers += 1;
+    this.send(() => {
+      this.#barriers -= 1;
+      deliver();
+    });
+  }
+
   /**
    * Delivers out of order after `delayMs`; only for the core's messages. A message that overtakes
    * the handshake is dropped, because the connection does not exist yet.
    */
   deliverUnordered(deliver: () => void, delayMs: number): void {
     const other = this.#other;
+    if (this.#barriers > 0) return this.send(deliver);
     other?.thread.post(delayMs, () => {
       if (other.isAttached) other.handle(deliver);
     });

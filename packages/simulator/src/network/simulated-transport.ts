@@ -178,6 +178,7 @@ export class SimulatedTransport implements DirectTransport {
     this.#maybeDamage(frame, end);
     const toPeer = (): void => this.#network.transportOf(message.to)?.onFrame(frame, this.nodeId);
     if (isLossy(message)) this.#sendLossy(message, end, toPeer);
+    else if (message.type === 'History') end.sendAhead(toPeer);
     else end.send(toPeer);
   }
 

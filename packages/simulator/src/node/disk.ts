@@ -28,6 +28,8 @@ export class SimulatedDisk {
   isFailing = false;
   /** True if the disk has ever lost or corrupted durable data. */
   isSpoiled = false;
+  /** True if it has ever been exchanged for one with older data. */
+  isExchanged = false;
   /** True until its node stores a term on it. Peers cannot distinguish it from a wiped disk. */
   isUnused = true;
   /** True if the disk has ever been full. */
@@ -54,12 +56,31 @@ export class SimulatedDisk {
     this.fileSystem = this.#emptyFileSystem();
   }
 
+  /** Puts back an earlier disk, or a copy of one. Its node must be down. */
+  mount(fileSystem: FaultyFileSystem): void {
+    this.isSpoiled = true;
+    this.isFailing = false;
+    this.isExchanged = true;
+    this.fileSystem = fileSystem.copy(this.#hooks);
+  }
+
+  /** What a volume snapshot would hold: the disk after a power cut. */
+  image(): FaultyFileSystem {
+    const image = this.fileSystem.copy();
+    image.crash();
+    return image;
+  }
+
   #emptyFileSystem(): FaultyFileSystem {
-    return new FaultyFileSystem({
+    return new FaultyFileSystem(this.#hooks);
+  }
+
+  get #hooks(): ConstructorParameters<typeof FaultyFileSystem>[0] {
+    return {
       random: () => this.#survival.next(),
       schedule: (run) => this.thread?.post(this.#flushMs(), run),
       onOperation: (kind) => this.#onOperation(kind),
-    });
+    };
   }
 
   /** The last time that the disk was full, or the completion time of its last slow write. */

@@ -30,6 +30,10 @@ export interface Embedding {
 
 export interface NodeOptions {
   readonly embedding?: Embedding;
+  /** As in Embedding, for a node that is a program of its own. */
+  readonly random?: Embedding['random'];
+  readonly driver?: Embedding['driver'];
+  readonly onServiceWork?: Embedding['onServiceWork'];
   readonly world: World;
   readonly network: Network;
   readonly config: RaftConfig;

@@ -201,6 +201,7 @@ export class ServiceHost extends ConsensusClient {
     }
     this.#appliedIndex = batch.index;
     handle();
+    if (this.service.durable !== undefined) return;
     // Poison the buffer, which is reused, to expose code that kept a view of it.
     bytes.fill(0xdb);
     observer.onState(process, this.#appliedIndex, this.service);

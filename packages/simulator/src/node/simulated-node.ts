@@ -93,7 +93,7 @@ export class SimulatedNode {
     this.edition = options.edition;
     const { world, embedding } = options;
     this.clock = embedding?.clock ?? new MachineClock(world);
-    this.#random = embedding?.random ?? world.random.fork(`node ${this.id}`);
+    this.#random = embedding?.random ?? options.random ?? world.random.fork(`node ${this.id}`);
     const { flushMs } = world.conditions;
     this.disk =
       embedding?.disk ?? new SimulatedDisk(this.#random.fork('disk'), () => world.nowMs, flushMs);
@@ -140,7 +140,12 @@ export class SimulatedNode {
       this.#process.groups?.check();
     };
     const consensus = new SimulatedThread(world, check, (error) => this.#onFatal(id, error));
-    const service = new SimulatedThread(world, check, undefined, embedding?.onServiceWork);
+    const service = new SimulatedThread(
+      world,
+      check,
+      undefined,
+      embedding?.onServiceWork ?? this.#options.onServiceWork,
+    );
     this.disk.thread = consensus;
     const guard = this.#createGuard();
     const opened = this.#openLog(guard);
@@ -192,11 +197,12 @@ export class SimulatedNode {
     process.groups?.onEnded();
   }
 
-  /** The machine is replaced by one with an empty disk. */
-  wipe(): void {
+  /** The machine is replaced by one with an empty disk, or with a copy of `image`. */
+  wipe(image?: SimulatedDisk['fileSystem']): void {
     if (this.#process !== undefined) this.crash('power');
-    this.#options.world.note(`${this.id} loses its disk`);
-    this.disk.wipe();
+    this.#options.world.note(`${this.id} ${image ? 'gets another' : 'loses its'} disk`);
+    if (image === undefined) this.disk.wipe();
+    else this.disk.mount(image);
     this.#refusal = undefined;
     this.#damages = 0;
   }
@@ -324,7 +330,8 @@ export class SimulatedNode {
       });
       return experiments.transport?.(observed) ?? observed;
     };
-    const newId = (): string => `${this.id}.${id.incarnation}`;
+    let ids = 0;
+    const newId = (): string => `${this.id}.${id.incarnation}.${(ids += 1)}`;
     const identity = identityStoreOf(threads.guard.fileSystem, DATA_DIRECTORY, newId);
     const options: DriverOptions = {
       config,
@@ -341,6 +348,7 @@ export class SimulatedNode {
         replaceDeadAfterMs: REPLACE_DEAD_MS,
       }),
       detection: { tickMs, ...silenceBoundsFor(config.heartbeatTicks * tickMs) },
+      ...this.#options.driver,
       ...this.#options.embedding?.driver,
       connect: (defaultGroup) => {
         if (application.hasGroups !== true) return connect(defaultGroup, defaultGroup);

@@ -2,12 +2,10 @@ import { basename, dirname } from 'node:path';
 import { isMissing } from '../errors.ts';
 import type { File, FileId, FileSystem } from '../file-system.ts';
 import { isSnapshotName, sequenceOfName } from '../format.ts';
-import { IDENTITY_FILE } from '../identity-file.ts';
+import { DISK_FILE, IDENTITY_FILE, PEER_DISKS_FILE } from '../identity-file.ts';
 import { ELSEWHERE_NAMES } from '../log-place.ts';
 import { HeldFile } from './held-file.ts';
 
-/** They identify the cluster, this disk and the peers' disks. */
-const IDENTITY_FILES = [IDENTITY_FILE, 'disk', 'peer-disks'];
 const GROUP_DIRECTORY = /\/groups\/\d+$/;
 
 interface Lock {
@@ -29,7 +27,7 @@ export class Holdings {
   /** @param companions names of small files that others may write beside the log */
   constructor(fileSystem: FileSystem, companions: readonly string[]) {
     this.#fileSystem = fileSystem;
-    this.#companions = new Set([...IDENTITY_FILES, ...companions]);
+    this.#companions = new Set([IDENTITY_FILE, DISK_FILE, PEER_DISKS_FILE, ...companions]);
   }
 
   get files(): HeldFile[] {

@@ -105,6 +105,13 @@ export class SharedLog {
     this.#journal.erase(group);
   }
 
+  /** Stores term 0 and this vote for a group that is not open, unless it has no term. */
+  forgetTerm(group: GroupId, vote: number): void {
+    const map = this.#journal.mapOf(group);
+    const { term, commit } = map.hardState;
+    if (term > 0) this.#journal.setHardState(map, { term: 0, vote: commit > 0 ? vote : 0, commit });
+  }
+
   /** Writes once for all groups that asked for a flush, and notifies them before `onDone`. */
   flush(onDone: OnDone): void {
     const waiting = this.#waiting;

@@ -208,6 +208,11 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
     advice: 'start that node; if it has imported data, copy that data to this node',
   },
   damageFound: { level: 'error', advice: 'check the disk of this machine' },
+  diskOutdated: { level: 'error', advice: 'check that the right volume is mounted' },
+  clusterMoved: {
+    level: 'warn',
+    advice: 'record the new addresses: see docs/operating/cloning.md',
+  },
   historyConflict: {
     level: 'error',
     advice: '`bellwether health` shows how to keep either history',

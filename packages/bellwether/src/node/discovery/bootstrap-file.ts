@@ -9,7 +9,8 @@ import type { InitialMembership } from './bootstrap.ts';
 
 /*
  * The initial members are not in the log, so every start needs the list from the first start. This
- * file in the data directory keeps it, in the format of the settings `join` and `peers`.
+ * file in the data directory keeps it, in the format of the settings `join` and `peers`. `name`
+ * is the discovery name that they were found under; older releases omit it.
  */
 const FILE = 'discovered.json';
 const port = z.int().min(1).max(PORT_MAX);
@@ -20,21 +21,31 @@ const peerSchema = z.object({
   port,
   clientPort: port.optional(),
 });
-const fileSchema = z.object({ join: z.boolean(), peers: z.array(peerSchema).min(1) });
+const fileSchema = z.object({
+  join: z.boolean(),
+  peers: z.array(peerSchema).min(1),
+  name: z.string().optional(),
+});
 
 /**
  * Undefined before the first start.
  *
  * @throws Error when the file is damaged
  */
-export function readInitialMembership(dataDir: string): InitialMembership | undefined {
+export function readInitialMembership(
+  dataDir: string,
+): (InitialMembership & { readonly name?: string }) | undefined {
   const path = join(dataDir, FILE);
   if (!existsSync(path)) return undefined;
   const text = readSettingsFile(path);
   try {
     const kept = fileSchema.parse(JSON.parse(text));
     const members = kept.peers.map((peer) => ({ ...peer, clientPort: peer.clientPort }));
-    return { start: kept.join ? 'joins' : 'founds', members };
+    return {
+      start: kept.join ? 'joins' : 'founds',
+      members,
+      ...(kept.name && { name: kept.name }),
+    };
   } catch (cause) {
     const advice = 'delete it while other members run, and the node asks them again';
     throw new Error(`${path} is damaged: ${advice}`, { cause });
@@ -45,10 +56,11 @@ export function readInitialMembership(dataDir: string): InitialMembership | unde
 export function writeInitialMembership(
   dataDir: string,
   { start, members }: InitialMembership,
+  name?: string,
 ): void {
   const path = join(dataDir, FILE);
   const peers = members.map((member) => ({ ...member, id: serverIdOf(member.id) }));
-  const text = JSON.stringify({ join: start === 'joins', peers }, undefined, 2);
+  const text = JSON.stringify({ join: start === 'joins', peers, name }, undefined, 2);
   const files = new RealFileSystem();
   files.makeDirectory(dataDir);
   writeFileSync(`${path}.tmp`, `${text}\n`, { ...PRIVATE_FILE, flush: true });

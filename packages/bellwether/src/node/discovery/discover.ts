@@ -9,6 +9,7 @@ import { configuredAddress } from '../own-address.ts';
 import type { NodeCondition } from '../probes/node-condition.ts';
 import { type InitialMembership, firstStart, type Inputs, type Waiting } from './bootstrap.ts';
 import { type NamedNode, namedNodes } from './named-nodes.ts';
+import { isBelow, renamedMembers } from './renamed-members.ts';
 import type { StartupPorts } from './startup-ports.ts';
 import { type ViewAnswer, type ViewExchange } from './startup-ports.ts';
 import { waitingView } from './waiting-view.ts';
@@ -32,13 +33,41 @@ export async function withDiscovered(config: NodeConfig, reports: Reports): Prom
   if (discovery === undefined) return config;
   const { readInitialMembership, writeInitialMembership } = await import('./bootstrap-file.ts');
   const kept = readInitialMembership(dataDir);
-  if (kept !== undefined) return { ...config, ...kept };
+  if (kept !== undefined) {
+    const { start } = kept;
+    const members = await underPresentName(kept, config, discovery, reports);
+    if (members !== kept.members)
+      writeInitialMembership(dataDir, { start, members }, discovery.name);
+    return { ...config, start, members };
+  }
   const beginning = await discover(config, discovery, reports);
-  writeInitialMembership(dataDir, beginning);
+  writeInitialMembership(dataDir, beginning, discovery.name);
   const nodes = beginning.members.map(({ host }) => host).sort();
   const text = `this node ${beginning.start === 'joins' ? 'joins' : 'bootstraps'} the cluster`;
   reports.log.event('discovered', text, { nodes: nodes.join(',') });
   return { ...config, ...beginning };
+}
+
+/** Waits for DNS only if the name is known to have changed, as it has in a clone. */
+async function underPresentName(
+  { members, name: before }: InitialMembership & { readonly name?: string },
+  config: NodeConfig,
+  { name }: DiscoveryConfig,
+  { log, condition }: Reports,
+): Promise<readonly MemberConfig[]> {
+  if (before === name || members.every(({ host }) => isBelow(host, name))) return members;
+  const id = serverIdOf(config.nodeId);
+  // The hosts of a service, as in Kubernetes, show their name themselves.
+  const hasChanged = before !== undefined || members.every(({ host }) => host.includes('.svc.'));
+  for (; ; await sleep(AGAIN_MS)) {
+    const named = await namedNodes(name, configuredAddress(config).port).catch(() => []);
+    const own = named.find((node) => node.id === id);
+    condition.waitsFor = undefined;
+    if (own !== undefined) return renamedMembers(members, named, own);
+    if (!hasChanged) return members;
+    condition.waitsFor = `${name} must name node ${id}, whose data was discovered under another name`;
+    log.event('discoveryWaits', `waiting: ${condition.waitsFor}`);
+  }
 }
 
 async function discover(

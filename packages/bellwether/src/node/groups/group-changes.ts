@@ -74,7 +74,8 @@ export class GroupChanges {
   }
 
   get #endpoints(): readonly MemberEndpoint[] {
-    return endpointsOf(this.#defaultGroup.options.consensus.status, this.#own.port);
+    const { consensus, settings } = this.#defaultGroup.options;
+    return endpointsOf(consensus.status, settings, this.#own.port);
   }
 
   get #groups(): ReadonlyMap<string, GroupRecord> {

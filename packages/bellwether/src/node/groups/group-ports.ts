@@ -9,6 +9,7 @@ import { PORT_MAX } from '../../common/addresses.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { consensusMemberOf, memberConfigOf } from '../members/member-note.ts';
+import { atPresentAddresses } from '../members/moved-members.ts';
 import type { MemberConfig, NodeConfig } from '../node-config.ts';
 
 type Placed = Omit<GroupPlan, 'founders'>;
@@ -32,8 +33,13 @@ export type MemberEndpoint = MemberConfig & { readonly clientPort: number };
  * A member may list no client port, or a plaintext one although it has only TLS. Its real port is
  * assumed to differ from the listed one in the same way as this node's.
  */
-export function endpointsOf({ members, raft }: NodeStatus, ownPort: number): MemberEndpoint[] {
-  const all = members?.members.map(memberConfigOf) ?? [];
+export function endpointsOf(
+  status: NodeStatus,
+  settings: NodeConfig,
+  ownPort: number,
+): MemberEndpoint[] {
+  const { members, raft } = status;
+  const all = atPresentAddresses(members?.members.map(memberConfigOf) ?? [], status, settings);
   const named = all.find(({ id }) => id === raft.id)?.clientPort ?? ownPort;
   return all.map((one) => ({ ...one, clientPort: (one.clientPort ?? named) - named + ownPort }));
 }

@@ -85,7 +85,8 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   /** All groups of the cluster, as this node sees them. */
   report(): readonly GroupReport[] {
     const { status, nodeId } = this.#parts.consensus;
-    const node = { id: nodeId, endpoints: endpointsOf(status, this.#clientPort) };
+    const { settings } = this.defaultGroup.options;
+    const node = { id: nodeId, endpoints: endpointsOf(status, settings, this.#clientPort) };
     return [...this.records.values()].map((group) => {
       return reportOf(group, node, this.#open.get(group.name));
     });

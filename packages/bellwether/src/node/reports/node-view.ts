@@ -16,6 +16,7 @@ import type {
   RepairView,
 } from '../../remote/reports/node-view.ts';
 import { memberLines } from '../members/member-note.ts';
+import { atPresentAddresses } from '../members/moved-members.ts';
 import type { MemberConfig } from '../node-config.ts';
 import { certificateDaysLeft, type NodeReport } from './node-report.ts';
 
@@ -39,6 +40,7 @@ export function viewOf(report: NodeReport): NodeView {
     leadingSinceMs: leadingSinceMs ?? null,
     configuration: configurationText(report.members, report.membersVersion),
     leaving: memberLines(report.leaving).join('\n'),
+    ...(status?.moved && { present: presentLines(report) }),
     voters: status === undefined ? [] : votersIn(status.raft.membership),
     applied: report.appliedIndex,
     peers: status?.peers.map(peerViewOf) ?? [],
@@ -57,6 +59,9 @@ export function viewOf(report: NodeReport): NodeView {
     ...resourceFields(report),
   };
 }
+
+const presentLines = ({ members, leaving, status, settings }: NodeReport): string =>
+  memberLines(atPresentAddresses([...members, ...leaving], status, settings)).join('\n');
 
 function dataFields({ status, groups, leaderlessMs }: NodeReport): Partial<NodeView> {
   const groupRepairs = groups
@@ -81,16 +86,17 @@ function resourceFields({ resources, status }: NodeReport): Partial<NodeView> {
   };
 }
 
-function historyViewOf({ id, description, foreign }: HistoryStatus): HistoryView {
+function historyViewOf({ id, description, foreign, disk }: HistoryStatus): HistoryView {
   const refused = foreign.map((it) => ({
     node: serverIdOf(it.nodeId),
     description: it.description,
   }));
-  return { id: id ?? null, description, foreign: refused };
+  return { id: id ?? null, description, foreign: refused, ...(disk && { disk }) };
 }
 
-const repairViewOf = ({ cause, phase, message }: RepairStatus): RepairView => ({
+const repairViewOf = ({ cause, finding, phase, message }: RepairStatus): RepairView => ({
   cause,
+  ...(finding && { finding }),
   phase,
   message: withServerIds(message),
 });

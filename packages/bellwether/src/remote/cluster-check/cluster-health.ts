@@ -1,6 +1,7 @@
 import { nameOf, type Server } from '../ask-word.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import { type BadLink, badLinks } from './bad-links.ts';
+import { diskNotes } from './disk-notes.ts';
 import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
 import { type GroupHealth, groupsHealth } from './group-health.ts';
@@ -50,6 +51,8 @@ export interface ClusterHealth extends Quorum {
   readonly placement: ZonesReport | null;
   /** Certificates and revocation lists that expire soon and are not problems; absent when none. */
   readonly expiring?: readonly string[];
+  /** Recent repairs of disks, and unused addresses, which are not problems; absent when none. */
+  readonly notes?: readonly string[];
   /** Causes before their consequences, and otherwise the most severe first. */
   readonly problems: readonly Problem[];
 }
@@ -90,6 +93,7 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const away = all.flatMap(({ node, state }) => (ALIVE.has(state) ? [] : (node ?? [])));
   const placement = layout ? zonesReport(layout, { away, leader: leader?.node ?? null }) : null;
   const expiring = expiryNotes(answers);
+  const notes = diskNotes(nodes.flatMap(({ answer }) => answer?.view ?? []));
   const tls = {
     plaintextLinks: plaintext,
     linksInClear: plaintext,
@@ -102,6 +106,7 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
     nodes: all,
     badLinks: links,
     ...tls,
+    ...(notes.length > 0 && { notes }),
     placement,
     problems,
     ...(groups && { groups }),

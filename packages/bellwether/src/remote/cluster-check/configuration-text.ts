@@ -7,6 +7,8 @@ export interface ListedMember extends ZooServer {
   readonly id: number;
   /** Its client address; undefined if unknown. */
   readonly clients: Server | undefined;
+  /** Its `host` may be that of the cluster from which this one was cloned. */
+  readonly mayHaveMoved?: true;
   /** It currently counts towards the quorum. */
   readonly votes: boolean;
   /** joins: it will vote once it has caught up. leaves: it takes part until its removal commits. */
@@ -33,10 +35,13 @@ export function readMemberList(text: string): MemberList | undefined {
 export function memberListOf(view: NodeView): MemberList | undefined {
   const list = readMemberList(view.configuration);
   if (list === undefined) return undefined;
+  const present = view.present?.split('\n').flatMap(readMember);
   const now = (member: ListedMember): ListedMember => {
     const votes = view.voters.includes(member.id);
     const phase = member.role === 'voter' && !votes ? 'joins' : member.phase;
-    return { ...member, votes, phase };
+    if (present === undefined) return { ...member, votes, phase };
+    const clients = present.find(({ id }) => id === member.id)?.clients;
+    return { ...member, votes, phase, clients, mayHaveMoved: true };
   };
   const leaving = view.leaving.split('\n').flatMap(readMember);
   const members = [
@@ -90,6 +95,7 @@ export function withTlsPort(
   if (own === undefined || own.clients?.port === port) return { version, members };
   const placeOf = (member: ListedMember): Server | undefined => {
     if (member === own) return { host, port };
+    if (member.mayHaveMoved && member.clients === undefined) return undefined;
     return isAlone(member, members)
       ? { host: member.clients?.host ?? member.host, port }
       : undefined;

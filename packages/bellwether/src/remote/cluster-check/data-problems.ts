@@ -74,8 +74,8 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
     ...it,
     where: `group ${it.group} on node ${node}`,
   }));
-  return [...own, ...ofGroups].map(({ where, cause, phase, message }) => {
-    const what = `${where} ${CAUSES[cause] ?? 'has a fault'}`;
+  return [...own, ...ofGroups].map(({ where, cause, finding, phase, message }) => {
+    const what = `${where} ${CAUSES[finding ?? cause] ?? 'has a fault'}`;
     if (message.includes('EMFILE')) return { what: `${where} cannot open files`, advice: message };
     if (cause === 'diskFull') return { what: `${where} has a full disk`, advice: MAKE_ROOM };
     if (phase === 'blocked') return { what: `${what}, and cannot repair itself`, advice: message };
@@ -86,6 +86,8 @@ export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly
 /** A newer node may name other causes. */
 const CAUSES: Readonly<Record<string, string>> = {
   emptyDisk: 'has no data',
+  outdatedDisk: 'has an outdated disk',
+  conflict: 'has writes that conflict with those of other nodes',
   damage: 'has damaged data',
   filesLost: 'has lost files that were in use',
   diverged: 'has diverged from the majority',

@@ -21,7 +21,8 @@ export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
   const links = linksText(health.plaintextLinks);
   const subject = health.group === undefined ? '' : `group ${health.group} is `;
   return [subject + leaderLine(health, nowMs), toleranceLine(health), ...groupsLine(health)]
-    .concat(links === undefined ? [] : [links], health.expiring ?? [], '', table)
+    .concat(links === undefined ? [] : [links], health.expiring ?? [], health.notes ?? [])
+    .concat('', table)
     .concat(problemLines(problems))
     .concat(health.leader === null ? [] : zoneLines(health.placement))
     .map((line) => `${line}\n`)

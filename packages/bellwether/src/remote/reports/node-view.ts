@@ -1,5 +1,5 @@
 import type { DatedCertificate } from '@bellwether/basics';
-import type { LinkStatus, RepairStatus } from '@bellwether/cluster';
+import type { DiskStatus, LinkStatus, RepairStatus } from '@bellwether/cluster';
 import type { Stall } from '@bellwether/cluster/internal';
 import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
@@ -26,6 +26,8 @@ export interface NodeView {
   readonly configuration: string;
   /** Removed members that still take part, in the same format. */
   readonly leaving: string;
+  /** In a cluster that was moved or cloned: the members at their present addresses, likewise. */
+  readonly present?: string;
   /** The current voters. A joining member votes only once it has caught up. */
   readonly voters: readonly number[];
   /** The index of the last applied entry. */
@@ -121,9 +123,11 @@ export interface HistoryView {
   readonly id: string | null;
   readonly description: string;
   readonly foreign: readonly { readonly node: number; readonly description: string }[];
+  /** Absent in older releases. */
+  readonly disk?: DiskStatus;
 }
 
-export type RepairView = Pick<RepairStatus, 'cause' | 'phase' | 'message'>;
+export type RepairView = Pick<RepairStatus, 'cause' | 'finding' | 'phase' | 'message'>;
 
 /** The cluster's scheduled backups. Times are cluster time, in ms since 1970. */
 export interface BackupStatus {

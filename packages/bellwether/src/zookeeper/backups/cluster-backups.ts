@@ -115,7 +115,11 @@ export class ClusterBackups implements BackupSource {
       downGroups === 'omit'
         ? await surveyGroups(groups, consensus.status, ({ name }, node) => this.#probe(name, node))
         : { readable: groups.map((group) => this.#withNodes(group)), missing: [] };
-    const endpoints = endpointsOf(consensus.status, this.#defaultGroup.clientAddress?.port ?? 0);
+    const endpoints = endpointsOf(
+      consensus.status,
+      settings,
+      this.#defaultGroup.clientAddress?.port ?? 0,
+    );
     const manifest = {
       kind: 'server',
       clusterId: settings.clusterId,

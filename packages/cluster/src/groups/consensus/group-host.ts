@@ -1,4 +1,4 @@
-import type { NodeId, RaftNode, Random } from '@bellwether/raft';
+import { NO_NODE, type NodeId, type RaftNode, type Random } from '@bellwether/raft';
 import type { GroupId, ScrubTarget, SharedLog } from '@bellwether/storage';
 import { assert } from '../../assert.ts';
 import type { Clock } from '../../clock.ts';
@@ -6,6 +6,7 @@ import { Deafness } from '../../detection/deafness.ts';
 import { fasterOf, isFit, stallOf } from '../../detection/stall.ts';
 import type { Vitals } from '../../detection/vitals.ts';
 import type { Departure } from '../../failover/failover.ts';
+import type { Outdated } from '../../history/disk-marks.ts';
 import type { History } from '../../history/history.ts';
 import { RepairLog, type RepairLogOptions } from '../../repair/repair-log.ts';
 import type { Transport, TransportHandler } from '../../transport/transport.ts';
@@ -55,6 +56,7 @@ export class GroupHost implements SharedParts {
   /** The groups that are not quiescent. */
   readonly awake = new Set<HostedGroup>();
   readonly deafness: Deafness;
+  readonly history: SharedParts['history'];
   vitals: Vitals;
   readonly #options: GroupHostOptions;
   readonly #router: GroupRouter;
@@ -75,6 +77,9 @@ export class GroupHost implements SharedParts {
     this.health = options.defaultGroup.health;
     this.deafness = new Deafness(options.timing);
     this.vitals = this.health.vitals;
+    this.history = options.defaultGroup.history;
+    const disk = this.history?.disks?.own;
+    if (disk) disk.forgetGroups = (how, onDone) => this.#forget(how, onDone);
     this.#router = new GroupRouter(this, options.handler);
     this.transport = new SharedTransport(options.connect(this.#router));
   }
@@ -194,6 +199,25 @@ export class GroupHost implements SharedParts {
     const beat = { vitals: this.vitals, load: this.#balancer.load, isLeaving: this.#isLeaving };
     for (const peer of this.peers.values()) peer.notify({ kind: 'beat', ...beat });
   };
+
+  /**
+   * The disk is outdated, so all groups store term 0, as after the loss of a disk. A closed group of
+   * a replaced disk also stores a vote for itself, and decides when it opens.
+   */
+  #forget(how: Outdated, onDone: () => void): void {
+    const log = this.#disk?.log;
+    if (log === undefined) return onDone();
+    for (const id of log.groups) {
+      if (!this.groups.has(id)) log.forgetTerm(id, how === 'replaced' ? this.id : NO_NODE);
+    }
+    for (const group of this.groups.values()) {
+      group.driver.history.forget(how);
+      group.driver.onPersisted();
+      group.onChange();
+    }
+    // After the work of the open groups.
+    this.soon(() => this.#disk?.log.flush((error) => (error === undefined ? onDone() : undefined)));
+  }
 
   /** Groups differ in their voters, so only a node that hears no peer is deaf for all of them. */
   #unheardMs(): number {

@@ -98,6 +98,8 @@ export class HostedGroup {
         isJoining: options.config.initialMembership.voters.length === 0,
         damage,
         isLegacy: (peer) => node.isLegacy(peer),
+        disks: node.history?.disks,
+        mayDial: node.history?.mayDial,
       },
       work: NO_COUNTS,
       random: node.random,

@@ -4,6 +4,7 @@ import type { Deafness } from '../../detection/deafness.ts';
 import type { DetectionTiming } from '../../detection/limits.ts';
 import type { Vitals } from '../../detection/vitals.ts';
 import type { DriverFailureDetector } from '../../driver/failure-detector.ts';
+import type { History } from '../../history/history.ts';
 import type { PeerNode } from './peer-node.ts';
 import type { SharedTransport } from './shared-transport.ts';
 
@@ -36,6 +37,8 @@ export interface SharedParts {
   readonly vitals: Vitals;
   /** Whether this node hears any peer that has groups. */
   readonly deafness: Deafness;
+  /** The default group keeps track of disks and addresses. */
+  readonly history: Pick<History, 'disks' | 'mayDial'> | undefined;
   /** See ClusterIdentity.isLegacy. */
   isLegacy(peer: NodeId): boolean;
   /** Runs `action` in the next turn, at whose end all groups' output is sent together. */

@@ -1,7 +1,7 @@
 import { type InvariantName, Violation } from '../../invariants/violation.ts';
 import type { Deployment } from '../deployment.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
-import { asSeenBy } from './event-loops.ts';
+import { asSeenBy } from '../../event-loops.ts';
 
 export type ObjectName = 'lock' | 'singleton' | 'cron';
 

@@ -1,0 +1,26 @@
+import { formatDuration } from '../../common/text/duration.ts';
+import type { NodeView } from '../reports/node-view.ts';
+
+const RECENT_MS = 24 * 3600_000;
+
+const FOUND = {
+  empty: 'an empty data directory',
+  damaged: 'damaged data',
+  outdated: 'an outdated data directory',
+} as const;
+
+const MOVED =
+  'this cluster was moved or cloned: its member list has addresses that it does not use ' +
+  '(docs/operating/cloning.md)';
+
+/** What an operator should know about the disks of a cluster that works. */
+export function diskNotes(views: readonly NodeView[], nowMs = Date.now()): readonly string[] {
+  const repairs = views.flatMap(({ node, history }) => {
+    const repair = history?.disk?.repair;
+    if (repair === undefined || nowMs - repair.atMs > RECENT_MS) return [];
+    const ago = formatDuration(Math.max(0, nowMs - repair.atMs));
+    const advice = repair.found === 'damaged' ? 'its disk' : 'that the right volume is mounted';
+    return `node ${node} started with ${FOUND[repair.found]} ${ago} ago: check ${advice}`;
+  });
+  return views.some(({ present }) => present !== undefined) ? [...repairs, MOVED] : repairs;
+}
