@@ -213,10 +213,14 @@ export const LIMITS = {
   diskProgressMs: 1_000,
   /** They write that down when it is this old, or when a node stops or starts. */
   diskProgressAgeMs: 30_000,
+  /** Membership checks between the loss of a peer and that write. */
+  diskSaveChecks: 5,
   /** The disks of former members that a node remembers. */
   formerDisksMax: 8,
   /** Two logs can be compared for this many leader changes after they have parted. */
   lineageTerms: 64,
+  /** Peers compare their logs this long after the first commits of a term. */
+  lineageDelayMs: 300,
   /** Nodes whose logs conflict compare them again this often. */
   conflictCheckMs: 1_000,
   abandonedAddressesKept: 32,

@@ -4,6 +4,7 @@ import { systemClock } from '../src/clock.ts';
 import { MembershipLeader } from '../src/driver/membership-leader.ts';
 import type { Member } from '../src/membership/members.ts';
 import type { MembershipStep } from '../src/membership/next-step.ts';
+import { OwnAddresses } from '../src/membership/own-addresses.ts';
 import type { Transport } from '../src/transport/transport.ts';
 
 const TERM_START = 10;
@@ -37,6 +38,7 @@ function leaderBesideEmptyVoter() {
     (_, answer) => void answers.push(answer),
     {
       clock: systemClock,
+      addresses: new OwnAddresses({ id: 1, core }, [], () => undefined),
       logTimeMs: () => 0,
       commitAllowanceMs: () => 0,
       settings: {},

@@ -35,7 +35,10 @@ function rejoinAmongFollowers() {
       incarnation: 1,
       wallMs: () => 0,
       isLegacy: () => false,
+      isOutdated: false,
       adoptFrom: () => true,
+      claimDisk: () => true,
+      onCopied: () => undefined,
       onEvent: (_, note) => void events.push(note?.event),
     },
   );

@@ -38,6 +38,7 @@ export const USAGE = `simulate: runs clusters in a deterministic world and check
                     links (two groups, which must also make progress while links stay cut),
                     disasters (register, with any number of disks lost),
                     formation (nodes that find each other, through deploys and faults),
+                    disks (swapped, rolled-back and cloned disks, with durable state machines),
                     or replicas (formation with joinCluster's locks, singletons, cron and maps)
   --faults A,B,..   only these: ${wrapped(ALL_FAULTS.map(({ name }) => name))}
   --jobs N          parallel runs (default: the number of cores)

@@ -31,13 +31,14 @@ export interface HistoryOptions extends Pick<RejoinOptions, 'isJoining' | 'damag
 }
 
 interface Owner extends LocalNode {
+  readonly isStopped: boolean;
   readonly leadership: { readonly isServing: boolean };
 }
 
 interface Dependencies {
   readonly log: Log;
   readonly incarnation: number;
-  readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
+  readonly clock: Pick<Clock, 'nowMs' | 'wallMs' | 'after'>;
   readonly onEvent?: OnEvent | undefined;
   readonly seeds?: readonly PeerAddress[];
   /** If absent, the node accepts its log as it is, and answers no inquiries. */
@@ -103,7 +104,8 @@ export class History {
     if (options === undefined) return;
     const { addresses, disks } = this;
     const isDefaultGroup = identity !== undefined;
-    this.#greetings = new Greetings(node, { logs: this.#logs, addresses, disks, isDefaultGroup });
+    const peers = { connected: this.#connected, logs: this.#logs, addresses, disks };
+    this.#greetings = new Greetings(node, { ...peers, clock, isDefaultGroup });
     const { term, vote } = log.hardState();
     // See `GroupHost.#forget`.
     const outdated = term === 0 && vote === node.id ? 'replaced' : this.disks?.own.outdated;
@@ -208,6 +210,7 @@ export class History {
   /** Called before the core's work is done. */
   poll(): void {
     this.identity?.poll();
+    this.#greetings?.poll();
     this.#rejoin?.poll();
     if (this.#rejoin?.isDone === true) this.#rejoin = undefined;
     if (this.#rejoin === undefined) this.#ownDisks?.own.onParticipating();

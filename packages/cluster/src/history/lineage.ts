@@ -23,7 +23,7 @@ const UNKNOWN = 0;
 /** Covers the header of a command. */
 const CHECKED_BYTES = 256;
 /** The entries before a term's first command are its no-op and changes of the membership. */
-const SEARCHED_ENTRIES = 16;
+export const SEARCHED_ENTRIES = 16;
 
 export const lastEntryOf = ({ stretches, last }: Lineage): EntryId => ({
   index: last,

@@ -64,7 +64,7 @@ export class NodeDisks {
 
   onDisconnected(peer: NodeId): void {
     this.own.onDisconnected(peer);
-    if (this.own.isSettled) this.peers.save();
+    this.peers.saveSoon();
   }
 
   /** Called every `LIMITS.membershipCheckTicks`. */

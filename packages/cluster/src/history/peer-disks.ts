@@ -22,6 +22,7 @@ export class PeerDisks {
   #next: PeerMarks | undefined;
   #isWriting = false;
   #hasProgress = false;
+  #checksToSave = 0;
   #aging: { readonly marks: PeerMarks; readonly sinceMs: number } | undefined;
 
   constructor(node: LocalNode, files: DiskFiles) {
@@ -61,6 +62,11 @@ export class PeerDisks {
     this.#replacements.set(node, { id, generation });
   }
 
+  /** Not at once, because the flush would delay that of a vote. */
+  saveSoon(): void {
+    this.#checksToSave ||= LIMITS.diskSaveChecks;
+  }
+
   /** Starts to write what has not been written. */
   save(): void {
     if (!this.#hasProgress && this.#aging === undefined) return;
@@ -73,6 +79,7 @@ export class PeerDisks {
    * that all others had gone back in time.
    */
   check(nowMs: number): void {
+    if (this.#checksToSave > 0 && (this.#checksToSave -= 1) === 0) this.save();
     if (this.#aging !== undefined && nowMs - this.#aging.sinceMs >= LIMITS.diskProgressAgeMs) {
       this.#write(this.#aging.marks);
       this.#aging = undefined;

@@ -71,7 +71,7 @@ describe('a disk that is not the latest of its node', { timeout: 60_000 }, () =>
   it('is recognized by the membership alone, and still has the group that only it held', async () => {
     const { hosts, run, path, putBack } = await threeNodes();
     const [one, two] = hosts;
-    await one.group('own', { nodes: [1] });
+    await one.group('own', undefined, { nodes: [1] });
     await add(one, 7, 'own');
     await one.stop();
     renameSync(path(1), path('1.old'));

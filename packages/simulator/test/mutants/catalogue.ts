@@ -1,3 +1,4 @@
+import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FOLLOWER_COMMIT_MUTANTS } from './follower-commit-mutants.ts';
 import { FORMATION_MUTANTS } from './formation-mutants.ts';
 import { CATALOGUE_MUTANTS, GROUP_MUTANTS } from './group-mutants.ts';
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GROUP_MUTANTS,
   ...CATALOGUE_MUTANTS,
   ...HISTORY_MUTANTS,
+  ...DISK_MUTANTS,
   ...ROUTING_MUTANTS,
   ...FORMATION_MUTANTS,
 ];

@@ -38,8 +38,8 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     400,
     patch(
       'raft/src/amnesia.ts',
-      'if (floor === undefined) return true;',
-      'if (floor?.index !== -1) return false;',
+      'if (committedElsewhere.some(lacks)) return true;',
+      'if (committedElsewhere.length >= 0) return false;',
     ),
   ),
   inDisasters(

@@ -104,7 +104,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
       ),
       patch(
         'raft/src/handlers/heartbeat.ts',
-        'if (message.commit <= state.log.lastIndex) state.log.commitTo(message.commit);',
+        'if (message.commit <= held) log.commitTo(message.commit);',
         'if (state.log.lastIndex > 0) state.log.commitTo(Math.min(message.commit, state.log.lastIndex));',
       ),
     ],
