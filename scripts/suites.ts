@@ -81,7 +81,8 @@ const LONG = [
      interop/renewal interop/rolling-restart interop/sasl-clients interop/scheduled-backups
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
      interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
-     interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover`,
+     interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover
+     e2e/backup-disasters`,
   ),
   ...tests('client', 'servers/curator'),
   ...tests('cluster', 'backup/library'),

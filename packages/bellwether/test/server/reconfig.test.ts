@@ -202,7 +202,7 @@ describe('reconfig', () => {
 describe('a server line', () => {
   it.each([
     'server.1=10.0.0.1:2888:3888:participant;0.0.0.0:2181',
-    'server.4294967295=host.example:1:2:observer;10.1.1.1:3',
+    'server.4294967294=host.example:1:2:observer;10.1.1.1:3',
     'server.5=[2001:db8::1]:2888:3888:participant;[::]:2181',
   ])('round-trips through the log: %s', (line) => {
     expect(membersOf(line).map((member) => serverLine(memberConfigOf(member)))).toEqual([line]);
@@ -215,4 +215,9 @@ describe('a server line', () => {
     const reading = membersAskedFor(joining, [{ ...before, priority: 7 }]);
     expect(reading).toMatchObject({ members: [{ id: 3, role: 'learner', priority: 7 }] });
   });
+});
+
+it('a request cannot name server 0 by its node id', () => {
+  const reading = membersAskedFor(wish({ newMembers: 'server.4294967295=a:1:2;3' }), []);
+  expect(reading).toMatchObject({ error: 'id 4294967295 is reserved for server 0' });
 });
