@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { IDEAL_CONDITIONS } from '../src/conditions.ts';
 import { APPLICATIONS } from '../src/index.ts';
+import { MEMBERSHIP_FAULTS } from '../src/nemesis/membership-faults.ts';
 import { expectSeedsToPass, sumOf } from './support/run-seeds.ts';
 
 it('6 seeds pass with several groups per node', { timeout: 240_000 }, () => {
@@ -25,4 +27,11 @@ it('3 seeds pass while the catalogue creates, moves and removes groups', () => {
   const options = { nodes: 3, safetyMs: 2500, onLine };
   expectSeedsToPass({ first: 1, last: 3 }, options, APPLICATIONS.catalogue);
   expect([...done].sort()).toEqual(['create', 'move', 'other', 'placed', 'remove']);
+}, 120_000);
+
+it('groups that move while the members change keep their quorums', () => {
+  const options = { nodes: 3, faults: MEMBERSHIP_FAULTS, conditions: IDEAL_CONDITIONS, clients: 1 };
+  for (const seed of [4, 46, 65]) {
+    expectSeedsToPass({ first: seed, last: seed }, options, APPLICATIONS.catalogue);
+  }
 }, 120_000);
