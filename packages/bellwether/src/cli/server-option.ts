@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { CLIENT_PORT_DEFAULT } from '../common/addresses.ts';
 import { EXIT_FAILED, HEALTH_EXIT_CODES } from '../common/exit-codes.ts';
@@ -13,6 +14,7 @@ import { connectStringOf, withServiceTargets } from './service-servers.ts';
 /** The default for `--server` in every command. */
 export const SERVER_VARIABLE = 'BELLWETHER_SERVER';
 
+const UNIT_CONFIG = '/etc/bellwether/node.yaml';
 const SERVER_DEFAULT: Server = { host: '127.0.0.1', port: CLIENT_PORT_DEFAULT };
 
 export interface ServerOptions {
@@ -75,7 +77,8 @@ const configOption = (): Option =>
 /** `--server` and the TLS flags take precedence over the file, and a flag over a variable. */
 async function useConfig(_: Command, command: Command): Promise<void> {
   const { config, server } = command.opts<ServerOptions & { readonly config?: string }>();
-  if (config === undefined || config === '') return;
+  if (config === undefined) return useUnitConfig(command);
+  if (config === '') return;
   const { loadConfig } = await import('../config/load-config.ts');
   const { configuredAddress } = await import('../node/own-address.ts');
   const source = command.getOptionValueSource('server');
@@ -95,6 +98,20 @@ async function useConfig(_: Command, command: Command): Promise<void> {
     // Monitoring must not take a wrong path for an outage.
     if (command.name() !== 'health') throw error;
     throw new UserError((error as Error).message, HEALTH_EXIT_CODES.unknown);
+  }
+}
+
+/** A command without a target reaches the systemd unit's node even if that accepts only TLS. */
+async function useUnitConfig(command: Command): Promise<void> {
+  const isBare = command.getOptionValueSource('server') === 'default';
+  if (!isBare || command.opts<ServerOptions>().server[0]?.tls || !existsSync(UNIT_CONFIG)) return;
+  const { loadConfig } = await import('../config/load-config.ts');
+  const { configuredAddress } = await import('../node/own-address.ts');
+  try {
+    const own = configuredAddress(loadConfig(UNIT_CONFIG).config);
+    if (own.tls) command.setOptionValueWithSource('server', [own], 'config');
+  } catch {
+    // This user may not read the file or its keys. The failed connection then suggests --config.
   }
 }
 
