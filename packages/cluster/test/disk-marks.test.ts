@@ -73,6 +73,16 @@ describe('a lineage', () => {
     ['a term that ended earlier', of(900, [17, 100, 101, 88], [33, 200]), 200],
     ['a term that went on', of(120, [1, 1, 3, 77]), 100],
     ['another leader of the same term', of(900, [1, 1, 3, 77], [17, 100, 101, 99]), 101],
+    [
+      'its uncommitted entries',
+      { ...of(99, [1, 1, 3, 77]), tail: [[17, 100, 101, 99]] as const },
+      101,
+    ],
+    [
+      'uncommitted entries of another term',
+      { ...of(99, [1, 1, 3, 77]), tail: [[2, 100]] as const },
+      undefined,
+    ],
   ])('is compared with %s', (_, other, index) => {
     expect([firstDifference(own, other), firstDifference(other, own)]).toEqual([index, index]);
   });

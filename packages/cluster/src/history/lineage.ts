@@ -15,10 +15,12 @@ export interface Lineage {
   /** The latest terms, oldest first. */
   readonly stretches: readonly Stretch[];
   readonly last: LogIndex;
+  /** In a greeting: the terms of the entries after `last`, which may not be committed. */
+  readonly tail?: readonly Stretch[] | undefined;
 }
 
 const VERSION = 1;
-/** In place of a command's index: it is no longer readable. */
+/** In place of a command's index: the beginning of the term cannot be read. */
 const UNKNOWN = 0;
 /** Covers the header of a command. */
 const CHECKED_BYTES = 256;
@@ -34,20 +36,33 @@ export function stretchAt({ stretches, last }: Lineage, index: LogIndex): Stretc
   return index > last ? undefined : stretches.findLast(([, first]) => first <= index);
 }
 
-/** The first index at which the two are known to have committed different entries. */
+/**
+ * The first index at which the two have committed different terms, or have entries of one term from
+ * two leaders. Raft would take the latter for equal, committed or not.
+ */
 export function firstDifference(one: Lineage, other: Lineage): LogIndex | undefined {
-  const differsAt = (index: LogIndex): boolean => {
-    const [a, b] = [stretchAt(one, index), stretchAt(other, index)];
-    if (a === undefined || b === undefined) return false;
-    if (a[0] !== b[0]) return true;
-    if (!a[2] || !b[2] || index < Math.min(a[2], b[2])) return false;
-    return a[2] !== b[2] || a[3] !== b[3];
-  };
-  const points = [...one.stretches, ...other.stretches].flatMap(([, first, command = first]) => [
-    first,
-    command,
-  ]);
-  return points.sort((a, b) => a - b).find(differsAt);
+  const ofTerms = [...one.stretches, ...other.stretches].flatMap(([, first]) => {
+    const [a, b] = [stretchAt(one, first), stretchAt(other, first)];
+    return a !== undefined && b !== undefined && a[0] !== b[0] ? first : [];
+  });
+  const byTerm = ({ stretches, tail = [] }: Lineage): Map<Term, Stretch> =>
+    new Map([...stretches, ...tail].map((stretch) => [stretch[0], stretch]));
+  const theirs = byTerm(other);
+  const ofLeaders = [...byTerm(one)].flatMap(
+    ([term, own]) => partingOf(own, theirs.get(term)) ?? [],
+  );
+  const first = Math.min(...ofTerms, ...ofLeaders);
+  return first === Infinity ? undefined : first;
+}
+
+function partingOf(own: Stretch, other: Stretch = own): LogIndex | undefined {
+  const [, first, command, checksum] = own;
+  const [, otherFirst, otherCommand, otherChecksum] = other;
+  if (command === UNKNOWN || otherCommand === UNKNOWN) return undefined;
+  if (first !== otherFirst) return Math.min(first, otherFirst);
+  if (command === undefined || otherCommand === undefined) return undefined;
+  const isSame = command === otherCommand && checksum === otherChecksum;
+  return isSame ? undefined : Math.min(command, otherCommand);
 }
 
 /** True if the lineage has another entry at that index. */
@@ -75,7 +90,7 @@ export function withLineage(snapshot: SnapshotMetadata, log: Log): SnapshotMetad
 }
 
 /**
- * @param last a committed index that the log has
+ * @param last an index that the log has
  * @param known an earlier result, which saves reading
  */
 export function lineageOfLog(log: Log, last: LogIndex, known?: Lineage): Lineage {
@@ -127,10 +142,15 @@ const checksumOf = ({ data }: Entry): number =>
 
 export function lineageIn(value: unknown): Lineage | undefined {
   if (!isRecord(value)) return undefined;
-  const { stretches, last } = value;
-  if (!isCount(last) || !Array.isArray(stretches) || !stretches.every(isStretch)) return undefined;
-  return { stretches: stretches.slice(-LIMITS.lineageTerms), last };
+  const { last } = value;
+  const stretches = stretchesIn(value['stretches']);
+  return stretches && isCount(last)
+    ? { stretches, last, tail: stretchesIn(value['tail']) }
+    : undefined;
 }
+
+const stretchesIn = (value: unknown): Stretch[] | undefined =>
+  Array.isArray(value) && value.every(isStretch) ? value.slice(-LIMITS.lineageTerms) : undefined;
 
 const isStretch = (value: unknown): value is Stretch =>
   Array.isArray(value) && value.length >= 2 && value.every(isCount);

@@ -31,8 +31,19 @@ export class PeerLogs {
     this.#onEvent = onEvent;
   }
 
-  /** Ends where the stored log is sure to agree with the core's. */
   get lineage(): Lineage {
+    const committed = this.#committedLineage;
+    const { lastHardState, bootstrapIndex } = this.#node.core.state;
+    const { last } = committed;
+    // A first entry may still lose to another identity, and a new snapshot may replace the log.
+    if (last <= bootstrapIndex || last !== lastHardState.commit) return committed;
+    if (this.#log.lastIndex() <= last) return committed;
+    const { stretches } = lineageOfLog(this.#log, this.#log.lastIndex(), committed);
+    return { ...committed, tail: stretches.filter((it) => !committed.stretches.includes(it)) };
+  }
+
+  /** Ends where the stored log is sure to agree with the core's. */
+  get #committedLineage(): Lineage {
     const { commit } = this.#node.core.state.lastHardState;
     return (this.#lineage = lineageOfLog(this.#log, commit, this.#lineage));
   }
@@ -104,7 +115,7 @@ export class PeerLogs {
   #agreesWith({ from, prevIndex, prevTerm, entries }: AppendEntries): boolean {
     const { log } = this.#node.core.state;
     if (prevIndex === log.commitIndex && log.term(prevIndex) === prevTerm) return true;
-    const { lineage } = this;
+    const lineage = this.#committedLineage;
     const previous = { index: prevIndex, term: prevTerm };
     const other = [previous, ...entries].find((entry) => contradicts(lineage, entry));
     return other === undefined || this.#onConflict(from, other.index);

@@ -2,7 +2,7 @@ import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/intern
 import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
 import { GroupHost, type HostedGroup, type HostedGroupOptions } from '@bellwether/cluster/testing';
 import type { RaftConfig } from '@bellwether/raft';
-import { SharedLog, type GroupId, type LogStoreOptions } from '@bellwether/storage';
+import { openJournalForRepair, type GroupId, type LogStoreOptions } from '@bellwether/storage';
 import { ObservedTransport } from '../node/observed-transport.ts';
 import type { Observer, ProcessId } from '../node/observer.ts';
 import type { ServiceHost } from '../node/service-host.ts';
@@ -53,7 +53,11 @@ export class ProcessGroups {
       defaultGroup,
       handler: defaultGroup,
       connect,
-      openLog: () => new SharedLog({ ...logPlace, directory, onFatal, onNotCompacted: onFatal }),
+      openLog: () =>
+        openJournalForRepair(
+          { ...logPlace, directory, onFatal, onNotCompacted: onFatal },
+          { mayRepair: true, nowMs: options.clock.wallMs(), onSetAside: () => undefined },
+        ),
     });
   }
 
