@@ -1,6 +1,6 @@
 import { realTime, sleep } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
-import { isDiskFull, isOutOfDescriptors } from '@bellwether/storage';
+import { isDiskFull, isFileLoss, isOutOfDescriptors } from '@bellwether/storage';
 import { EMBEDDING_LIMITS } from '../embedding/limits.ts';
 import { machineFailure } from '../embedding/machine-failure.ts';
 import type { Applied, Machine } from '../embedding/machine.ts';
@@ -412,6 +412,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   /** @throws `error`, unless the disk is full and the node may wait */
   async #awaitSpace(error: unknown, waitMs: number = REPAIR_LIMITS.spaceRetryMs): Promise<void> {
     if (!isDiskFull(error) || !this.#options.selfRepair) throw error;
+    if (isFileLoss(error)) return sleep(REPAIR_LIMITS.spaceRetryMs);
     if (!this.#isWaitingForSpace) {
       const { path } = this.#state.directory;
       this.#report(

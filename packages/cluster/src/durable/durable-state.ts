@@ -1,5 +1,6 @@
 import { kindOf } from '@bellwether/basics';
 import type { LogIndex } from '@bellwether/raft';
+import { StorageError } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 import type { DurableStateMachine } from '../state-machine.ts';
 import type { StateDirectory } from './state-directory.ts';
@@ -100,6 +101,7 @@ export class DurableState {
   async beginRestore(): Promise<void> {
     await this.close();
     await this.directory.clear();
+    this.directory.onOpened();
     const onVersion = (version: number): void => this.#versions.require(version);
     this.#restore = new StreamedRestore(this.#machine, this.directory.path, onVersion);
   }
@@ -117,10 +119,29 @@ export class DurableState {
   /** The first half of `endRestore`, after which `index` is the snapshot's. */
   async openRestored(): Promise<void> {
     assert(this.#restore !== undefined, 'a restore has begun');
-    await this.#restore.end();
-    this.#restore = undefined;
-    await this.directory.flushFiles();
+    try {
+      await this.#restore.end();
+      this.#restore = undefined;
+      await this.directory.flushFiles();
+    } finally {
+      await this.#checkRestoreIsWhole();
+    }
     await this.#openFiles();
+    await this.#checkRestoreIsWhole();
+  }
+
+  /** What is left of a deleted restore may open as an empty state, which must not get its index. */
+  async #checkRestoreIsWhole(): Promise<void> {
+    const { directory } = this;
+    if (directory.isIncomplete && !directory.isLost()) return;
+    await this.close();
+    await directory.clear();
+    throw new StorageError(
+      'filesLost',
+      directory.path,
+      0,
+      'its files were deleted during a restore',
+    );
   }
 
   async completeRestore(index: LogIndex): Promise<void> {

@@ -120,6 +120,13 @@ export class LedgerFiles extends StateDirectory {
     return file;
   }
 
+  override onOpened(): void {}
+
+  /** Writing a state back needs a real disk. A deleted one is found missing at the next start. */
+  override isLost(): boolean {
+    return false;
+  }
+
   override async create(): Promise<void> {}
 
   override async flushFiles(): Promise<void> {}
