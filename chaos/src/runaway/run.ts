@@ -12,6 +12,8 @@ const USAGE = `usage: npm run proof -- runaway [--mb 700] [--only CLIENT,...] [-
   clients: ${Object.keys(RUNAWAYS).join(', ')}`;
 const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } as const;
 const LOCK = '/lock';
+/** More than the writes in flight, by which the nodes can overshoot the quota. */
+const DELETIONS = 40;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -51,7 +53,7 @@ async function prove(cluster: CappedCluster, runaway: Runaway): Promise<void> {
 
 async function makeRoom(client: Client): Promise<void> {
   const { children } = await client.getChildren(ROOT);
-  for (const name of children.slice(0, children.length / 6))
+  for (const name of children.slice(0, DELETIONS))
     await client.deleteTree(`${ROOT}/${name}`);
   await client.create('/after', LARGE);
 }

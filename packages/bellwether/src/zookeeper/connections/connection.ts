@@ -180,7 +180,7 @@ export class Connection implements FrameSink, Watcher, BufferHolder {
     return (this.#holds & Hold.memory) !== 0;
   }
 
-  /** Replies are not being read, so no more are built. */
+  /** No more replies are built: the client is not reading, or memory is short. */
   get isCongested(): boolean {
     return (this.#holds & (Hold.output | Hold.memory)) !== 0;
   }
