@@ -53,8 +53,7 @@ async function prove(cluster: CappedCluster, runaway: Runaway): Promise<void> {
 
 async function makeRoom(client: Client): Promise<void> {
   const { children } = await client.getChildren(ROOT);
-  for (const name of children.slice(0, DELETIONS))
-    await client.deleteTree(`${ROOT}/${name}`);
+  for (const name of children.slice(0, DELETIONS)) await client.deleteTree(`${ROOT}/${name}`);
   await client.create('/after', LARGE);
 }
 

@@ -18,7 +18,7 @@ export const COST = {
 export const stringCost = (text: string): number => 96 + 2 * text.length;
 
 /** The id is stored twice: in the entry, and in its list's key. */
-export const aclEntryCost = ({ id }: Identity): number => 128 + 4 * id.length;
+const aclEntryCost = ({ id }: Identity): number => 128 + 4 * id.length;
 
 export const aclListCost = (acls: readonly Identity[]): number =>
   acls.reduce((bytes: number, acl) => bytes + aclEntryCost(acl), COST.aclList);
