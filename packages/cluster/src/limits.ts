@@ -87,6 +87,8 @@ export const LIMITS = {
   quietSnapshotShareMin: 1 / 16,
   /** Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot. */
   entriesKeptBeforeSnapshot: 20_000,
+  /** Fewer are kept if they are larger than this together. */
+  keptLogBytesMax: 512 * MIB,
   /** The retention of a log in memory. It also grows with the state: see SnapshotTaker. */
   memorySnapshotAfterBytes: 4 * MIB,
   memorySegmentBytes: 1 * MIB,

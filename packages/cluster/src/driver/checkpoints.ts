@@ -7,6 +7,12 @@ interface Owner extends Pick<LocalNode, 'core' | 'transport'> {
   readonly log: Log;
 }
 
+/** The entries up to the result exceed `keptBytes`, assuming that all have the same size. */
+export function surplusOver(log: Log, keptBytes: number): LogIndex {
+  const entries = log.lastIndex() - log.firstIndex() + 1;
+  return log.lastIndex() - Math.ceil((entries * keptBytes) / Math.max(1, log.logBytes));
+}
+
 /**
  * Decides the kind of a durable state machine's next snapshot. The log is compacted with
  * checkpoints, which cost a flush. The state is copied only when a peer needs it, and that copy is
@@ -42,11 +48,8 @@ export class Checkpoints {
     return this.#isCopyUnneeded || bytesSinceSnapshot >= this.#keptBytes * LIMITS.checkpointShare;
   }
 
-  /** The entries up to here exceed the kept bytes, assuming that all have the same size. */
   get surplusIndex(): LogIndex {
-    const { log } = this.#owner;
-    const entries = log.lastIndex() - log.firstIndex() + 1;
-    return log.lastIndex() - Math.ceil((entries * this.#keptBytes) / Math.max(1, log.logBytes));
+    return surplusOver(this.#owner.log, this.#keptBytes);
   }
 
   /**

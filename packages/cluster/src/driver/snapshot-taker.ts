@@ -5,7 +5,7 @@ import { assert } from '../assert.ts';
 import { withLineage } from '../history/lineage.ts';
 import { LIMITS } from '../limits.ts';
 import { isError } from '../traits.ts';
-import { Checkpoints } from './checkpoints.ts';
+import { Checkpoints, surplusOver } from './checkpoints.ts';
 import type { LocalNode } from './local-node.ts';
 import { encodePreamble } from './snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
@@ -249,13 +249,23 @@ export class SnapshotTaker {
     assert(snapshotIndex <= this.#log.lastIndex(), 'a snapshot lies within the log');
     const { checkpoints } = this;
     if (checkpoints === undefined) {
-      const oldest = this.#retention.isInMemory === true ? this.#previousIndex : 0;
+      const oldest =
+        this.#retention.isInMemory === true
+          ? this.#previousIndex
+          : surplusOver(this.#log, this.#keptBytesMax);
       this.#release(snapshotIndex, oldest, Infinity);
     } else if (isCheckpoint) {
       checkpoints.onCheckpoint(snapshotIndex);
       this.#release(snapshotIndex, checkpoints.surplusIndex, checkpoints.releasableIndex);
       if (checkpoints.isStateWanted) this.begin();
     } else checkpoints.onStateCopied(this.#snapshotBytes);
+  }
+
+  /** Large entries must not fill the disk. A peer that receives the snapshot needs those after it. */
+  get #keptBytesMax(): number {
+    const { entriesKept, snapshotAfterBytes } = this.#retention;
+    const scale = Math.max(1, entriesKept / LIMITS.entriesKeptBeforeSnapshot);
+    return Math.max(scale * LIMITS.keptLogBytesMax, snapshotAfterBytes, this.#snapshotBytes);
   }
 
   /** Keeps `entriesKept` entries, but none up to `oldest`, and all after `indexMax`. */

@@ -54,7 +54,7 @@ describe('a named group with a durable state machine', () => {
 
   it('catches up from a copy, restarts, is recovered, and is erased with the group', async () => {
     const { start, directory } = await site(3, options);
-    const hosts = await Promise.all([1, 2, 3].map(start));
+    const hosts = await Promise.all([1, 2, 3].map((id) => start(id)));
     const groups = await Promise.all(hosts.map((host) => groupOn(host)));
     await groups[2]!.readBarrier();
     await hosts[2]!.stop();
@@ -75,7 +75,7 @@ describe('a named group with a durable state machine', () => {
     });
     expect(await (await groupOn(await alone.start(1))).read(undefined)).toEqual(range(0, end));
 
-    const [first] = await Promise.all([1, 2, 3].map(start));
+    const [first] = await Promise.all([1, 2, 3].map((id) => start(id)));
     expect(await (await groupOn(first!)).read(undefined)).toEqual(range(0, end));
     await (await groupOn(first!, 'kept')).propose(0);
     await first!.removeGroup('orders');

@@ -60,7 +60,7 @@ describe('a node whose state differs from the majority', () => {
   it('is rebuilt in a named group', async () => {
     const machines: ReturnType<typeof counter>[] = [];
     const { start, directory } = await site(3, {});
-    const hosts = await Promise.all([1, 2, 3].map(start));
+    const hosts = await Promise.all([1, 2, 3].map((id) => start(id)));
     const groups = await Promise.all(
       hosts.map((host, at) => host.group('g', (machines[at] = counter()))),
     );

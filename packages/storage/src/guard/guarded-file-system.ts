@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { filesLostError, isMissing } from '../errors.ts';
+import { filesLostError, isMissing, isOutOfDescriptors } from '../errors.ts';
 import type { File, FileId, FileSystem, OpenMode } from '../file-system.ts';
 import { sequenceOfName } from '../format.ts';
 import type { HeldFile } from './held-file.ts';
@@ -121,13 +121,13 @@ export class GuardedFileSystem implements FileSystem {
     }
   }
 
-  /** Returns undefined if the file has lost its name. */
+  /** Returns undefined if the file has lost its name, or can only be read through `held`. */
   #reopen(held: HeldFile, mode: OpenMode): File | undefined {
     try {
       return this.#holdings.isLost(held) ? undefined : this.#disk.open(held.path, mode);
     } catch (error) {
-      if (!isMissing(error)) throw error;
-      return undefined;
+      if (isMissing(error) || (mode === 'read' && isOutOfDescriptors(error))) return undefined;
+      throw error;
     }
   }
 
