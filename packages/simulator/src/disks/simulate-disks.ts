@@ -23,7 +23,7 @@ const OTHER_FAULTS = 0.25;
 
 /**
  * - swaps: a minority of the disks is damaged, emptied or swapped. No write may be lost.
- * - rollbacks: any disk may also go back in time. No write may be lost in silence.
+ * - rollbacks: any disk may also go back in time, while members change. No loss may be silent.
  * - clones: like swaps, and then all disks are cloned.
  */
 const PLOTS = ['swaps', 'swaps', 'rollbacks', 'rollbacks', 'clones'] as const;
@@ -77,6 +77,7 @@ class Scenario implements EventLoops {
         nodes: cluster.nodes,
         random: random.fork('nemesis'),
         press: (node, count) => cluster.write(node, count),
+        mayLoseWrites: plot === 'rollbacks',
         disturbClients: () => false,
         evict: () => undefined,
       },

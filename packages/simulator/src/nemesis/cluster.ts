@@ -20,6 +20,8 @@ export interface Victim {
   readonly random: RandomSource;
   /** Any number of nodes may lose data. */
   readonly hasDisasters?: boolean | undefined;
+  /** Writes may be lost, if that is reported. So members may change while disks are lost. */
+  readonly mayLoseWrites?: boolean | undefined;
   /** The range of clock rates. Default: the fault's own. */
   readonly clockRates?: { readonly min: number; readonly max: number };
 }

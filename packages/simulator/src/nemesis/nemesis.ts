@@ -128,11 +128,11 @@ function pickFault(faults: readonly Fault[], at: number): Fault | undefined {
 function isSurvived(
   fault: Fault,
   { leaseReads, rotsDisks }: ClusterSettings,
-  { hasDisasters }: Pick<Victim, 'hasDisasters'>,
+  { hasDisasters, mayLoseWrites }: Pick<Victim, 'hasDisasters' | 'mayLoseWrites'>,
 ): boolean {
   const isOf = (kinds: readonly Fault[]): boolean => kinds.includes(fault);
   if (isOf(LOSS_FAULTS) && !rotsDisks) return false;
   const changesMembers = isOf(MEMBERSHIP_FAULTS) || fault === changedUnderFire;
-  if (changesMembers && rotsDisks && hasDisasters !== true) return false;
+  if (changesMembers && rotsDisks && !hasDisasters && !mayLoseWrites) return false;
   return !(leaseReads && (isOf(CLOCK_FAULTS) || isOf(PAUSE_FAULTS)));
 }
