@@ -1,8 +1,8 @@
 import type { RaftNode } from '@bellwether/raft';
 import type { LogStore } from '@bellwether/storage';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { ServicePort } from '../src/driver/service-port.ts';
-import { SnapshotTaker } from '../src/driver/snapshot-taker.ts';
+import { DEFAULT_RETENTION, SnapshotTaker } from '../src/driver/snapshot-taker.ts';
 import type { Transport } from '../src/transport/transport.ts';
 
 it('a snapshot is not requested during a restore, but immediately after it', () => {
@@ -28,4 +28,49 @@ it('a snapshot is not requested during a restore, but immediately after it', () 
   restorer.isRestoring = false;
   taker.onProgress();
   expect(asked).toEqual(['beginSnapshot']);
+});
+
+it.each([
+  [100, 20_000],
+  [512 * 1024, 1024],
+])('of entries with %d bytes, a snapshot leaves %d in the log', (entryBytes, kept) => {
+  const index = 30_000;
+  const metadata = {
+    index,
+    term: 1,
+    membership: { voters: [1], votersOutgoing: [], learners: [] },
+  };
+  const truncatePrefix = vi.fn<(index: number) => void>();
+  const log = {
+    logBytes: index * entryBytes,
+    upkeep: {},
+    firstIndex: () => 1,
+    lastIndex: () => index,
+    term: () => 1,
+    snapshot: () => ({ ...metadata, index: 0 }),
+    beginSnapshot: () => ({
+      metadata,
+      write: () => undefined,
+      commit: (done: () => void) => done(),
+    }),
+    truncatePrefix,
+  };
+  const taker = new SnapshotTaker(
+    {
+      core: { membershipAt: () => metadata.membership } as unknown as RaftNode,
+      log: log as unknown as LogStore,
+      transport: {} as Transport,
+      restorer: { isRestoring: false },
+      work: { onSnapshotBegin: () => undefined, onSnapshotEnd: () => undefined },
+    },
+    DEFAULT_RETENTION,
+    { deliver: () => undefined, post: () => undefined },
+    (error) => {
+      throw error;
+    },
+  );
+  taker.begin();
+  taker.onBegan(1, index, 0);
+  taker.onChunk(undefined);
+  expect(truncatePrefix).toHaveBeenCalledExactlyOnceWith(index - kept);
 });
