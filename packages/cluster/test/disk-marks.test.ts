@@ -21,6 +21,13 @@ describe('a disk', () => {
     expect(outdatedBy(known, OWN, 10)).toBe(verdict);
   });
 
+  it('is judged by its journal, unless it has begun another since', () => {
+    const known = { ...MARK, records: 8 };
+    expect(outdatedBy(known, { ...OWN, journalSince: 4 }, 10, 8)).toBeUndefined();
+    expect(outdatedBy(known, { ...OWN, journalSince: 4 }, 10, 7)).toBe('rolledBack');
+    expect(outdatedBy(known, { ...OWN, journalSince: 5 }, 10, 7)).toBeUndefined();
+  });
+
   it('is judged by its log if it has lost its first identity', () => {
     const own = { id: 'new', generation: 0, starts: 1, runs: [1] };
     expect(outdatedBy({ ...MARK, generation: 0 }, own, 10)).toBeUndefined();

@@ -4,7 +4,14 @@ import type { LocalNode } from '../driver/local-node.ts';
 import { LIMITS } from '../limits.ts';
 import { allVoters, shareOf } from '../membership/members.ts';
 import type { DiskFiles } from './disk-files.ts';
-import { outdatedBy, type DiskRecord, type KnownDisk, type Outdated } from './disk-marks.ts';
+import {
+  outdatedBy,
+  progressOf,
+  type DiskMark,
+  type DiskRecord,
+  type KnownDisk,
+  type Outdated,
+} from './disk-marks.ts';
 import { sendHistory } from './history-message.ts';
 import type { DiskRepair, DiskStatus } from './history-status.ts';
 
@@ -26,7 +33,7 @@ export interface OwnDiskOptions {
 
 /** A connected peer that keeps the marks of disks. */
 interface Witness {
-  sent?: { readonly id: string; readonly index: number; readonly atMs: number };
+  sent?: { readonly mark: DiskMark; readonly atMs: number };
   /** The id of this disk that it has on its own. */
   storedId?: string;
 }
@@ -49,15 +56,15 @@ export class OwnDisk {
   #groups: { isForgotten: boolean } | undefined;
   /** The highest generation that a peer has named. */
   #knownGeneration: number | undefined;
+  #journal: { readonly records: number } | undefined;
   #nowMs = 0;
 
   constructor(node: LocalNode, options: OwnDiskOptions) {
     const { files, incarnation, newId } = options;
     const stored = files.readOwn() ?? { id: newId(), generation: 0, starts: 0, runs: [] };
-    const runs = [incarnation, ...stored.runs].slice(0, LIMITS.diskRunsKept);
     this.#node = node;
     this.#options = options;
-    this.#record = { ...stored, starts: stored.starts + 1, runs };
+    this.#record = withRun(stored, incarnation);
     if (!options.isDamaged) this.store();
   }
 
@@ -80,10 +87,25 @@ export class OwnDisk {
     this.#isStored = this.#options.files.writeOwn(this.#record);
   }
 
+  /** Called before the named groups write to their journal. */
+  onJournalOpened(journal: { readonly records: number }): void {
+    this.#journal = journal;
+    if (journal.records > 0 && this.#record.journalSince !== undefined) return;
+    this.#record = { ...this.#record, journalSince: this.#record.starts };
+    if (this.#mayWrite) this.store();
+  }
+
+  /** Counts as a start, because the old files may still exist: renamed, or under a mount. */
+  onWrittenBack(): void {
+    this.#record = withRun(this.#record, (this.#record.runs[0] ?? 0) + 1);
+    if (this.#mayWrite) this.store();
+    this.#notify();
+  }
+
   /** A log that is being repaired is expected to be short. */
   judge(known: KnownDisk | undefined): Outdated | undefined {
     const lastIndex = this.isSettled ? this.#node.core.lastIndex : Infinity;
-    return known && outdatedBy(known, this.#record, lastIndex);
+    return known && outdatedBy(known, this.#record, lastIndex, this.#journal?.records);
   }
 
   /** @param known what the peer remembers of this node's disk */
@@ -113,7 +135,7 @@ export class OwnDisk {
     if (this.outdated !== undefined) return;
     this.#phase = 'unproven';
     this.#record = { ...this.#record, outdated: how };
-    if (!this.#options.isDamaged) this.store();
+    if (this.#mayWrite) this.store();
     this.#options.onOutdated(how, witness);
     this.#hasForgotten(how);
   }
@@ -155,10 +177,14 @@ export class OwnDisk {
     this.#notify();
   }
 
+  get #mayWrite(): boolean {
+    return !this.#options.isDamaged || this.#isStored;
+  }
+
   /** @returns false while a restart could still trust the outdated votes */
   #renew(isVoter: boolean): boolean {
     const { log, isDamaged, newId, wallMs } = this.#options;
-    const { outdated, generation, starts, runs } = this.#record;
+    const { outdated, generation } = this.#record;
     const { lastIndex, state } = this.#node.core;
     const hasOldVote = state.amnesia !== undefined && log.persistedHardState.term > 0;
     if (outdated !== undefined && (!this.#hasForgotten(outdated) || hasOldVote)) return false;
@@ -172,7 +198,7 @@ export class OwnDisk {
     const repair: DiskRepair | undefined =
       hadDisk && found ? { found, atMs: Math.floor(wallMs()) } : this.#record.repair;
     const next = Math.max(generation, this.#knownGeneration ?? 0) + 1;
-    this.#record = { id: newId(), generation: next, starts, runs, repair };
+    this.#record = { ...this.#record, id: newId(), generation: next, outdated: undefined, repair };
     this.#isStored = false;
     return true;
   }
@@ -188,21 +214,28 @@ export class OwnDisk {
   #notify(): void {
     const history = this.#options.history();
     if (this.#phase === 'unproven' || !this.#isStored || history === undefined) return;
-    const { address, incarnation: run } = this.#options;
-    const { id, generation, starts, repair } = this.#record;
+    const { address } = this.#options;
+    const { id, generation, starts, runs, repair } = this.#record;
+    const [run = 0] = runs;
     const { state, membership } = this.#node.core;
     const index = state.log.deliverableIndex;
+    const mark = { id, generation, starts, run, index, records: this.#journal?.records, address };
     const reportsProgress = this.isSettled && membership.voters.includes(this.#node.id);
     for (const [peer, witness] of this.#witnesses) {
       const { sent } = witness;
-      if (sent?.id === id) {
+      if (sent?.mark.id === id && sent.mark.run === run) {
         const isDue = this.#nowMs - sent.atMs >= LIMITS.diskProgressMs;
-        if (!reportsProgress || !isDue || sent.index >= index) continue;
+        if (!reportsProgress || !isDue || progressOf(sent.mark) >= progressOf(mark)) continue;
       }
-      witness.sent = { id, index, atMs: this.#nowMs };
-      const mark = { id, generation, starts, run, index, address };
+      witness.sent = { mark, atMs: this.#nowMs };
       const isReplacement = repair !== undefined;
       sendHistory(this.#node, peer, { kind: 'disk', history, mark, isReplacement });
     }
   }
 }
+
+const withRun = (record: DiskRecord, run: number): DiskRecord => ({
+  ...record,
+  starts: record.starts + 1,
+  runs: [run, ...record.runs].slice(0, LIMITS.diskRunsKept),
+});

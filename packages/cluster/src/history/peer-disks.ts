@@ -5,7 +5,13 @@ import { isRecord } from '../membership/json.ts';
 import { fieldOfContext, withFields } from '../membership/members-codec.ts';
 import { participants } from '../membership/members.ts';
 import type { DiskFiles, PeerMarks } from './disk-files.ts';
-import { diskIdentityIn, type DiskIdentity, type DiskMark, type KnownDisk } from './disk-marks.ts';
+import {
+  diskIdentityIn,
+  progressOf,
+  type DiskIdentity,
+  type DiskMark,
+  type KnownDisk,
+} from './disk-marks.ts';
 import { sendHistory, type DiskNotice } from './history-message.ts';
 
 /** What this node knows about the disks of its peers: from themselves, and from the membership. */
@@ -53,7 +59,8 @@ export class PeerDisks {
     const { mark } = notice;
     const before = this.#marks.get(peer);
     this.remember(peer, notice);
-    if (before?.id === mark.id && before.run === mark.run && before.index < mark.index) return;
+    const isSameRun = before?.id === mark.id && before.run === mark.run;
+    if (isSameRun && progressOf(before) < progressOf(mark)) return;
     this.#unanswered.set(peer, mark.id);
     this.save();
   }

@@ -14,6 +14,8 @@ export const blockedText = (obstacle: string): string =>
 export class LostFiles implements FileGuardListener {
   /** The losses since the node started. */
   count = 0;
+  /** Called each time that the files are back. */
+  onRestored = (): void => undefined;
   readonly #guard: FileGuard;
   readonly #targets: () => readonly ScrubTarget[];
   readonly #onEvent: OnEvent;
@@ -58,6 +60,7 @@ export class LostFiles implements FileGuardListener {
     this.#loggedText = undefined;
     const exceptions = unreadable.map((error) => `, but ${faultOf(error)}`).join('');
     this.#onEvent(`the lost files are written back${exceptions}`, { event: 'filesWrittenBack' });
+    this.onRestored();
     for (const error of unreadable) {
       const target = this.#targets().find(({ path }) => path === error.file);
       target?.onDamage(error);

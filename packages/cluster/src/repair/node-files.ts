@@ -45,6 +45,7 @@ export class NodeFiles {
     });
     const targets = () => [...log.upkeep.scrubTargets(), ...groups().scrubTargets()];
     this.#lost = guard && new LostFiles(guard, targets, onEvent);
+    if (this.#lost) this.#lost.onRestored = () => groups().history?.disks?.own.onWrittenBack();
     if (options.selfRepair === false) return;
     this.#scrubber = new Scrubber(targets, withDefaults(DEFAULT_SCRUB, scrub), systemClock.nowMs());
   }

@@ -1,4 +1,4 @@
-import { cpSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterHost } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
@@ -86,6 +86,18 @@ describe('a disk that is not the latest of its node', { timeout: 60_000 }, () =>
     await expect.poll(() => old.status.repair?.finding, POLL).toBe('outdatedDisk');
     await run(3);
     expect(await read(old, 'own')).toBe(7);
+  });
+
+  it('counts as lost after its running node has written it back elsewhere', async () => {
+    const { hosts, run, path, putBack, events } = await threeNodes();
+    renameSync(path(3), path('3.old'));
+    await expect.poll(() => events.join(), POLL).toContain('3: the lost files are written back');
+    const known = (): string => readFileSync(join(path(2), 'peer-disks'), 'utf8');
+    await expect.poll(known, POLL).toContain('"starts":2');
+    await stop(...hosts);
+    putBack(3);
+    const [old] = await Promise.all([run(3), run(2)]);
+    await expect.poll(() => old.status.repair?.finding, POLL).toBe('outdatedDisk');
   });
 
   it('stays valid if its replacement could not be repaired', async () => {

@@ -258,6 +258,7 @@ export class SimulatedNode {
       onWrittenBack: () => {
         this.#disturbedMs = world.nowMs;
         world.note(`${this.id} has written its files back`);
+        this.#process?.driver.history.disks?.own.onWrittenBack();
       },
     });
     return guard;

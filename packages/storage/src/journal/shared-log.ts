@@ -59,6 +59,11 @@ export class SharedLog {
     return this.#journal.store.logBytes;
   }
 
+  /** The number of records that have ever been durable in the journal. */
+  get records(): number {
+    return this.#journal.store.persistedIndex;
+  }
+
   /** Maintenance of the journal. `compact` repairs its damage. */
   get upkeep(): LogUpkeep {
     return this.#journal.store.upkeep;

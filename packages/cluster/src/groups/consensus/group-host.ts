@@ -93,6 +93,7 @@ export class GroupHost implements SharedParts {
     if (this.#disk !== undefined) return this.#disk.log;
     const { openLog, repairLog = {} } = this.#options;
     this.#disk = new SharedDisk(openLog(), this.health, this.planTurn, new RepairLog(repairLog));
+    this.history?.disks?.own.onJournalOpened(this.#disk.log);
     return this.#disk.log;
   }
 
