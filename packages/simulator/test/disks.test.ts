@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { disksApplication } from '../src/disks/simulate-disks.ts';
+import { leaderOf, type Fault } from '../src/nemesis/cluster.ts';
+import { later, sendBursts } from '../src/nemesis/steps.ts';
 import { simulateAny } from '../src/simulate.ts';
 
 const run = (seed: number) => simulateAny({ seed, application: disksApplication() });
@@ -18,3 +20,30 @@ it('loses no write in silence on swapped, rolled-back, cloned and deleted disks'
 it('repeats a run with durable state machines exactly', async () => {
   expect((await run(102)).digest).toBe((await run(102)).digest);
 }, 60_000);
+
+it('a restarted leader sends its durable state, although it has forgotten its last commits', async () => {
+  const needSnapshots: Fault = {
+    name: 'needSnapshots',
+    weight: 1,
+    strike: (victim) => {
+      const leader = leaderOf(victim)!;
+      const [behind, other] = victim.nodes.filter((node) => node !== leader);
+      behind!.crash('kill');
+      sendBursts(victim, leader, 60, 10);
+      later(victim, 1500, () => {
+        leader.crash('kill');
+        other!.wipe();
+      });
+      return true;
+    },
+  };
+  let refusals = 0;
+  const onLine = (line: string): void =>
+    void (refusals += Number(line.includes('stored state yet')));
+  const options = { faults: [needSnapshots], strikes: [1], safetyMs: 2500, onLine };
+  for (let seed = 1; seed <= 12; seed += 1) {
+    const { failure } = await simulateAny({ ...options, seed, application: disksApplication() });
+    expect(failure?.error, `seed ${seed}`).toBeUndefined();
+  }
+  expect(refusals).toBeGreaterThan(0);
+}, 120_000);

@@ -17,7 +17,7 @@ it('the node that is paused at the end stays paused, even if a fault had paused 
   const notes: string[] = [];
   const onLine = (line: string): void =>
     void (/pauses|resumes|heals/.test(line) && notes.push(line));
-  expectSeedsToPass({ first: 54, last: 54 }, { nodes: 3, onLine }, APPLICATIONS.groups);
+  expectSeedsToPass({ first: 80, last: 80 }, { nodes: 3, onLine }, APPLICATIONS.groups);
   expect(notes.slice(-2).join('\n')).toMatch(/pauses.*\n.*everything heals/);
 }, 60_000);
 

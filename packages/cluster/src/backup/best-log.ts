@@ -1,6 +1,7 @@
 import type { Entry, EntryId, Membership, NodeId } from '@bellwether/raft';
 import { decodeMembership } from '@bellwether/raft';
 import type { IntactSnapshot, LogFragment, SalvagedLog } from '@bellwether/storage';
+import { contradicts, firstDifference, lineageOfSnapshot } from '../history/lineage.ts';
 
 /** One directory's copy of a group. */
 export interface Copy extends SalvagedLog {
@@ -93,8 +94,18 @@ export function endOf({ snapshot, fragments }: SalvagedLog): EntryId {
 export function contradict(one: SalvagedLog, other: SalvagedLog): boolean {
   const index = Math.min(one.commit, other.commit);
   const [a, b] = [one, other].map((copy) => committedEntry(copy, index));
-  if (a === undefined || b === undefined) return false;
+  if (a === undefined || b === undefined) return contradictSnapshots(one, other, a ?? b);
   return a.term !== b.term || Buffer.compare(a.data, b.data) !== 0;
+}
+
+/** @param entry committed in one of the copies, and compacted in the other */
+function contradictSnapshots(one: SalvagedLog, other: SalvagedLog, entry?: Entry): boolean {
+  const lineages = [one, other].flatMap(({ snapshot }) =>
+    snapshot ? lineageOfSnapshot(snapshot) : [],
+  );
+  const [a, b] = lineages;
+  if (a !== undefined && b !== undefined && firstDifference(a, b) !== undefined) return true;
+  return entry !== undefined && lineages.some((lineage) => contradicts(lineage, entry));
 }
 
 /** Only the last fragment is free of entries that were replaced later. */

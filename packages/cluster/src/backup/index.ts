@@ -17,3 +17,4 @@ export { checkIsNotInnerFolder, checkIsNotJournal } from './stopped-node.ts';
 export { Survivors, type SurvivingGroup, type SurvivorReport } from './survivors.ts';
 export { areOfOneHistory } from './one-history.ts';
 export { hasRoomLike, isWritable } from './temporary-directory.ts';
+export { outdatedDirectories } from './outdated-directories.ts';

@@ -40,6 +40,10 @@ function isSameHistory(one: NodeData, other: NodeData): boolean {
   if (differ(one.clusterId, other.clusterId)) return false;
   if (!areOfOneHistory(one.identity, other.identity) || contradict(one.log, other.log))
     return false;
+  for (const [group, log] of one.groups) {
+    const theirs = other.groups.get(group);
+    if (theirs !== undefined && contradict(log, theirs)) return false;
+  }
   const areNamed = one.identity?.id !== undefined && other.identity?.id !== undefined;
   return areNamed || !isJumpApart(endOf(one.log).index, endOf(other.log).index);
 }

@@ -20,6 +20,7 @@ import {
 import type { Replayer } from './new-cluster.ts';
 import { ofOneHistory } from './one-history.ts';
 import { tagOf } from './other-history.ts';
+import { outdatedDirectories } from './outdated-directories.ts';
 import {
   checkIsNotJournal,
   checkIsStopped,
@@ -78,6 +79,7 @@ export class Survivors {
   readonly #nodes: readonly NodeData[];
   /** The directories of the chosen history. */
   readonly #history: readonly NodeData[];
+  readonly #outdated: readonly string[];
   readonly #fingerprints: readonly string[];
   readonly #found = new Map<string | null, Found>();
   readonly #groups: readonly SavedGroup[];
@@ -100,6 +102,16 @@ export class Survivors {
     const skipped = this.#nodes.flatMap(({ damage }) => damage);
     const nodes = ofOneHistory(this.#nodes, (text) => skipped.push(text));
     this.#history = nodes;
+    const whole = nodes.filter(({ parent }) => parent === undefined);
+    this.#outdated = outdatedDirectories(
+      whole.map((it) => ({
+        ...it,
+        lastIndex: it.damage.length > 0 ? Infinity : endOf(it.log).index,
+      })),
+    );
+    for (const path of this.#outdated) {
+      skipped.push(`${path} is not its node's latest directory, so it does not count as a voter`);
+    }
     const defaultGroup = this.#find(null, nodes, ({ log }) => log);
     if (defaultGroup === undefined) throw nothingUsable(directories, skipped);
     const [first] = entriesOf(defaultGroup.chain);
@@ -212,7 +224,8 @@ export class Survivors {
   ): Found | undefined {
     const copies = nodes.flatMap((node): Copy[] => {
       const log = logOf(node);
-      const voterId = node.parent === undefined && log?.term !== 0 ? node.nodeId : undefined;
+      const isLatest = node.parent === undefined && !this.#outdated.includes(node.directory);
+      const voterId = isLatest && log?.term !== 0 ? node.nodeId : undefined;
       return log === undefined ? [] : [{ ...log, directory: node.directory, voterId }];
     });
     const chain = bestChain(copies);

@@ -1,9 +1,9 @@
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterHost } from '@bellwether/cluster';
+import { backupStoppedNodes, type ClusterHost } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
-import { counterOn, site } from '../groups/hosts.ts';
+import { counter, counterOn, site } from '../groups/hosts.ts';
 
 const POLL = { timeout: 20_000, interval: 20 };
 
@@ -28,7 +28,9 @@ async function threeNodes() {
     rmSync(path(id), { recursive: true });
     renameSync(path(`${id}.old`), path(id));
   };
-  return { hosts, run, path, copy, putBack, events, peers };
+  const salvage = (...ids: number[]) =>
+    backupStoppedNodes(path('backup'), { from: ids.map(path), stateMachineFor: counter });
+  return { hosts, run, path, copy, putBack, salvage, events, peers };
 }
 
 async function untilWhole(hosts: readonly ClusterHost[], count: number): Promise<void> {
@@ -41,7 +43,7 @@ async function untilWhole(hosts: readonly ClusterHost[], count: number): Promise
 
 describe('a disk that is not the latest of its node', { timeout: 60_000 }, () => {
   it.each(['replaced', 'rolled back'])('counts as lost after it was %s', async (how) => {
-    const { hosts, run, path, copy, putBack, events } = await threeNodes();
+    const { hosts, run, path, copy, putBack, events, salvage } = await threeNodes();
     const [one, two] = hosts;
     await hosts[2].stop();
     copy(3);
@@ -55,6 +57,8 @@ describe('a disk that is not the latest of its node', { timeout: 60_000 }, () =>
     await add(one, 100);
     await stop(one, three);
     putBack(3);
+    const { groups } = (await salvage(2, 3)).report;
+    expect(groups.map(({ votersRead }) => votersRead)).toEqual([[2], [2]]);
 
     const again = await Promise.all([run(2), run(3)]);
     const waiting = { finding: 'outdatedDisk', phase: 'waiting' };
@@ -134,6 +138,19 @@ describe('a disk that is not the latest of its node', { timeout: 60_000 }, () =>
     await one.stop();
     rmSync(path(1), { recursive: true });
     expect(await read(await run(1))).toBe(152);
+  });
+
+  it('is not merged by a recovery with one that conflicts in a group', async () => {
+    const { hosts, run, copy, putBack, salvage } = await threeNodes();
+    await stop(...hosts);
+    copy(3);
+    for (const id of [1, 2]) {
+      const pair = await Promise.all([run(id), run(3)]);
+      await add(pair[0], id);
+      await stop(...pair);
+      if (id === 1) putBack(3);
+    }
+    await expect(salvage(1, 2, 3)).rejects.toThrow('the directories hold 2 histories');
   });
 });
 

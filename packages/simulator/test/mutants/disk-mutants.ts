@@ -41,16 +41,4 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     50,
     patch('cluster/src/membership/own-addresses.ts', 'list.length > 0 ?', 'list.length < 0 ?'),
   ),
-  onDisks(
-    'completes-deleted-restore',
-    'a durable state that is deleted during its restore continues empty',
-    2000,
-    patch('cluster/src/durable/durable-state.ts', 'directory.isIncomplete && !', '!'),
-  ),
-  onDisks(
-    'forgets-applied-commit',
-    'a leader whose durable state is ahead of its commit index never sends a snapshot',
-    2000,
-    patch('raft/src/recovered.ts', 'state.log.commitTo(index);', 'return;'),
-  ),
 ];

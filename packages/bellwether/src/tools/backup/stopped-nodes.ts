@@ -1,4 +1,4 @@
-import { areOfOneHistory, historyTag } from '@bellwether/cluster/internal';
+import { areOfOneHistory, historyTag, outdatedDirectories } from '@bellwether/cluster/internal';
 import { freeze } from '@bellwether/coordination';
 import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
@@ -50,7 +50,15 @@ export async function backupOfNodes(
   const voters = [...members.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) =>
     Number(id),
   );
-  const read = voters.filter((id) => nodes.some(({ nodeId }) => nodeId === id)).length;
+  const outdated = outdatedDirectories(
+    nodes.map(({ source, nodeId, index }) => ({
+      directory: source.name,
+      nodeId,
+      lastIndex: index,
+    })),
+  );
+  const latest = nodes.filter(({ source }) => !outdated.includes(source.name));
+  const read = voters.filter((id) => latest.some(({ nodeId }) => nodeId === id)).length;
   const isMajority = voters.length === 0 || 2 * read > voters.length;
   const note = `${read} of ${voters.length} voters may lack the newest writes: give the directories of a majority`;
   const leftOut = catalogue.groups.size > 0 && { groupsLeftOut: [...catalogue.groups.keys()] };
