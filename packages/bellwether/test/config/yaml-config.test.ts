@@ -55,6 +55,16 @@ function errorsOf(text: string): string[] {
 }
 
 describe('a good file', () => {
+  test('warns if only the plaintext port is bound to an address', () => {
+    const node = 'nodeId: 1\ndataDir: data\nclient: { address: 127.0.0.1 }';
+    const warningsOf = (clients: string) =>
+      load(`${node}\ntls: { key: node.pem, ca: ca.pem, clients: { ${clients} } }`).warnings;
+    expect(warningsOf('port: 2281')).toMatchObject([
+      { advice: expect.stringContaining('tls.clients.address') },
+    ]);
+    expect(warningsOf('port: 2281, address: 0.0.0.0')).toEqual([]);
+  });
+
   test('every setting reaches the node', () => {
     const { config, warnings } = load(FULL);
     expect(config).toEqual({

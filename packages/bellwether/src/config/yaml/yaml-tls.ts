@@ -98,4 +98,13 @@ export function checkTls(
       advice,
     );
   }
+  const { address } = (root['client'] ?? {}) as { readonly address?: unknown };
+  const isNarrowed = typeof address === 'string' && !['0.0.0.0', '::'].includes(address);
+  if (isNarrowed && clients?.port !== undefined && clients.address === undefined) {
+    findings.warn(
+      document.placeOf(['tls', 'clients']),
+      'the TLS port listens on all interfaces, because client.address does not apply to it',
+      `set tls.clients.address to "${address}", or to "0.0.0.0" if that is intended`,
+    );
+  }
 }
