@@ -31,6 +31,16 @@ export function diagnoseTls(
     onDone(explained ?? reason);
     return () => undefined;
   }
+  // A server at a connection limit closes some probes and answers others, so a finding must repeat.
+  let cancel = probe(reason, end, (why) => {
+    if (why === reason) onDone(reason);
+    else cancel = probe(reason, end, onDone);
+  });
+  return () => cancel();
+}
+
+function probe(reason: Error, end: SilentEnd, onDone: (why: Error) => void): () => void {
+  const { tls, certificate } = end;
   if (tls === undefined) return diagnosePlain(reason, end, onDone);
   let cancelProbe = probeTls(end, tls, (result) => {
     if (result === 'answer' || result === 'unknown') return onDone(reason);
