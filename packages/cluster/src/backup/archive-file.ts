@@ -6,7 +6,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { ClusterError } from '../errors.ts';
 import { ARCHIVE_MAGIC, decodeArchive, encodeArchive } from './archive.ts';
 import type { Image, Manifest, PartHead } from './image.ts';
-import { tagOf } from './other-history.ts';
+import { REMOVED_GROUPS_TAG, tagOf } from './other-history.ts';
 import { unfinishedPath, writeOutput, type Written } from './output.ts';
 
 /** The contents of a backup file. */
@@ -50,6 +50,8 @@ export async function saveArchive(
   }
   const verify = async (path: string): Promise<void> =>
     void (await summaryOf(await openArchive(path)));
+  const readTag = async (path: string): Promise<string | undefined> =>
+    tagAgainst(await readManifest(path), image.manifest);
   const write = (chunks: AsyncIterable<Uint8Array>): Promise<Written> =>
     writeOutput(file, counted(chunks), { readTag, verify, dataDir });
   const encoded = encodeArchive(measured(image, parts));
@@ -74,9 +76,19 @@ export async function readManifest(file: string): Promise<Manifest> {
 }
 
 /** The replaced file may have the last copy of a missing group, so those count as well. */
-async function readTag(file: string): Promise<string | undefined> {
-  const { history, missing } = await readManifest(file);
+function ownTag({ history, missing }: Manifest): string | undefined {
   return missing ? tagOf([history, ...missing.map(({ name }) => name)].join()) : history;
+}
+
+/** Differs from the replacement's tag also if a saved group has since been removed or recreated. */
+function tagAgainst(saved: Manifest, replacement: Manifest): string | undefined {
+  const tag = ownTag(saved);
+  if (tag !== ownTag(replacement)) return tag;
+  const ids = new Map(replacement.groups.map(({ name, id }) => [name, id]));
+  const gone = saved.groups.filter(({ name, id }) => ids.get(name) !== id);
+  if (gone.length === 0) return tag;
+  const isRecreated = gone.some(({ name }) => ids.has(name));
+  return isRecreated ? tagOf(`${tag}/${gone.map(({ id }) => id).join()}`) : REMOVED_GROUPS_TAG;
 }
 
 /** Opens a backup file, compressed or not. @throws as `decodeArchive`; system errors */

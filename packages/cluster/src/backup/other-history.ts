@@ -17,6 +17,9 @@ export type ReadTag = (file: string) => Promise<string | undefined>;
 export const tagOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 8);
 
+/** Removing groups can be routine, so all files that differ only by such groups share one copy. */
+export const REMOVED_GROUPS_TAG = 'removed-groups';
+
 interface Source {
   readonly dataDir: string;
   /** The cluster's identity, if a running node knows it. */
@@ -51,8 +54,8 @@ export async function keepOtherHistory(
     await copyDurably(file, kept);
     return kept;
   }
-  // Otherwise an upgrade would stop every job that writes to a mounted file.
-  if (tag === undefined) return undefined;
+  // Otherwise an upgrade or a removal would stop every job that writes to a mounted file.
+  if (tag === undefined || tag === REMOVED_GROUPS_TAG) return undefined;
   const fault = `${file} is a backup of another history, and no copy can be kept next to it`;
   throw new ClusterError(
     'BACKUP_FAILED',
