@@ -268,6 +268,7 @@ export class History {
     this.#rejoin = new Rejoin(this.#node, {
       ...options,
       ...how,
+      isNamedGroup: options.isLegacy !== undefined,
       incarnation,
       wallMs: () => clock.wallMs(),
       onEvent,

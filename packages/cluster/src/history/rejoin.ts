@@ -7,6 +7,7 @@ import type { OnEvent } from '../log-note.ts';
 import { awaitsInitialMemberText } from './bootstrap-guard.ts';
 import { sendHistory, type Report } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
+import { lastResort } from './last-resort.ts';
 import { bestOf, boundsOf, lostQuorum, membersIn, type Round } from './promise-bounds.ts';
 
 export interface RejoinOptions {
@@ -22,6 +23,7 @@ export interface RejoinOptions {
   readonly damage?: DeferredRepair | undefined;
   /** The disk has data, but a peer has proved that it is not the node's latest. */
   readonly isOutdated: boolean;
+  readonly isNamedGroup?: boolean;
   readonly incarnation: number;
   readonly wallMs: () => number;
   readonly isLegacy: (peer: NodeId) => boolean;
@@ -105,7 +107,7 @@ export class Rejoin {
     const cause = damage === undefined ? 'emptyDisk' : 'damage';
     if (!this.#hasSeenHistory || this.isDone || (isJoining === true && !damage)) return undefined;
     if (this.#leaderlessTicks >= LIMITS.repairLeaderlessTicks) {
-      return { cause, phase: 'blocked', message: NO_LEADER };
+      return { cause, phase: 'blocked', message: noLeaderText(this.#options) };
     }
     if (this.#floor !== undefined) {
       const message = `copying from the leader, up to entry ${this.#floor.index}`;
@@ -263,7 +265,10 @@ export class Rejoin {
     const lost = lostIn(...rounds);
     if (lost.length === 0) return this.#copy(boundsOf(rounds), [...rounds[1].keys()]);
     // A single round may have caught the end of a bootstrap, or of another node's repair.
-    return rounds.every((round) => lostIn(round).length > 0) && this.#block(lostQuorumText(lost));
+    return (
+      rounds.every((round) => lostIn(round).length > 0) &&
+      this.#block(lostQuorumText(lost, this.#options))
+    );
   }
 
   #block(obstacle: string): false {
@@ -315,17 +320,16 @@ export class Rejoin {
   }
 }
 
-const NO_LEADER =
+const noLeaderText = (options: RejoinOptions): string =>
   'no leader was elected that has every write which this node may have acknowledged. Start the other ' +
-  'members. If all are running, stop them and run `bellwether recover` (docs/operating/recovery.md)';
+  `members. If all are running, ${lastResort(options)}`;
 
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` explains how to keep one of them';
 
-const lostQuorumText = (lost: readonly NodeId[]): string =>
+const lostQuorumText = (lost: readonly NodeId[], options: RejoinOptions): string =>
   `a majority of the voters (${lost.join(', ')}) has no intact data, so acknowledged writes may be lost. ` +
-  'Bring back their disks, or stop all nodes and run `bellwether recover` on the remaining data directories, ' +
-  'or restore a backup (docs/operating/recovery.md)';
+  `Bring back their disks, or ${lastResort(options)}`;
 
 const damageText = ({ error }: DeferredRepair): string =>
   `${findingOf(error)} The files stay as they are until the node can safely copy from its peers`;

@@ -1,5 +1,6 @@
 import type { InstallSnapshot, LogIndex, NodeId } from '@bellwether/raft';
 import type { RepairStatus } from '../history/history-status.ts';
+import { lastResort } from '../history/last-resort.ts';
 import { participants } from '../membership/members.ts';
 import type { SnapshotSink } from '../transport/transport.ts';
 import { REPAIR_LIMITS } from './limits.ts';
@@ -11,6 +12,7 @@ export interface RebuildReason {
   readonly reason: string;
   /** Default: any peer. */
   readonly donors?: readonly NodeId[] | undefined;
+  readonly isNamedGroup?: boolean;
 }
 
 /**
@@ -54,7 +56,7 @@ export class Rebuild {
     }
     const message =
       `${reason}; no peer has sent its snapshot. Start the other nodes. If no node has an intact ` +
-      'state, run `bellwether recover` or restore a backup';
+      `state, ${lastResort(this.#why)}`;
     return { cause, phase: 'blocked', message };
   }
 

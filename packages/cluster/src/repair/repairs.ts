@@ -184,7 +184,8 @@ export class Repairs {
     const node = this.#node;
     node.delivery.pause();
     node.restorer.suspend();
-    const rebuild: Rebuild = new Rebuild(node, why, this.#options.clock.nowMs(), () => {
+    const reason = { ...why, isNamedGroup: this.#options.group !== undefined };
+    const rebuild: Rebuild = new Rebuild(node, reason, this.#options.clock.nowMs(), () => {
       if (this.#rebuild !== rebuild || node.isStopped) return;
       node.core.onApplied(node.log.snapshot().index);
       node.replaceState();

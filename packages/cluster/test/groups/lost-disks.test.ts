@@ -49,7 +49,7 @@ describe('hosts that lose data', { timeout: 60_000 }, () => {
     expect(await (await counterOn(wiped, 'shared')).read(undefined)).toBe(300);
     const lost = await counterOn(wiped, 'alone');
     await expect.poll(() => lost.status.repair?.phase, PATIENTLY).toBe('blocked');
-    expect(lost.status.repair?.message).toContain('bellwether recover');
+    expect(lost.status.repair?.message).toMatch(/disks, or recreate only this group/);
   });
 
   it("bootstrap only with all voters, if firstElection is 'all'", async () => {
