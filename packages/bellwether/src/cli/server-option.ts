@@ -19,6 +19,8 @@ const SERVER_DEFAULT: Server = { host: '127.0.0.1', port: CLIENT_PORT_DEFAULT };
 
 export interface ServerOptions {
   readonly server: readonly Server[];
+  /** If `server` comes from a configuration: the other members that it names. */
+  readonly configuredPeers?: readonly Server[];
 }
 
 /** `--server HOST:PORT,...`, with the local node as its default. */
@@ -80,13 +82,14 @@ async function useConfig(_: Command, command: Command): Promise<void> {
   if (config === undefined) return useUnitConfig(command);
   if (config === '') return;
   const { loadConfig } = await import('../config/load-config.ts');
-  const { configuredAddress } = await import('../node/own-address.ts');
+  const { configuredAddress, configuredPeers } = await import('../node/own-address.ts');
   const source = command.getOptionValueSource('server');
   const isOverridden = source === 'cli' && command.name() !== 'status';
   const isOwn =
     source === 'default' || (command.getOptionValueSource('config') === 'cli' && !isOverridden);
   try {
-    const own = configuredAddress(loadConfig(config).config);
+    const settings = loadConfig(config).config;
+    const own = configuredAddress(settings);
     const tls = server[0]?.tls ?? own.tls;
     const servers = (isOwn ? [own] : server).map(({ host, port }) => ({
       host,
@@ -94,6 +97,7 @@ async function useConfig(_: Command, command: Command): Promise<void> {
       ...(tls && { tls }),
     }));
     command.setOptionValueWithSource('server', servers, isOwn ? 'config' : source);
+    if (isOwn) command.setOptionValue('configuredPeers', configuredPeers(settings, servers[0]!));
   } catch (error) {
     // Monitoring must not take a wrong path for an outage.
     if (command.name() !== 'health') throw error;
@@ -106,10 +110,13 @@ async function useUnitConfig(command: Command): Promise<void> {
   const isBare = command.getOptionValueSource('server') === 'default';
   if (!isBare || command.opts<ServerOptions>().server[0]?.tls || !existsSync(UNIT_CONFIG)) return;
   const { loadConfig } = await import('../config/load-config.ts');
-  const { configuredAddress } = await import('../node/own-address.ts');
+  const { configuredAddress, configuredPeers } = await import('../node/own-address.ts');
   try {
-    const own = configuredAddress(loadConfig(UNIT_CONFIG).config);
-    if (own.tls) command.setOptionValueWithSource('server', [own], 'config');
+    const settings = loadConfig(UNIT_CONFIG).config;
+    const own = configuredAddress(settings);
+    if (!own.tls) return;
+    command.setOptionValueWithSource('server', [own], 'config');
+    command.setOptionValue('configuredPeers', configuredPeers(settings, own));
   } catch {
     // This user may not read the file or its keys. The failed connection then suggests --config.
   }

@@ -1,6 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { contextOptions } from '@bellwether/basics';
+import { PORT_MAX } from '../common/addresses.ts';
 import type { Server } from '../remote/ask-word.ts';
 import { ServerTls } from '../remote/server-tls.ts';
 import { type KeyFiles, loadKeys } from '../tls/load-keys.ts';
@@ -31,6 +32,22 @@ export function configuredAddress(config: NodeConfig): Server {
   const listen = client.port === undefined ? security?.clients?.listen : client;
   const { address = 'localhost', port = 0 } = listen ?? {};
   return ownAddress({ address, family: 'IPv4', port }, config);
+}
+
+/**
+ * The client addresses of the other configured members. Their ports are assumed to differ from the
+ * listed ones in the same way as this node's.
+ */
+export function configuredPeers({ members, nodeId }: NodeConfig, own: Server): readonly Server[] {
+  const listed = members.find(({ id }) => id === nodeId)?.clientPort ?? own.port;
+  return members
+    .filter(({ id }) => id !== nodeId)
+    .map(({ host, clientPort = listed }) => ({
+      ...own,
+      host,
+      port: clientPort - listed + own.port,
+    }))
+    .filter(({ port }) => port > 0 && port <= PORT_MAX);
 }
 
 /**

@@ -2,7 +2,7 @@ import { realTime } from '@bellwether/basics';
 import type { Logger } from '../common/log/logger.ts';
 import type { ViewExchange } from '../node/discovery/startup-ports.ts';
 import { processLimits, serverBudgets } from '../node/resources/budgets.ts';
-import { ClientSlots } from '../node/resources/client-slots.ts';
+import { NodeResources } from '../node/resources/node-resources.ts';
 import { askServer } from '../remote/server-answer.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
 import { ClientListener } from './connections/client-listener.ts';
@@ -28,10 +28,11 @@ export function viewExchange(settings: ServerConfig, log: Logger): ViewExchange 
         return answerWhileStarting(word, view());
       };
       const security = settings.security && new NodeSecurity(settings.security, log);
+      const nowMs = (): number => realTime.nowMs();
       const listener = new ClientListener({
-        options: { settings, log, tls: security?.clients },
+        options: { settings, log, nowMs, tls: security?.clients },
         stats: new ServerStats(),
-        slots: new ClientSlots(serverBudgets(processLimits(), undefined, 'tls'), () => undefined),
+        resources: new NodeResources(serverBudgets(processLimits(), undefined, 'tls'), log, nowMs),
         onConnection: (socket) => answerFirstWord(socket, answer),
       });
       const close = (): void => {

@@ -124,7 +124,7 @@ export class ZookeeperServer implements ProtocolService {
     });
     this.#listener = new ClientListener({
       ...parts,
-      slots: replica.resources.slots,
+      resources: replica.resources,
       onConnection: (...client) => this.#clients.onSocket(...client),
     });
   }

@@ -76,12 +76,15 @@ test('backups outlast a lost group and the loss of all disks', { timeout: 180_00
   await paste(undo, 'restore', ' --yes');
 
   await nodes[2]!.end('SIGKILL');
+  const onStoppedNode = () => book.shell("bellwether health --config 'node 2.yaml'").catch(String);
+  await expect.poll(onStoppedNode, SOON).toMatch(/default group is serving.*2 of 3 voters up/s);
   await expect.poll(health, SOON).toMatch(/group far cannot be backed up.*\.partial/);
   await expect(run('backup all --all')).rejects.toThrow(/all\.partial.*LACKS +group far.*near/s);
   await paste(await health(), 'groups remove');
   await expect.poll(health, SOON).not.toContain('scheduled backup');
 
   await Promise.all(nodes.map((node) => node.end('SIGKILL')));
+  expect(await health()).toContain('down: no server answers');
   cpSync(at('data0', 'groups'), at('copy'), { recursive: true });
   for (const source of ['data0/groups', 'data0/groups --all', 'copy', 'copy --all']) {
     await expect(run(`backup wrong --from ${source}`)).rejects.toThrow(
@@ -97,5 +100,6 @@ test('backups outlast a lost group and the loss of all disks', { timeout: 180_00
   expect(readdirSync(at('my backups'))).toEqual(scheduled);
   await paste(await health(), 'restore', ' --yes');
   expect(await run('get /mark')).toContain('precious');
+  expect(await health()).not.toContain('this cluster started empty');
   await expect.poll(health, SOON).toMatch(/^healthy/);
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type ClusterHealth, healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
 import { memberListOf } from '../../src/remote/cluster-check/configuration-text.ts';
+import { observeWith } from '../../src/remote/cluster-check/observation.ts';
 import { resizeObstacle } from '../../src/remote/cluster-check/resize-verdict.ts';
 import { stopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import type { PeerView } from '../../src/remote/reports/node-view.ts';
@@ -69,6 +70,17 @@ describe('a bad link', () => {
   test('is not reported for a node that has failed', async () => {
     const answers = answersOf(3, { '1>3': { ...via(2), silentMs: 9_000 } });
     expect((await healthOf(answers.with(2, silence(3)))).badLinks).toEqual([]);
+  });
+
+  test('is not reported for a node that cannot start on its full disk', async () => {
+    const answers = answersOf(3, { '1>3': { connected: false }, '2>3': { connected: false } });
+    const full = { ...answerOf(3, { mode: null }), view: undefined, starting: 'the disk is full' };
+    const first = answers.with(2, full);
+    const servers = first.map(({ server }) => server);
+    // A repeated query may run out of time between its two words.
+    const ask = () => Promise.resolve(first.shift() ?? { ...full, starting: undefined });
+    const { problems } = await healthIn(await observeWith(servers, ask, 100));
+    expect(problems).toMatchObject([{ advice: expect.stringContaining('free up space') }]);
   });
 
   test('prevents stopping or removing its only relay', async () => {

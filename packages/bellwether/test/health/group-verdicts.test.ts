@@ -36,6 +36,18 @@ test('a group with too few voters prevents only the stop of its own nodes', asyn
   expect(restartObstacle(await assess(imagined), [1, 2, 3], undefined)).toBeUndefined();
 });
 
+test('a voter that cannot repair itself is not worth waiting for', async () => {
+  const repair = { cause: 'diverged', phase: 'blocked', message: 'empty this node' } as const;
+  const adviceWith = async (change: Parameters<typeof answerOf>[1]) => {
+    const answers = answersOf({ groups: { wide: 'all' } });
+    const health = await healthOf(answers.with(2, { ...answers[2], ...answerOf(3, change) }));
+    return stopVerdict(health, health.nodes[1]).advice;
+  };
+  expect(await adviceWith({ mode: null, repair })).toBe('empty this node');
+  const groupRepairs = [{ ...repair, group: 'wide' }];
+  expect(await adviceWith({ groupRepairs })).toContain('waiting does not help');
+});
+
 test('an obstacle that may pass comes before a permanent one, and is not excused', async () => {
   const reason = 'groups a, b: node 2 lags by 40 entries';
   const verdict = await verdictOn(3, lagging);

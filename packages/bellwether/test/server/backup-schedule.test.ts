@@ -226,6 +226,7 @@ describe('scheduled backups', () => {
       expect(readdirSync(nodes.directory)).toHaveLength(2);
       if (end === 'restored') nodes.contents = 'restored';
       else rmSync(join(nodes.directory, good!));
+      expect(nodes.problems).toEqual(end === 'restored' ? [] : reported);
       await expect.poll(problemsLater).toEqual([]);
     },
   );

@@ -1,6 +1,9 @@
 import { ErrorCode, OpCode, writeMultiReadRequest } from '@bellwether/protocol';
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
+import { SPARE_CONNECTIONS } from '../../src/node/resources/sessionless-sockets.ts';
+import { resourceProblems } from '../../src/remote/cluster-check/resource-problems.ts';
 import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import { dataOf, exchange } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
@@ -79,6 +82,38 @@ describe("the server's limits", () => {
     await server.client();
     await expect(server.client()).rejects.toThrow('closed');
   });
+
+  it.each(['connectionsPerAddressMax', 'connectionsMax'])(
+    'answers four-letter words at %s, and reports it until a connection closes',
+    async (setting) => {
+      server = await TestServer.start({ limits: { [setting]: 1 } });
+      const problems = () => resourceProblems(server!.replica.view());
+      const client = await server.client();
+      expect(problems()).toEqual([]);
+      expect(await exchange(server.port, Buffer.from('srvr'))).toContain('Mode:');
+      expect(problems()).toMatchObject([{ advice: expect.stringContaining(`limits.${setting}`) }]);
+      await client.closeSession();
+      await expect.poll(problems).toEqual([]);
+    },
+  );
+
+  it.each([{ limits: { connectionsMax: 1 } }, { budgets: { connections: 1 } }])(
+    'makes room by closing silent connections, not one that has begun to send: %j',
+    async (options) => {
+      server = await TestServer.start(options);
+      const client = await server.client();
+      const dial = () => connect(server!.port, '127.0.0.1').on('error', () => undefined);
+      const asking = dial();
+      await new Promise((resolve) => asking.write('sr', resolve));
+      // The server accepts the connection in one turn, and reads it in the next.
+      await client.ping().then(() => client.ping());
+      const silent = Array.from({ length: SPARE_CONNECTIONS }, dial);
+      await Promise.race(silent.map((socket) => once(socket, 'close')));
+      asking.write('vr');
+      expect(String(await once(asking, 'data'))).toContain('Mode:');
+      for (const socket of [asking, ...silent]) socket.destroy();
+    },
+  );
 
   it('pauses a client that does not read its replies, and resumes when it does', async () => {
     server = await TestServer.start();

@@ -15,7 +15,7 @@ export interface HealthOptions extends ServerOptions {
 /** Prints the cluster's health. The exit code is meant for monitoring systems. */
 export async function showHealth(options: HealthOptions): Promise<number> {
   const { server, group, timeout, json } = options;
-  const cluster = await clusterHealth(server, timeout);
+  const cluster = await clusterHealth(server, timeout, options.configuredPeers);
   const health = group === undefined ? cluster : narrowed(cluster, group);
   process.stdout.write(json ? `${JSON.stringify(health, undefined, 2)}\n` : healthText(health));
   return HEALTH_EXIT_CODES[health.status];

@@ -19,7 +19,7 @@ export class PredecessorWatch {
   }
 
   get found(): { readonly file: string; readonly timeMs: number } | undefined {
-    return this.#found;
+    return this.#found && this.#source.contents !== 'restored' ? this.#found : undefined;
   }
 
   get isSearching(): boolean {

@@ -28,7 +28,7 @@ export interface NodeReport {
   readonly leaving: readonly MemberConfig[];
   readonly appliedIndex: LogIndex;
   readonly load: ClientLoad;
-  readonly resources: Pick<NodeResources, 'report'>;
+  readonly resources: Pick<NodeResources, 'report' | 'reachedLimits'>;
   readonly uptimeMs: number;
   /** When this node began to serve as the leader, in ms since 1970; undefined on a follower. */
   readonly leadingSinceMs: number | undefined;

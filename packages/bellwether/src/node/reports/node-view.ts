@@ -21,6 +21,7 @@ import type { MemberConfig } from '../node-config.ts';
 import { certificateDaysLeft, type NodeReport } from './node-report.ts';
 
 const GROUP_REPAIRS_MAX = 20;
+const REACHED_LIMITS_MAX = 20;
 /** The log warns from the same day on. */
 const EXPIRY_DAYS_SHOWN = 30;
 const EXPIRIES_MAX = 20;
@@ -77,9 +78,11 @@ function dataFields({ status, groups, leaderlessMs }: NodeReport): Partial<NodeV
 
 function resourceFields({ resources, status }: NodeReport): Partial<NodeView> {
   const quotas = resources.report();
+  const reachedLimits = [...resources.reachedLimits].slice(0, REACHED_LIMITS_MAX);
   const ofConsensus = status?.loop?.residentBytes;
   return {
     ...(quotas.length > 0 && { quotas }),
+    ...(reachedLimits.length > 0 && { reachedLimits }),
     ...(ofConsensus !== undefined && {
       memory: { bytes: ofConsensus + (residentBytes() ?? 0), bytesMax: memoryLimits().memoryBytes },
     }),

@@ -1,8 +1,6 @@
 import type { Server, Socket } from 'node:net';
 import type { Budgets } from './budgets.ts';
-
-/** Connections without a session that a full node still accepts, so that `health` is answered. */
-const SPARE_CONNECTIONS = 16;
+import { SessionlessSockets, SPARE_CONNECTIONS } from './sessionless-sockets.ts';
 
 /** Call it when the client asks for a session. Returns false if the node has no room for it. */
 export type ClaimSlot = () => boolean;
@@ -16,10 +14,10 @@ export class ClientSlots {
   readonly #budgets: Budgets;
   readonly #onRefused: OnRefused;
   readonly #claimed = new Set<Socket>();
-  /** Oldest first. */
-  readonly #unclaimed = new Set<Socket>();
+  readonly #unclaimed: SessionlessSockets;
 
-  constructor(budgets: Budgets, onRefused: OnRefused) {
+  constructor(budgets: Budgets, nowMs: () => number, onRefused: OnRefused) {
+    this.#unclaimed = new SessionlessSockets(nowMs);
     this.#budgets = budgets;
     this.#onRefused = onRefused;
   }
@@ -37,11 +35,13 @@ export class ClientSlots {
     server.once('close', () => (this.#ports -= 1));
   }
 
-  /** On a full node, closes the oldest connection that has not asked for a session. */
+  /** On a full node, closes a connection that has not asked for a session, possibly this one. */
   add(socket: Socket): ClaimSlot {
-    if (this.connections >= this.#connectionsMax + SPARE_CONNECTIONS) this.#closeOldest();
     this.#unclaimed.add(socket);
-    socket.once('close', () => this.#claimed.delete(socket) || this.#unclaimed.delete(socket));
+    socket.once('close', () => this.#claimed.delete(socket));
+    if (this.connections > this.#connectionsMax + SPARE_CONNECTIONS) {
+      this.#report(this.#unclaimed.closeOne());
+    }
     return () => this.#claim(socket);
   }
 
@@ -52,20 +52,12 @@ export class ClientSlots {
 
   #claim(socket: Socket): boolean {
     const hasRoom = this.#claimed.size < this.#connectionsMax;
-    if (!hasRoom) this.#report(socket);
+    if (!hasRoom) this.#report(socket.remoteAddress);
     else if (this.#unclaimed.delete(socket)) this.#claimed.add(socket);
     return hasRoom;
   }
 
-  #closeOldest(): void {
-    const [oldest] = this.#unclaimed;
-    if (oldest === undefined) return;
-    this.#report(oldest);
-    this.#unclaimed.delete(oldest);
-    oldest.destroy();
-  }
-
-  #report({ remoteAddress = 'unknown' }: Socket): void {
+  #report(remoteAddress = 'unknown'): void {
     const isMemory = this.#connectionsMax === this.#budgets.connections;
     this.#onRefused(isMemory ? 'connections' : 'descriptors', remoteAddress);
   }

@@ -5,6 +5,7 @@ import {
   NEARLY_FULL,
   quotaText,
   type QuotaView,
+  type ReachedLimit,
   type Resource,
   RESOURCES,
 } from '../../remote/reports/quota-view.ts';
@@ -40,6 +41,8 @@ export class NodeResources {
   readonly usage = new Usage();
   readonly slots: ClientSlots;
   readonly buffers: ClientBuffers;
+  /** Maintained by the listeners of the groups. */
+  readonly reachedLimits = new Set<ReachedLimit>();
   readonly #log: Logger;
   readonly #nowMs: () => number;
   readonly #refusals = new Map<Resource, number>();
@@ -53,7 +56,9 @@ export class NodeResources {
     this.#limits = budgets;
     this.#log = log;
     this.#nowMs = nowMs;
-    this.slots = new ClientSlots(budgets, (resource, client) => this.onRefused(resource, client));
+    this.slots = new ClientSlots(budgets, nowMs, (resource, client) =>
+      this.onRefused(resource, client),
+    );
     this.buffers = new ClientBuffers(budgets.buffers, (client) =>
       this.onRefused('buffers', client),
     );

@@ -31,6 +31,8 @@ function linkBetween(
   const [first, second] = [one.member, other.member];
   if (first === undefined || second === undefined || first.id >= second.id) return undefined;
   if (one.health.state === 'silent' || other.health.state === 'silent') return undefined;
+  // A node that is still opening its data, as on a full disk, has no links yet.
+  if ([one, other].some(({ answer }) => answer?.starting !== undefined)) return undefined;
   if (areForeign(one.answer?.view, other.answer?.view)) return undefined;
   const there = one.answer?.view?.peers.find(({ node }) => node === second.id);
   const back = other.answer?.view?.peers.find(({ node }) => node === first.id);

@@ -1,5 +1,5 @@
 import { nameOf, type Server } from '../ask-word.ts';
-import type { ServerAnswer } from '../server-answer.ts';
+import { leftMs, type ServerAnswer } from '../server-answer.ts';
 import { type BadLink, badLinks } from './bad-links.ts';
 import { diskNotes } from './disk-notes.ts';
 import { expiryNotes } from './expiries.ts';
@@ -62,12 +62,20 @@ export interface ClusterHealth extends Quorum {
  *
  * @param servers one is enough if it knows the others
  * @param timeoutMs overall timeout
+ * @param fallbacks asked only if none of `servers` lists the members
  */
 export async function clusterHealth(
   servers: readonly Server[],
   timeoutMs: number,
+  fallbacks: readonly Server[] = [],
 ): Promise<ClusterHealth> {
-  return await healthIn(await observe(servers, timeoutMs));
+  const untilMs = performance.now() + timeoutMs;
+  const first = await observe(servers, timeoutMs);
+  if (first.list !== undefined || fallbacks.length === 0) return await healthIn(first);
+  const second = await observe(fallbacks, leftMs(untilMs));
+  const asked = new Set(second.answers.map(({ server }) => nameOf(server)));
+  const others = first.answers.filter(({ server }) => !asked.has(nameOf(server)));
+  return await healthIn({ ...second, answers: [...others, ...second.answers] });
 }
 
 /** Derives the cluster's health from the servers' answers. */

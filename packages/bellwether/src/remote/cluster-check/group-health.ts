@@ -1,7 +1,13 @@
 /* The quorum of every named group, judged by the rules of the default group. */
 import type { GroupReport, RelayedGroups } from '../reports/group-report.ts';
 import type { ServerAnswer } from '../server-answer.ts';
-import { CATCHING_UP, lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
+import {
+  BLOCKED,
+  CATCHING_UP,
+  lagByHearsay,
+  type NodeHealth,
+  type Participant,
+} from './node-health.ts';
 import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
 
@@ -185,6 +191,9 @@ function conditionOf(
   if (host.reports === undefined) return conditionByHearsay(host.health, best);
   const report = host.reports.get(name);
   if (report === undefined || report.sessions === null) return NOT_OPEN;
+  if (host.health.groupsBlocked?.includes(name) === true) {
+    return { state: 'waiting', behind: null, reason: BLOCKED };
+  }
   if (!serves(report)) {
     return { state: 'waiting', behind: null, reason: WAITS_FOR[report.state] ?? null };
   }

@@ -1,5 +1,6 @@
 import { digits } from '../../common/text/digits.ts';
 import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
+import { BLOCKED } from './node-health.ts';
 import { anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
 
 /** A failed node affects all its groups alike, so one problem names several. */
@@ -83,6 +84,11 @@ export const ifLost = (group: string): string =>
 
 const SEE_LOG = 'if the node just started, wait; otherwise check its log';
 
+export const BLOCKED_ADVICE = 'waiting does not help: see docs/operating/recovery.md';
+
+const adviceOn = (waiting: GroupMember | undefined): string =>
+  waiting?.reason === BLOCKED ? BLOCKED_ADVICE : SEE_LOG;
+
 function outageOf(
   { members, voters, votersAlive, tolerance }: GroupHealth,
   lastResort: string,
@@ -92,7 +98,7 @@ function outageOf(
   if (tolerance >= 0) {
     const waiting = voting.find(({ state, reason }) => state === 'waiting' && reason !== null);
     const what = waiting === undefined ? `no leader, though ${alive}` : notServing(waiting);
-    return { what, advice: SEE_LOG };
+    return { what, advice: adviceOn(waiting) };
   }
   const silent = voting.filter(({ state }) => state === 'silent');
   const names = (some: readonly GroupMember[]): string[] => some.map(({ node }) => `node ${node}`);
@@ -112,7 +118,7 @@ const notServing = ({ node, reason }: GroupMember): string =>
 
 function problemsOfReplica(member: GroupMember): readonly Problem[] {
   const { node, state, behind, reason } = member;
-  if (state === 'waiting') return [{ what: notServing(member), advice: SEE_LOG }];
+  if (state === 'waiting') return [{ what: notServing(member), advice: adviceOn(member) }];
   if (reason === NOT_A_MEMBER) {
     const advice = 'keep it running until the group has removed it too';
     return [{ what: `node ${node} has left the cluster, but not the group`, advice }];

@@ -39,6 +39,7 @@ const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as cons
 
 function leaderLine({ leader, nodes, status, groups = [] }: ClusterHealth, nowMs: number): string {
   const verdict = VERDICTS[status];
+  if (nodes.every(({ state }) => state === 'silent')) return `${verdict}: no server answers`;
   if (leader === null) return `${verdict}: no leader`;
   const down = groups.filter(({ state }) => state === 'down').map(({ name }) => name);
   if (down.length > 0) return `${verdict}: ${groupNames(down)}; the default group is serving`;

@@ -32,6 +32,8 @@ export interface NodeHealth {
   readonly reason: string | null;
   /** The number of its named groups that are not serving; absent if none. */
   readonly groupsWaiting?: number;
+  /** Its named groups that cannot repair themselves; absent if none. */
+  readonly groupsBlocked?: readonly string[];
   /** The identity of its history; absent if it has none or does not report it. */
   readonly history?: string;
   /** Absent unless it is repairing itself, or needs a repair. */
@@ -48,6 +50,7 @@ export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' 
   Partial<Pick<NodeHealth, 'clients'>>;
 
 export const CATCHING_UP = 'it is catching up';
+export const BLOCKED = 'it cannot repair itself';
 
 export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
   const { member, answer, role } = found;
@@ -57,7 +60,8 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
   const isCompared = state === 'serving' && leader !== undefined && answer?.progress !== undefined;
   const isHeard = state === 'heard' && member !== undefined;
   const node = member?.id ?? answer?.id ?? null;
-  const { groupsWaiting, history, repair } = answer?.view ?? {};
+  const { groupsWaiting, history, repair, groupRepairs = [] } = answer?.view ?? {};
+  const blocked = groupRepairs.filter(({ phase }) => phase === 'blocked');
   return {
     node,
     zone: layoutAmong(answers)?.nodes.find((one) => one.node === node)?.zone ?? null,
@@ -72,6 +76,7 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
       answer?.starting ??
       (answer?.view?.isCatchingUp ? CATCHING_UP : null),
     ...(groupsWaiting !== undefined && { groupsWaiting }),
+    ...(blocked.length > 0 && { groupsBlocked: blocked.map(({ group }) => group) }),
     ...(history?.id && { history: history.id }),
     ...(repair && { repair }),
   };

@@ -255,7 +255,9 @@ async function askAgain(
   ask: Ask = askServer,
 ): Promise<ServerAnswer> {
   const newer = await ask(answer.server, untilMs);
-  const isCutShort = newer.view === undefined && answer.view !== undefined;
+  const isDetailed = ({ view, starting }: ServerAnswer): boolean =>
+    (view ?? starting) !== undefined;
+  const isCutShort = isDetailed(answer) && !isDetailed(newer);
   return newer.state === 'silent' || isCutShort ? answer : newer;
 }
 

@@ -3,8 +3,8 @@ import { digits } from '../../common/text/digits.ts';
 import { cutOff, linkProblem } from './bad-links.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { GroupHealth, GroupMember } from './group-health.ts';
-import { groupNames, groupOutages } from './group-problems.ts';
-import { CATCHING_UP, type NodeHealth, type Participant } from './node-health.ts';
+import { BLOCKED_ADVICE, groupNames, groupOutages } from './group-problems.ts';
+import { BLOCKED, CATCHING_UP, type NodeHealth, type Participant } from './node-health.ts';
 import { nodeName, waitingGroups } from './problems.ts';
 import { ALIVE } from './quorum.ts';
 
@@ -228,8 +228,9 @@ export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle 
   const [groups] = hosts.flatMap(waitingGroups);
   if (groups !== undefined) return { reason: groups.what, advice: groups.advice };
   const { repair } = health.nodes.find(({ node }) => node === voter.node) ?? {};
-  if (repair && state === 'serving')
+  if (repair && (state === 'serving' || repair.phase === 'blocked'))
     return { reason: `${name} is not repaired yet`, advice: repair.message };
+  if (reason === BLOCKED) return { reason: `${name} needs recovery`, advice: BLOCKED_ADVICE };
   switch (state) {
     case 'serving':
     case 'heard':

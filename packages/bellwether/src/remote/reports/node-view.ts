@@ -5,7 +5,7 @@ import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
 import type { ZoneLayout } from '../cluster-check/zone-layout.ts';
 import type { GroupReport } from './group-report.ts';
-import type { QuotaView } from './quota-view.ts';
+import type { QuotaView, ReachedLimit } from './quota-view.ts';
 
 /**
  * A node's state and its view of the cluster: the answer to the four-letter word and the admin
@@ -43,6 +43,8 @@ export interface NodeView {
   readonly disk: DiskSpace | null;
   /** The limits that all groups of the node share. Absent in older releases. */
   readonly quotas?: readonly QuotaView[];
+  /** Of all groups of the node. Absent when there are none. */
+  readonly reachedLimits?: readonly ReachedLimit[];
   /** The resident memory of a server's two processes, and its limit. Absent in older releases. */
   readonly memory?: { readonly bytes: number; readonly bytesMax: number };
   readonly admin: AdminAddress | null;

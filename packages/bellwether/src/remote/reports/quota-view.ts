@@ -55,6 +55,14 @@ export interface QuotaView {
   readonly isReached: boolean;
 }
 
+/** A configured limit at which one group of a node refuses connections. */
+export interface ReachedLimit {
+  readonly setting: 'connectionsPerAddressMax' | 'connectionsMax';
+  readonly max: number;
+  /** Undefined for the default group. */
+  readonly group?: string | undefined;
+}
+
 /** From this share on, a resource counts as nearly used up. */
 export const NEARLY_FULL = 0.9;
 

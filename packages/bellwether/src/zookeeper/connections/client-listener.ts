@@ -9,15 +9,14 @@ import { SERVER_LIMITS } from '../limits.ts';
 import type { ReadGuarantee } from '../server-config.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
 import type { ClientSocket } from './client-socket.ts';
+import { ConnectionLimits, type ConnectionLimitsParts } from './connection-limits.ts';
 import type { ServerStats } from './server-stats.ts';
 
 const NONE: readonly Identity[] = [];
 
-export interface ClientListenerParts {
+export interface ClientListenerParts extends ConnectionLimitsParts {
   /** `tls` is present if the settings have TLS for clients. */
-  readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'tls'>;
-  readonly stats: ServerStats;
-  readonly slots?: ClientSlots | undefined;
+  readonly options: Pick<ZookeeperServerOptions, 'settings' | 'log' | 'nowMs' | 'tls'>;
   /** @param proved the identities from the client's certificate */
   readonly onConnection: (
     socket: ClientSocket,
@@ -27,21 +26,21 @@ export interface ClientListenerParts {
   ) => void;
 }
 
-/** Accepts clients on the plaintext and TLS ports, and limits their number per address. */
+/** Accepts clients on the plaintext and TLS ports. */
 export class ClientListener {
   readonly #options: ClientListenerParts['options'];
   readonly #stats: ServerStats;
   readonly #onConnection: ClientListenerParts['onConnection'];
-  readonly #slots: ClientSlots | undefined;
+  readonly #slots: ClientSlots;
   readonly #reads: ReadGuarantee;
-  readonly #countByAddress = new Map<string, number>();
+  readonly #limits: ConnectionLimits;
   readonly #servers: Server[] = [];
-  #count = 0;
   /** The TLS-only port, if there is one. */
   secureAddress: AddressInfo | undefined;
 
-  constructor({ options, stats, slots, onConnection }: ClientListenerParts) {
-    this.#slots = slots;
+  constructor({ options, stats, resources, onConnection }: ClientListenerParts) {
+    this.#slots = resources.slots;
+    this.#limits = new ConnectionLimits({ options, stats, resources });
     this.#options = options;
     this.#stats = stats;
     this.#reads = options.settings.reads ?? 'sequential';
@@ -101,7 +100,7 @@ export class ClientListener {
     this.#servers.push(server);
     server.listen({ port, host: address, backlog: SERVER_LIMITS.listenBacklog });
     await once(server, 'listening');
-    this.#slots?.addPort(server);
+    this.#slots.addPort(server);
     server.on('error', (error) =>
       this.#options.log.event('clientPortFailed', 'client port failed', { error }),
     );
@@ -117,18 +116,19 @@ export class ClientListener {
 
   /** Accepts a connection that did not come through a port. */
   accept(socket: ClientSocket, proved: readonly Identity[] = NONE): void {
-    if (this.#admit(socket)) this.#onConnection(socket, proved, this.#reads);
+    if (this.#limits.admitLocal(socket)) this.#onConnection(socket, proved, this.#reads);
   }
 
   #acceptPlain(socket: Socket, reads: ReadGuarantee): void {
-    if (this.#admit(socket)) this.#onConnection(socket, NONE, reads, this.#slots?.add(socket));
+    const claimSlot = this.#limits.admit(socket);
+    if (claimSlot !== undefined) this.#onConnection(socket, NONE, reads, claimSlot);
   }
 
   /** The connection counts against the limits from before its handshake. */
   #handshake(socket: Socket, takes: 'tls' | 'both', reads: ReadGuarantee): void {
     const { tls } = this.#options;
-    if (tls === undefined || !this.#admit(socket)) return;
-    const claimSlot = this.#slots?.add(socket);
+    const claimSlot = this.#limits.admit(socket);
+    if (tls === undefined || claimSlot === undefined) return;
     const decided = this.#countHandshake(socket);
     const address = plainAddress(socket.remoteAddress ?? 'unknown');
     tls.open(socket, takes, {
@@ -166,47 +166,5 @@ export class ClientListener {
   #provedBy(certificate: Buffer | undefined): readonly Identity[] {
     if (certificate === undefined) return NONE;
     return certifiedIdentities(certificate, this.#options.settings.security?.superSubject);
-  }
-
-  #admit(socket: ClientSocket): boolean {
-    const address = socket.remoteAddress;
-    // The client may already have disconnected.
-    if (address === undefined) {
-      socket.destroy();
-      return false;
-    }
-    if (this.#hasRoomFor(address)) {
-      this.#add(address, 1);
-      socket.on('close', () => this.#add(address, -1));
-      return true;
-    }
-    this.#stats.connectionsRejected++;
-    socket.on('error', () => undefined);
-    socket.destroy();
-    return false;
-  }
-
-  /** A rejection is logged in ZooKeeper's wording, which alerts search for. */
-  #hasRoomFor(address: string): boolean {
-    const { settings, log } = this.#options;
-    const { connectionsPerAddressMax, connectionsMax } = settings.limits;
-    if (connectionsMax > 0 && this.#count >= connectionsMax) {
-      const text = `Too many connections max allowed is ${connectionsMax}`;
-      log.event('tooManyConnectionsInAll', text);
-      return false;
-    }
-    const count = this.#countByAddress.get(address) ?? 0;
-    if (connectionsPerAddressMax === 0 || count < connectionsPerAddressMax) return true;
-    const plain = plainAddress(address);
-    const text = `Too many connections from /${plain} - max is ${connectionsPerAddressMax}`;
-    log.event('tooManyConnections', text, { address: plain });
-    return false;
-  }
-
-  #add(address: string, change: number): void {
-    this.#count += change;
-    const count = (this.#countByAddress.get(address) ?? 0) + change;
-    if (count === 0) this.#countByAddress.delete(address);
-    else this.#countByAddress.set(address, count);
   }
 }

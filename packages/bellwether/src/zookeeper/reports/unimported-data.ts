@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ServerConfig } from '../server-config.ts';
 
@@ -12,7 +12,11 @@ const IMPORTED_ZXID_MIN = 2 ** 32;
  * The operator probably expects those znodes to be served.
  */
 export function unimportedData(
-  { dataDir, dataLogDir = dataDir, groupName }: ServerConfig,
+  {
+    dataDir,
+    dataLogDir = dataDir,
+    groupName,
+  }: Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'groupName'>,
   zxid: number,
 ): string | undefined {
   if (zxid >= IMPORTED_ZXID_MIN || groupName !== undefined) return undefined;
@@ -30,7 +34,7 @@ function hasZooKeeperFiles(directory: string): boolean {
   try {
     return readdirSync(directory).some((name) => /^(snapshot|log)\./.test(name));
   } catch (error) {
-    // It may belong to ZooKeeper's user.
-    return (error as NodeJS.ErrnoException).code === 'EACCES';
+    // It may belong to ZooKeeper's user. An unreadable parent gives the same error.
+    return (error as NodeJS.ErrnoException).code === 'EACCES' && existsSync(directory);
   }
 }
