@@ -45,7 +45,8 @@ const DETERMINISTIC =
 
 /** The guards keep AUTOINCREMENT from overflowing, which is the only other cause of FULL. */
 const DISK_FULL = /^SQLITE_(?:FULL|IOERR_SHMSIZE)$/;
-const DAMAGED = /^SQLITE_(?:CORRUPT|NOTADB)/;
+/** A short read means that a file was truncated. */
+const DAMAGED = /^SQLITE_(?:CORRUPT|NOTADB|IOERR_SHORT_READ)/;
 
 /** Converts a driver's error. Only an SqlError may become the result of a command. */
 export function translate(error: unknown): unknown {
