@@ -89,10 +89,14 @@ async function read(...from: readonly string[]) {
 describe('damaged directories', { timeout: 120_000 }, () => {
   it('yield the log up to the damage, and report what was skipped', async () => {
     const node = copyOfNodes();
+    const intact = (await read(node(1))).byName['short']!;
     flipWrite(node(1), 'short 5');
     const { states, byName, skipped } = await read(node(1));
     expect(states).toEqual({ short: upTo(5), long: upTo(WRITES.long) });
-    expect(byName['short']).toMatchObject({ isComplete: false, unusableEntries: 7 });
+    // Seven writes, and the first entry of any leader that took over while the hosts stopped.
+    const unusableEntries = intact.lastIndex - byName['short']!.lastIndex;
+    expect(unusableEntries).toBeGreaterThanOrEqual(7);
+    expect(byName['short']).toMatchObject({ isComplete: false, unusableEntries });
     expect(skipped).toEqual([
       expect.stringMatching(/groups.log-\d+\.seg is damaged .* from offset \d+/),
     ]);
