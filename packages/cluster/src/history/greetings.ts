@@ -98,6 +98,7 @@ export class Greetings {
   check(nowMs: number): void {
     if (nowMs - this.#repeatedMs < LIMITS.conflictCheckMs) return;
     this.#repeatedMs = nowMs;
+    this.#parts.logs.prune();
     for (const peer of this.#parts.logs.conflicting) this.send(peer, { wantsReply: true });
   }
 }

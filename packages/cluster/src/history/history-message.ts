@@ -67,6 +67,8 @@ export interface DiskNotice {
   readonly mark: DiskMark;
   /** The disk has taken the place of one that the peers knew. */
   readonly isReplacement: boolean;
+  /** The receiver has had this mark before, with a shorter log. */
+  readonly isProgress: boolean;
 }
 
 /** The answer to a DiskNotice. */
@@ -120,7 +122,13 @@ function readDiskNotice(value: Record<string, unknown>): DiskNotice | undefined 
   const { history } = value;
   const mark = diskMarkIn(value['mark']);
   if (typeof history !== 'string' || mark === undefined) return undefined;
-  return { kind: 'disk', history, mark, isReplacement: value['isReplacement'] === true };
+  return {
+    kind: 'disk',
+    history,
+    mark,
+    isReplacement: value['isReplacement'] === true,
+    isProgress: value['isProgress'] === true,
+  };
 }
 
 function readReport(round: string, value: Record<string, unknown>): Report | undefined {

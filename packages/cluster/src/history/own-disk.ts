@@ -223,13 +223,14 @@ export class OwnDisk {
     const reportsProgress = this.isSettled && membership.voters.includes(this.#node.id);
     for (const [peer, witness] of this.#witnesses) {
       const { sent } = witness;
-      if (sent?.mark.id === id && sent.mark.run === run) {
+      const isProgress = sent?.mark.id === id && sent.mark.run === run;
+      if (isProgress) {
         const isDue = this.#nowMs - sent.atMs >= LIMITS.diskProgressMs;
         if (!reportsProgress || !isDue || progressOf(sent.mark) >= progressOf(mark)) continue;
       }
       witness.sent = { mark, atMs: this.#nowMs };
       const isReplacement = repair !== undefined;
-      sendHistory(this.#node, peer, { kind: 'disk', history, mark, isReplacement });
+      sendHistory(this.#node, peer, { kind: 'disk', history, mark, isReplacement, isProgress });
     }
   }
 }

@@ -5,13 +5,7 @@ import { isRecord } from '../membership/json.ts';
 import { fieldOfContext, withFields } from '../membership/members-codec.ts';
 import { participants } from '../membership/members.ts';
 import type { DiskFiles, PeerMarks } from './disk-files.ts';
-import {
-  diskIdentityIn,
-  progressOf,
-  type DiskIdentity,
-  type DiskMark,
-  type KnownDisk,
-} from './disk-marks.ts';
+import { diskIdentityIn, type DiskIdentity, type DiskMark, type KnownDisk } from './disk-marks.ts';
 import { sendHistory, type DiskNotice } from './history-message.ts';
 
 /** What this node knows about the disks of its peers: from themselves, and from the membership. */
@@ -56,12 +50,9 @@ export class PeerDisks {
 
   /** Anything but progress is written at once, and confirmed. */
   onNotice(peer: NodeId, notice: DiskNotice): void {
-    const { mark } = notice;
-    const before = this.#marks.get(peer);
     this.remember(peer, notice);
-    const isSameRun = before?.id === mark.id && before.run === mark.run;
-    if (isSameRun && progressOf(before) < progressOf(mark)) return;
-    this.#unanswered.set(peer, mark.id);
+    if (notice.isProgress) return;
+    this.#unanswered.set(peer, notice.mark.id);
     this.save();
   }
 

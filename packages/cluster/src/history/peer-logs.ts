@@ -3,6 +3,7 @@ import { forgetLeader, NO_NODE, setCommittedElsewhere } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import type { OnEvent } from '../log-note.ts';
+import { participants } from '../membership/members.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { Acknowledged } from './history-message.ts';
 import type { RepairStatus } from './history-status.ts';
@@ -88,6 +89,17 @@ export class PeerLogs {
   onDisconnected(peer: NodeId): void {
     this.#committed.delete(peer);
     setCommittedElsewhere(this.#node.core, [...this.#committed.values()]);
+  }
+
+  /** Forgets former members that are gone. */
+  prune(): void {
+    const { core, transport } = this.#node;
+    const members = participants(core.membership);
+    for (const known of [this.#committed, this.#conflicts, this.#acknowledged]) {
+      for (const peer of known.keys()) {
+        if (!members.has(peer) && !transport.isConnected(peer)) known.delete(peer);
+      }
+    }
   }
 
   admits(message: PeerMessage): boolean {
