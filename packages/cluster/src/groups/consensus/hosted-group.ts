@@ -129,11 +129,13 @@ export class HostedGroup {
     );
   }
 
-  /** True until this node has the group's data, and the vote that it is meant to have. */
+  /** True until this node has loaded the group's data, and the vote that it is meant to have. */
   get lacksCopy(): boolean {
-    const { core, repairs, membership } = this.driver;
+    const { core, repairs, membership, restorer, delivery } = this.driver;
     const { id } = this.#node;
     if (core.state.amnesia !== undefined || repairs.isRebuilding) return true;
+    const isLoading = restorer.isRestoring || delivery.deliveredIndex < delivery.committedIndex;
+    if (this.#lackedCopy && isLoading) return true;
     if (core.membership.voters.includes(id)) return false;
     return membership.members?.members.find((it) => it.id === id)?.role !== 'learner';
   }
