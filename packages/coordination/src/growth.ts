@@ -45,6 +45,10 @@ export const treeBytes = (coordinator: Coordinator): number =>
 /** The part of `treeBytes` that is on the JavaScript heap. */
 export const treeHeapBytes = (coordinator: Coordinator): number => coordinator['tree'].heapBytes;
 
+/** The same for the tree of a restore in progress. */
+export const stagedHeapBytes = (coordinator: Coordinator): number =>
+  coordinator['replacement'].heapBytes;
+
 export const sessionBytes = ({ sessions }: Coordinator): number => sessions.size * COST.session;
 
 /** Bounds the growth without parsing. `authenticatedBytes` is the size of what `auth` stands for. */

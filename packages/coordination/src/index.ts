@@ -71,6 +71,7 @@ export {
   growthOf,
   sessionBytes,
   treeBytes,
+  stagedHeapBytes,
   treeHeapBytes,
   type Growth,
 } from './growth.ts';

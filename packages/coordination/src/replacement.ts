@@ -43,6 +43,10 @@ export class Replacement {
     return this.#staged?.id;
   }
 
+  get heapBytes(): number {
+    return this.#staged?.reader.tree.heapBytes ?? 0;
+  }
+
   /** Its commands so far. */
   get steps(): readonly Uint8Array[] {
     return this.#staged?.steps ?? [];

@@ -4,8 +4,10 @@ import {
   type Coordinator,
   lastZxid,
   ReplacementSteps,
+  stagedHeapBytes,
   type StepResult,
   type StoredZnode,
+  treeHeapBytes,
 } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
@@ -192,10 +194,14 @@ export class RunningRestore {
   }
 
   #checkRoom(): void {
-    const { coordinator, support } = this.#parts;
+    const { coordinator, support, replica } = this.#parts;
+    const measured = treeHeapBytes(coordinator) + stagedHeapBytes(coordinator);
     const present = { znodes: coordinator.znodeCount, bytes: coordinator.approximateDataSize };
     for (const [id, [heapBytes = 0, memoryBytes = 0]] of support.answers) {
-      const lack = missingMemory({ heapBytes, memoryBytes }, present, this.#size);
+      // A release that reports its quota stores znodes as this one does.
+      const isAlike = id === replica.settings.nodeId || replica.resources.peers.has(id);
+      const room = { heapBytes, memoryBytes };
+      const lack = missingMemory(room, present, this.#size, isAlike ? measured : undefined);
       if (lack === undefined) continue;
       throw new Refusal(
         507,
