@@ -99,7 +99,8 @@ export class RequestQueue {
     const suspectBytes = by === 'server' ? this.#suspectBytes(inFlight) : Number.POSITIVE_INFINITY;
     for (const request of inFlight) {
       if (request.bytes >= suspectBytes) this.#onSuspect(request);
-      else this.#onUnanswered(request);
+      else if (request.isRead) this.#requeue(request);
+      else request.failWith('connectionLoss');
     }
     for (const request of waiting) this.#waiting.push(request);
   }
@@ -134,25 +135,19 @@ export class RequestQueue {
     return false;
   }
 
-  #onUnanswered(request: SessionRequest): void {
-    if (request.isRead) this.#requeue(request);
-    else request.failWith('connectionLoss');
-  }
-
   #suspectBytes(inFlight: readonly SessionRequest[]): number {
     const longestBytes = inFlight.reduce((most, { bytes }) => Math.max(most, bytes), 0);
     return this.sizes.onClosedByServer(longestBytes, this.#options.runtime.nowMs());
   }
 
-  /**
-   * Handles a request whose size may have caused the disconnect. A single disconnect is no evidence,
-   * because a crash or a full disk causes one too.
-   */
+  /** Handles a request whose size may have caused the disconnect, and would cause it again. */
   #onSuspect(request: SessionRequest): void {
-    if (!this.sizes.isSure(this.#options.runtime.nowMs())) return this.#onUnanswered(request);
+    const isSure = this.sizes.isSure(this.#options.runtime.nowMs());
+    if (request.isRead && !isSure) return this.#requeue(request);
     const why =
       `the server disconnected after this request of ${request.bytes} bytes, the largest so far: ` +
-      'its jute.maxbuffer is probably lower';
+      'its jute.maxbuffer is probably lower' +
+      (isSure ? '' : ', unless it crashed or its disk is full');
     request.failWith('tooLarge', undefined, why);
   }
 

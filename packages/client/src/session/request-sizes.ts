@@ -13,7 +13,7 @@ const RESTORE_HEAD_BYTES = 64;
  * Tracks the maximum request size. A server that receives a request larger than its
  * `jute.maxbuffer` silently closes the connection, which also fails all other in-flight requests.
  * So requests above the configured limit are never sent. A lower server limit is inferred when the
- * connection closes twice after a request larger than any that has been answered.
+ * connection closes after a request larger than any that has been answered.
  */
 export class RequestSizes {
   readonly #bytesMax: number;

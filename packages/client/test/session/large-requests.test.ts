@@ -72,10 +72,13 @@ describe('a server with a lower limit than usual', () => {
     await client.setData('/a', Buffer.alloc(100_000));
     const data = Buffer.alloc(300_000);
     const states = statesOf(client);
-    // A single disconnect may have any cause, such as a full disk.
-    for (const expected of [{ code: 'connectionLoss' }, { code: 'tooLarge', retryable: false }]) {
+    for (let i = 0; i < 2; i++) {
       const [small, large] = [client.setData('/s', 'x'), client.setData('/a', data)].map(failure);
-      expect(await large).toMatchObject({ ...expected, indeterminate: true });
+      expect(await large).toMatchObject({
+        code: 'tooLarge',
+        retryable: false,
+        indeterminate: true,
+      });
       await small!.catch(() => undefined);
       await world.advance(3_000);
     }
