@@ -40,6 +40,13 @@ export const CAUTIOUS_LEADER: Patch = patch(
   'return state.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm) - (state.ticks % 4);',
 );
 
+/** Disables the second check of a candidate's log, which often hides a bug in the first. */
+export const IGNORES_PEER_COMMITS: Patch = patch(
+  'raft/src/amnesia.ts',
+  'state.committedElsewhere = entries;',
+  'state.committedElsewhere = entries.slice(0, 0);',
+);
+
 /** Applies a patch. Throws if its text does not occur exactly once, which means it is outdated. */
 export function applyPatch(source: string, { file, find, replace }: Patch): string {
   const at = source.indexOf(find);

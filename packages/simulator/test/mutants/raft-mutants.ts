@@ -1,4 +1,4 @@
-import { CAUTIOUS_LEADER, type Mutant, patch } from './mutant.ts';
+import { CAUTIOUS_LEADER, IGNORES_PEER_COMMITS, type Mutant, patch } from './mutant.ts';
 
 /** Bugs of consensus: elections, replication, commitment, reads, membership, snapshots. */
 export const RAFT_MUTANTS: readonly Mutant[] = [
@@ -47,6 +47,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         'return id.term > lastTerm || (id.term === lastTerm && id.index >= this.lastIndex);',
         'return id.term >= lastTerm;',
       ),
+      IGNORES_PEER_COMMITS,
     ],
     seedsMax: 20,
   },
@@ -299,6 +300,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         'return id.term > lastTerm || (id.term === lastTerm && id.index >= this.lastIndex);',
         'return id.index >= this.lastIndex || id.term > lastTerm;',
       ),
+      IGNORES_PEER_COMMITS,
     ],
     seedsMax: 200,
     faults: ['usurped'],
