@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { replicaProblems } from '../../src/remote/cluster-check/group-problems.ts';
 import { groupObstacleTo, stillInGroups } from '../../src/remote/cluster-check/member-verdict.ts';
 import { resizeObstacle, restartObstacle } from '../../src/remote/cluster-check/resize-verdict.ts';
 import { type AllowedOutages, stopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
@@ -46,6 +47,19 @@ test('a voter that cannot repair itself is not worth waiting for', async () => {
   expect(await adviceWith({ mode: null, repair })).toBe('empty this node');
   const groupRepairs = [{ ...repair, group: 'wide' }];
   expect(await adviceWith({ groupRepairs })).toContain('waiting does not help');
+});
+
+test('a full disk is named as the reason why a replica does not serve', async () => {
+  const repair = { cause: 'diskFull', phase: 'waiting', message: 'no space left' } as const;
+  const answers = answersOf(closedOn2);
+  const health = await healthOf(answers.with(1, { ...answers[1], ...answerOf(2, { repair }) }));
+  expect(replicaProblems(health.groups ?? [])).toEqual([
+    {
+      what: 'group wide: node 2 is not serving: its disk is full',
+      advice: 'free space on that disk, or enlarge it',
+    },
+  ]);
+  expect(groupObstacleTo(health, { leaving: [3] })?.reason).toContain('no quorum');
 });
 
 test('an obstacle that may pass comes before a permanent one, and is not excused', async () => {

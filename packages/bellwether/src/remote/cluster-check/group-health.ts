@@ -57,6 +57,7 @@ interface Host {
 type Hosts = ReadonlyMap<number, Host>;
 
 export const NOT_A_MEMBER = 'not a member of the cluster';
+export const DISK_FULL = 'its disk is full';
 
 /**
  * Judges every named group, in time proportional to the number of replicas.
@@ -176,7 +177,7 @@ const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its repli
 
 /** A replica votes also without a leader or a client port. */
 export const canVote = ({ state, reason }: GroupMember): boolean =>
-  state !== 'silent' && reason !== NOT_OPEN.reason;
+  state !== 'silent' && reason !== NOT_OPEN.reason && reason !== DISK_FULL;
 
 export const votersOf = ({ members }: GroupHealth): readonly number[] =>
   members.filter(({ role }) => role === 'voter').map(({ node }) => node);
@@ -190,6 +191,9 @@ function conditionOf(
   if (host === undefined) return { state: 'silent', behind: null, reason: NOT_A_MEMBER };
   if (host.reports === undefined) return conditionByHearsay(host.health, best);
   const report = host.reports.get(name);
+  if (host.health.repair?.cause === 'diskFull' && !(report && serves(report))) {
+    return { state: 'waiting', behind: null, reason: DISK_FULL };
+  }
   if (report === undefined || report.sessions === null) return NOT_OPEN;
   if (host.health.groupsBlocked?.includes(name) === true) {
     return { state: 'waiting', behind: null, reason: BLOCKED };

@@ -1,5 +1,5 @@
 import { digits } from '../../common/text/digits.ts';
-import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
+import { DISK_FULL, type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
 import { BLOCKED } from './node-health.ts';
 import { anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
 
@@ -86,8 +86,10 @@ const SEE_LOG = 'if the node just started, wait; otherwise check its log';
 
 export const BLOCKED_ADVICE = 'waiting does not help: see docs/operating/recovery.md';
 
-const adviceOn = (waiting: GroupMember | undefined): string =>
-  waiting?.reason === BLOCKED ? BLOCKED_ADVICE : SEE_LOG;
+function adviceOn(waiting: GroupMember | undefined): string {
+  if (waiting?.reason === DISK_FULL) return 'free space on that disk, or enlarge it';
+  return waiting?.reason === BLOCKED ? BLOCKED_ADVICE : SEE_LOG;
+}
 
 function outageOf(
   { members, voters, votersAlive, tolerance }: GroupHealth,
