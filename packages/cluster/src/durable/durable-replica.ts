@@ -369,7 +369,9 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       const { index } = this.#state;
       await this.#reopen();
       if (this.#state.index < index) {
-        throw new Error(`open() returned ${this.#state.index}, although ${index} was committed`);
+        throw new StateDamaged(
+          `open() returned ${this.#state.index}, although ${index} was committed`,
+        );
       }
       this.#owner.onProgress(this.#state.index);
       await this.#awaitSpace(error);
