@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
 import { disksApplication } from '../src/disks/simulate-disks.ts';
 import { leaderOf, type Fault } from '../src/nemesis/cluster.ts';
+import { ALL_FAULTS } from '../src/nemesis/nemesis.ts';
 import { later, sendBursts } from '../src/nemesis/steps.ts';
 import { simulateAny } from '../src/simulate.ts';
 
-const run = (seed: number) => simulateAny({ seed, application: disksApplication() });
+/** With the faults that the command line passes by default. */
+const run = (seed: number) =>
+  simulateAny({ seed, faults: ALL_FAULTS, application: disksApplication() });
 
 it('loses no write in silence on swapped, rolled-back, cloned and deleted disks', async () => {
   const seen = new Set<string>();

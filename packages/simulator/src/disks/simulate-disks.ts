@@ -69,7 +69,10 @@ class Scenario implements EventLoops {
     const usual = ALL_FAULTS.filter(
       (it) => LOSS_FAULTS.includes(it) || random.chance(OTHER_FAULTS),
     );
-    const { faults = [...usual, ...(plot === 'rollbacks' ? ROLLBACK_FAULTS : [])] } = options;
+    const { faults: asked = ALL_FAULTS } = options;
+    const isUnrestricted = ALL_FAULTS.every((it) => asked.includes(it));
+    const ofPlot = plot === 'rollbacks' ? ROLLBACK_FAULTS : [];
+    const faults = isUnrestricted ? [...usual, ...ofPlot] : asked;
     this.#nemesis = new Nemesis(
       {
         world,
