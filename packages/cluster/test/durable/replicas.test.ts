@@ -113,6 +113,20 @@ describe('a replica with a durable state machine', () => {
     },
   );
 
+  it("replaces a state that lacks its commits after a full disk with a peer's", async () => {
+    const { startThree, dataDirOf } = await ledgers(3);
+    const [first, , third] = await startThree();
+    await append(first.cluster, 0, 10);
+    await third.cluster.readBarrier();
+    third.ledger.hooks.commit = failing(1, () => {
+      writeFileSync(join(stateOf(dataDirOf(3)), 'current'), '[0,[]]');
+      return diskFull();
+    });
+    await expect(third.cluster.propose(10)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+    expect(await third.cluster.read(undefined)).toEqual(range(0, 11));
+    expect(third.failures).toEqual([]);
+  });
+
   it("replaces a state that turns out to be damaged or different with a peer's", async () => {
     const { startThree } = await ledgers(3, { onDivergence: () => undefined });
     const [first, second, third] = await startThree();

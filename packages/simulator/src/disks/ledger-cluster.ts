@@ -1,4 +1,4 @@
-import type { Consensus, ConsensusDriver } from '@bellwether/cluster/internal';
+import { statusOf, type Consensus, type ConsensusDriver } from '@bellwether/cluster/internal';
 import type { NodeId, RaftConfig } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { ServicePlace } from '../application.ts';
@@ -167,6 +167,9 @@ export class LedgerCluster {
           throw error.cause ?? error;
         }),
       );
+    // Simulated nodes send no periodic reports.
+    const get = (): Consensus['status'] => statusOf(this.#replicaOn(node, group)!.driver);
+    Object.defineProperty(consensus, 'status', { get });
     return new LedgerService({ place, consensus, watch, files, onFatal });
   }
 
