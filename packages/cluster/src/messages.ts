@@ -84,6 +84,8 @@ export type ServiceRequest =
       /** A bundle cannot carry shared memory, so a named group sends this message separately. */
       readonly group?: number;
     }
+  /** See `Consensus.deferDiskRecords`. */
+  | { readonly type: 'deferDiskRecords'; readonly isDeferred: boolean }
   /** See `Consensus.rebuild`. */
   | {
       readonly type: 'rebuild';

@@ -230,6 +230,8 @@ export interface Consensus {
    * @returns false if the node must stop instead: self-repair is off, or it keeps rebuilding
    */
   rebuild?(reason: string, donors?: readonly NodeId[]): boolean;
+  /** Postpones the membership entries that record replaced disks, while they would abort other work. */
+  deferDiskRecords?(isDeferred: boolean): void;
   /** The latest report of the consensus, at most `LIMITS.statusIntervalMs` old. */
   readonly status: NodeStatus;
   /** The leader changes that this node has seen since it started. */

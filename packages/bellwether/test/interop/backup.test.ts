@@ -119,7 +119,8 @@ describe('backups of real nodes', LONG, () => {
       await cluster.startAll();
       await expectSameTrees(cluster, 4);
       body.end(backup.subarray(sent));
-      expect(await answer).toMatchObject({ status: 200 });
+      const restored = await answer;
+      expect(restored.status, JSON.stringify(restored)).toBe(200);
       await expectSameTrees(cluster, 4_004);
       expect(other.output).toContain('event=snapshotMoved');
       await cluster.killAll();

@@ -178,6 +178,10 @@ export class ConsensusClient implements Consensus {
     return this.#requestId;
   }
 
+  deferDiskRecords(isDeferred: boolean): void {
+    this.#post({ type: 'deferDiskRecords', isDeferred });
+  }
+
   rebuild(reason: string, donors?: readonly NodeId[]): boolean {
     const isAllowed = this.#options.selfRepair !== false && this.#rebuilds.take(realTime.nowMs());
     if (isAllowed) this.#post({ type: 'rebuild', reason, donors });

@@ -1,6 +1,7 @@
 import { type LogIndex, NO_NODE, type NodeId, recallCommit, skipTerms } from '@bellwether/raft';
 import type { Departure } from '../failover/failover.ts';
 import type { PendingCommands } from '../forwarding/pending-commands.ts';
+import type { History } from '../history/history.ts';
 import type { Leases } from '../leases/leases.ts';
 import type { ServiceRequest } from '../messages.ts';
 import type { Repairs } from '../repair/repairs.ts';
@@ -23,6 +24,7 @@ interface Owner extends LocalNode {
   readonly health: DriverFailureDetector;
   readonly snapshots: SnapshotTaker;
   readonly restorer: Restorer;
+  readonly history: History;
   readonly repairs: Repairs;
   readonly leases: Leases;
   onDeparture(departure: Departure): void;
@@ -84,6 +86,8 @@ export class ServiceRequests {
         return this.#owner.leases.own.onRequest(request.request);
       case 'skipTerms':
         return skipTerms(this.#owner.core, request.term);
+      case 'deferDiskRecords':
+        return this.#owner.history.deferDiskRecords(request.isDeferred);
       case 'rebuild':
         return this.#owner.repairs.onRebuildRequest(request);
       case 'stateReport':

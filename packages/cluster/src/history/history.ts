@@ -195,6 +195,10 @@ export class History {
     if (this.#ownDisks?.own.isSettled === true) this.#ownDisks.peers.save();
   }
 
+  deferDiskRecords(isDeferred: boolean): void {
+    if (this.#ownDisks !== undefined) this.#ownDisks.peers.defersRecords = isDeferred;
+  }
+
   /** Treats this group's data as lost, because its disk is outdated. It keeps its entries. */
   forget(how: Outdated): void {
     const { id, core } = this.#node;

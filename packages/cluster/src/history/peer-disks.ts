@@ -10,6 +10,8 @@ import { sendHistory, type DiskNotice } from './history-message.ts';
 
 /** What this node knows about the disks of its peers: from themselves, and from the membership. */
 export class PeerDisks {
+  /** See `Consensus.deferDiskRecords`. */
+  defersRecords = false;
   readonly #node: LocalNode;
   readonly #files: DiskFiles;
   readonly #marks: Map<NodeId, DiskMark>;
@@ -83,7 +85,7 @@ export class PeerDisks {
       this.#aging = undefined;
     }
     if (this.#hasProgress) this.#aging ??= { marks: this.#take(), sinceMs: nowMs };
-    if (this.#replacements.size > 0) this.#record();
+    if (this.#replacements.size > 0 && !this.defersRecords) this.#record();
   }
 
   /** The log passes a replacement on to nodes that were down, or that join later. */

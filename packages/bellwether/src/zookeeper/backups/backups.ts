@@ -31,6 +31,7 @@ export class Backups {
   readonly #coordinator: Coordinator;
   readonly #support: FeatureCheck;
   #isBusy = false;
+  #isStaging = false;
   #restore: RunningRestore | undefined;
   /**
    * The time since which this node has been the leader without seeing a step of the current
@@ -105,6 +106,7 @@ export class Backups {
   /** The leader frees the memory of a restore whose node has died. */
   tick(isLeading: boolean): void {
     const { id } = replacementOf(this.#coordinator);
+    this.#setStaging(id !== undefined);
     if (id !== undefined && isLeading) {
       const nowMs = this.#replica.options.nowMs();
       this.#quietSinceMs ??= nowMs;
@@ -112,6 +114,13 @@ export class Backups {
       this.#replica.options.consensus.propose(abandonReplacement(id));
     }
     this.#quietSinceMs = undefined;
+  }
+
+  /** In every release, a membership entry aborts a restore. */
+  #setStaging(isStaging: boolean): void {
+    if (isStaging === this.#isStaging) return;
+    this.#isStaging = isStaging;
+    this.#replica.options.consensus.deferDiskRecords?.(isStaging);
   }
 
   /** Runs `work` exclusively, once the state is up to date. */
@@ -138,6 +147,7 @@ export class Backups {
 
   #onStep(id: number, result: StepResult): void {
     this.#quietSinceMs = undefined;
+    if (result.kind === 'taken') this.#setStaging(true);
     if (this.#restore?.id === id) this.#restore.onStep(result);
     this.#replica.waits.check();
     if (result.kind !== 'replaced') return;
