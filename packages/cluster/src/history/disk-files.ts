@@ -58,18 +58,20 @@ export class DiskFiles {
     return { history, marks: valid };
   }
 
-  /** Overwrites the file in place, which neither blocks a serving node nor needs free space. */
-  writePeers({ history, marks }: PeerMarks, onDone: () => void): void {
+  /** Overwrites the file in place, which does not block a serving node, and rarely needs space. */
+  writePeers({ history, marks }: PeerMarks, onDone: (isDurable: boolean) => void): void {
     const bytes = Buffer.from(checkedJson({ version: VERSION, history, marks }));
     if (bytes.length > SMALL_FILE_BYTES_MAX) {
       return this.writePeers({ history, marks: marks.slice(0, marks.length >> 1) }, onDone);
     }
     let file: File | undefined;
-    const finish = (): void => {
+    const finish = (isDurable: boolean): void => {
       succeeds(() => file?.close());
-      onDone();
+      onDone(isDurable);
     };
-    if (!succeeds(() => (file = this.#openPeers()).writeThrough(bytes, 0, finish))) finish();
+    const write = (): void =>
+      (file = this.#openPeers()).writeThrough(bytes, 0, (error) => finish(error === undefined));
+    if (!succeeds(write)) finish(false);
   }
 
   #openPeers(): File {

@@ -71,6 +71,7 @@ export class NodeDisks {
   check(nowMs: number): void {
     const { own, peers } = this;
     own.check(nowMs);
+    peers.retry();
     if (!own.isSettled) return;
     const { status } = own;
     if (status.repair && status.id !== this.#recordedId) peers.onReplacement(this.#node.id, status);

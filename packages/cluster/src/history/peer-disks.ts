@@ -67,6 +67,11 @@ export class PeerDisks {
     this.#checksToSave ||= LIMITS.diskSaveChecks;
   }
 
+  /** Repeats a failed write that a peer waits for. */
+  retry(): void {
+    if (this.#unanswered.size > 0 && !this.#isWriting) this.save();
+  }
+
   /** Starts to write what has not been written. */
   save(): void {
     if (!this.#hasProgress && this.#aging === undefined) return;
@@ -130,9 +135,14 @@ export class PeerDisks {
     this.#unanswered = new Map();
     this.#next = undefined;
     this.#isWriting = true;
-    this.#files.writePeers(marks, () => {
+    this.#files.writePeers(marks, (isDurable) => {
       this.#isWriting = false;
-      for (const [peer, id] of waiting) sendHistory(this.#node, peer, { kind: 'diskStored', id });
+      if (isDurable) {
+        for (const [peer, id] of waiting) sendHistory(this.#node, peer, { kind: 'diskStored', id });
+      } else {
+        this.#unanswered = new Map([...waiting, ...this.#unanswered]);
+        this.#hasProgress = true;
+      }
       if (this.#next !== undefined) this.#write(this.#next);
     });
   }
