@@ -1,8 +1,11 @@
 import { MemoryFileSystem, replaceSmallFile } from '@bellwether/storage';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import type { LocalNode } from '../src/driver/local-node.ts';
 import { DiskFiles } from '../src/history/disk-files.ts';
 import { outdatedBy } from '../src/history/disk-marks.ts';
+import { decodeHistoryPayload } from '../src/history/history-message.ts';
 import { firstDifference, lineageOfSnapshot, type Stretch } from '../src/history/lineage.ts';
+import { PeerDisks } from '../src/history/peer-disks.ts';
 
 const OWN = { id: 'a', generation: 1, starts: 5, runs: [55, 44] };
 const MARK = { id: 'a', generation: 1, starts: 4, run: 44, index: 10 };
@@ -63,9 +66,34 @@ describe('the files of version 1', () => {
   it('keep the first marks of very many peers', async () => {
     const files = filesWith((text) => text);
     const marks = Array.from({ length: 1000 }, (_, at) => [at + 1, MARK] as const);
-    await new Promise<void>((done) => files.writePeers({ history: 'h', marks }, done));
+    await new Promise((done) => files.writePeers({ history: 'h', marks }, done));
     expect(files.readPeers().marks.slice(0, 20)).toEqual(marks.slice(0, 20));
   });
+});
+
+it("a peer's disk is confirmed only once a write of it succeeds", async () => {
+  const fileSystem = new MemoryFileSystem(queueMicrotask);
+  const files = new DiskFiles(fileSystem, '/data');
+  const sent: unknown[] = [];
+  const send = ({ bytes }: { bytes: Uint8Array }) => sent.push(decodeHistoryPayload(bytes));
+  const core = { membership: { voters: [1, 2], votersOutgoing: [], learners: [] } };
+  const peers = new PeerDisks({ id: 1, core, transport: { send } } as unknown as LocalNode, files);
+  const file = fileSystem.open('/data/peer-disks', 'create');
+  const full = Object.assign(new Error('no space'), { code: 'ENOSPC' });
+  vi.spyOn(file, 'writeThrough').mockImplementationOnce((_bytes, _at, onDone) => onDone(full));
+  vi.spyOn(fileSystem, 'open').mockReturnValueOnce(file);
+
+  peers.onNotice(2, {
+    kind: 'disk',
+    history: 'h',
+    mark: MARK,
+    isReplacement: true,
+    isProgress: false,
+  });
+  expect(sent).toEqual([]);
+  peers.retry();
+  await expect.poll(() => sent).toEqual([{ kind: 'diskStored', id: 'a' }]);
+  expect(files.readPeers().marks).toEqual([[2, MARK]]);
 });
 
 describe('a lineage', () => {
