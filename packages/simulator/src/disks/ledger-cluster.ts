@@ -217,4 +217,9 @@ export class LedgerCluster {
 
 const repairOf = ({ history, repairs }: ConsensusDriver) => history.repair ?? repairs.status;
 
-const isBlocked = ({ driver }: Replica): boolean => repairOf(driver)?.phase === 'blocked';
+/** A repair also needs an operator if it waits while the node reports a peer of another history. */
+function isBlocked({ driver }: Replica): boolean {
+  const phase = repairOf(driver)?.phase;
+  if (phase !== 'waiting') return phase === 'blocked';
+  return (statusOf(driver).history?.foreign.length ?? 0) > 0;
+}
