@@ -241,9 +241,10 @@ export class SimulatedNode {
     if (this.#process === undefined) this.disk.fileSystem.killProcess();
     else this.crash('kill');
     this.disk.thread = undefined;
+    const mayPass = this.disk.isFailing || this.disk.fileSystem.isFull;
     this.disk.isFailing = false;
     const isBad = error instanceof StorageError && error.code !== 'ioFailed';
-    if (this.disk.isSpoiled && (isBad || !this.disk.fileSystem.isFull)) this.#refusal = error;
+    if (this.disk.isSpoiled && (isBad || !mayPass)) this.#refusal = error;
     else this.#startLater();
     this.#options.world.note(`${this.id} does not start: ${error.message}`);
   }
