@@ -19,16 +19,19 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     300,
     patch(`${HISTORY}/disk-marks.ts`, "> 0) return 'replaced';", '> 0) return undefined;'),
   ),
-  onDisks(
-    'groups-trust-outdated-disk',
-    'only the default group forgets the votes of an outdated disk',
-    600,
-    patch(
-      'cluster/src/groups/consensus/group-host.ts',
-      'group.driver.history.forget(how);',
-      'void how;',
+  {
+    ...onDisks(
+      'groups-trust-outdated-disk',
+      'only the default group forgets the votes of an outdated disk',
+      600,
+      patch(
+        'cluster/src/groups/consensus/group-host.ts',
+        'group.driver.history.forget(how);',
+        'void how;',
+      ),
     ),
-  ),
+    faults: ['swappedDisk'],
+  },
   onDisks(
     'follows-conflicting-leader',
     'a node gives up committed entries that its leader lacks',
