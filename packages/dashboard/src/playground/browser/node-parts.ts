@@ -16,6 +16,8 @@ export function crc32(bytes: Uint8Array, seed = 0): number {
 export const dirname = (path: string): string =>
   path.slice(0, Math.max(0, path.lastIndexOf('/'))) || '/';
 
+export const basename = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
 /** Replaces `real-time.ts` of `basics`. */
 export const realTime = {
   nowMs: () => performance.now(),
