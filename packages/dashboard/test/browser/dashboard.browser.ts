@@ -50,7 +50,7 @@ describe.skipIf(NO_CHROMIUM)(titled('the dashboard', NO_CHROMIUM), () => {
     await page.getByText('Healthy', { exact: true }).waitFor();
     const [shown] = await page.evaluate(() => performance.getEntriesByName('healthy'));
     expectWithinASecond(shown!.startTime);
-    expect(await page.locator('.map-node').count()).toBe(3);
+    await expect.poll(() => page.locator('.map-node').count(), { timeout: 10_000 }).toBe(3);
     await expect.poll(() => page.locator('.links [data-state=up]').count()).toBe(6);
     await picture(page, 'dashboard-cluster');
   });
