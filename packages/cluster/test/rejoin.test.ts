@@ -22,7 +22,7 @@ const FOLLOWER: Omit<Report, 'round'> = {
 };
 
 /** Node 1 with an empty disk, once two followers have answered all of its inquiries. */
-function rejoinAmongFollowers() {
+function rejoinAmongFollowers(claimDisk = () => true) {
   const core = new RaftNode(CONFIG, new MemoryLog(), () => 0);
   const sent: HistoryMessage[] = [];
   const events: (string | undefined)[] = [];
@@ -37,7 +37,7 @@ function rejoinAmongFollowers() {
       isLegacy: () => false,
       isOutdated: false,
       adoptFrom: () => true,
-      claimDisk: () => true,
+      claimDisk,
       onCopied: () => undefined,
       onEvent: (_, note) => void events.push(note?.event),
     },
@@ -70,5 +70,15 @@ describe('an empty node whose peers elect no leader', () => {
     core.state.leaderId = 2;
     tick(1);
     expect(rejoin.status?.phase).toBe('copying');
+  });
+});
+
+describe('an empty node whose new disk identity cannot be stored', () => {
+  it('names that cause until a peer is missing', () => {
+    const { rejoin } = rejoinAmongFollowers(() => false);
+    expect(rejoin.status?.phase).toBe('waiting');
+    expect(rejoin.status?.message).toContain('full or cannot be written');
+    rejoin.onDisconnected(3);
+    expect(rejoin.status?.message).toContain('an answer from node 3');
   });
 });

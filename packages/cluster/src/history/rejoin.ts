@@ -114,6 +114,7 @@ export class Rejoin {
       return { cause, phase: 'copying', message, targetIndex: this.#floor.index };
     }
     if (this.#obstacle !== undefined) return { cause, phase: 'blocked', message: this.#obstacle };
+    if (this.#isClaimingDisk) return { cause, phase: 'waiting', message: UNRECORDED_DISK };
     const missing = this.#missing.join(', ');
     const members = missing === '' ? 'the other members' : `node ${missing}`;
     const message = `waiting for a leader with a quorum of other nodes, or for an answer from ${members}`;
@@ -139,6 +140,7 @@ export class Rejoin {
     this.#connected.delete(peer);
     this.#round.delete(peer);
     this.#obstacle = undefined;
+    this.#isClaimingDisk = false;
   }
 
   /** The peer's answer is outdated: it may have dropped its log and found that it lost its disk. */
@@ -323,6 +325,10 @@ export class Rejoin {
 const noLeaderText = (options: RejoinOptions): string =>
   'no leader was elected that has every write which this node may have acknowledged. Start the other ' +
   `members. If all are running, ${lastResort(options)}`;
+
+const UNRECORDED_DISK =
+  "waiting until this node and its peers have stored its disk's new identity. If this lasts, " +
+  'one of their disks is full or cannot be written';
 
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` explains how to keep one of them';
