@@ -10,6 +10,8 @@ export interface Feature {
   readonly answer: MessageKind;
   /** Numbers that a node adds to its answer. */
   readonly details?: () => readonly number[];
+  /** Called before this node confirms the feature, to a peer or to itself. */
+  readonly onAsked?: () => void;
 }
 
 /** A node that has not confirmed the feature. If it is connected, it is too old or it hangs. */
@@ -34,6 +36,7 @@ export class FeatureCheck {
     this.#replica = replica;
     this.#feature = feature;
     replica.messages.on(question, (from, message) => {
+      feature.onAsked?.();
       const reply = numbersMessage(answer, ...numbersIn(message), ...details());
       replica.options.consensus.sendTo(from, reply);
     });
@@ -46,6 +49,7 @@ export class FeatureCheck {
 
   /** Discards earlier answers. */
   begin(...tag: readonly number[]): void {
+    this.#feature.onAsked?.();
     this.#tag = tag;
     this.answers.clear();
     this.answers.set(this.#replica.settings.nodeId, this.#feature.details?.() ?? []);

@@ -245,3 +245,15 @@ describe('a restore with another member', () => {
     expect(await postRestore(url, BACKUP)).toMatchObject({ status });
   });
 });
+
+describe('the record of a replaced disk', () => {
+  it('is deferred from before the first entry of a restore until after its last', async () => {
+    const { server, url } = await startWithAdmin();
+    const deferDiskRecords = vi.fn();
+    const propose = vi.spyOn(Object.assign(server.consensus, { deferDiskRecords }), 'propose');
+    expect(await postRestore(url, BACKUP)).toMatchObject({ status: 200 });
+    expect(deferDiskRecords).toHaveBeenCalledBefore(propose);
+    server.pass(BACKUP_LIMITS.idleMsMax + 100);
+    expect(deferDiskRecords.mock.calls).toEqual([[true], [false]]);
+  });
+});

@@ -31,7 +31,9 @@ export class Backups {
   readonly #coordinator: Coordinator;
   readonly #support: FeatureCheck;
   #isBusy = false;
-  #isStaging = false;
+  #defersDiskRecords = false;
+  /** The last time that any node asked whether a restore may begin. */
+  #askedMs = -Infinity;
   #restore: RunningRestore | undefined;
   /**
    * The time since which this node has been the leader without seeing a step of the current
@@ -42,7 +44,13 @@ export class Backups {
   constructor(replica: Replica, coordinator: Coordinator) {
     this.#replica = replica;
     this.#coordinator = coordinator;
-    this.#support = new FeatureCheck(replica, RESTORE_FEATURE);
+    this.#support = new FeatureCheck(replica, {
+      ...RESTORE_FEATURE,
+      onAsked: () => {
+        this.#askedMs = replica.options.nowMs();
+        this.#updateDeferral();
+      },
+    });
     replacementOf(coordinator).onStep = (id, result) => this.#onStep(id, result);
   }
 
@@ -106,7 +114,7 @@ export class Backups {
   /** The leader frees the memory of a restore whose node has died. */
   tick(isLeading: boolean): void {
     const { id } = replacementOf(this.#coordinator);
-    this.#setStaging(id !== undefined);
+    this.#updateDeferral();
     if (id !== undefined && isLeading) {
       const nowMs = this.#replica.options.nowMs();
       this.#quietSinceMs ??= nowMs;
@@ -116,11 +124,16 @@ export class Backups {
     this.#quietSinceMs = undefined;
   }
 
-  /** In every release, a membership entry aborts a restore. */
-  #setStaging(isStaging: boolean): void {
-    if (isStaging === this.#isStaging) return;
-    this.#isStaging = isStaging;
-    this.#replica.options.consensus.deferDiskRecords?.(isStaging);
+  /**
+   * In every release, a membership entry aborts a restore. The deferral begins with the question,
+   * because the first step is in the log before the leader applies it.
+   */
+  #updateDeferral(): void {
+    const { consensus, nowMs } = this.#replica.options;
+    const isExpected = nowMs() - this.#askedMs < BACKUP_LIMITS.idleMsMax;
+    const isDeferred = isExpected || replacementOf(this.#coordinator).id !== undefined;
+    if (isDeferred !== this.#defersDiskRecords) consensus.deferDiskRecords?.(isDeferred);
+    this.#defersDiskRecords = isDeferred;
   }
 
   /** Runs `work` exclusively, once the state is up to date. */
@@ -147,7 +160,6 @@ export class Backups {
 
   #onStep(id: number, result: StepResult): void {
     this.#quietSinceMs = undefined;
-    if (result.kind === 'taken') this.#setStaging(true);
     if (this.#restore?.id === id) this.#restore.onStep(result);
     this.#replica.waits.check();
     if (result.kind !== 'replaced') return;
