@@ -70,7 +70,9 @@ export function planJoin(
   if (other !== undefined && other.id !== replace) {
     throw new UserError(`node ${other.id} has the address ${address}: give node ${id} its own`);
   }
-  const then = learner ? 'is a learner' : 'votes once it has kept up for two seconds';
+  const wasVoter = members.some((member) => member.id === id && member.role === 'voter');
+  const asVoter = wasVoter ? 'stays a voter' : 'votes once it has kept up for two seconds';
+  const then = learner ? 'is a learner' : asVoter;
   const replaced = replace === undefined ? [] : [replace];
   const notes = [`node ${id} is a member: it ${then}`, ...nonMemberNotes(replaced, members)];
   const roles: RoleChange = {
