@@ -81,7 +81,8 @@ backups:
   # persistence.backups, or else in its data volume.
   existingClaim: ''
 
-# No CPU limit: a throttled leader misses heartbeats.
+# No CPU limit: a throttled leader misses heartbeats. Set limits.memory: without it, the memory
+# quota follows the memory of the whole machine.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
 

@@ -2,7 +2,7 @@ import type { MissingGroup } from '@bellwether/cluster/internal';
 
 /** The protocol's part of scheduled backups. */
 export interface BackupSource {
-  /** empty: no group is known to hold data. restored: a backup has replaced the state. */
+  /** empty: every group is known to hold no data. restored: a backup has replaced the state. */
   readonly contents: 'empty' | 'written' | 'restored';
   /**
    * Writes and verifies a backup of all groups, and leaves nothing behind if it fails. One that
