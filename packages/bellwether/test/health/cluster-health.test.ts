@@ -91,6 +91,14 @@ describe('the health of a cluster', () => {
     ]);
   });
 
+  test('names a data directory that a serving node may not write to', async () => {
+    const health = await healthOf(answerOf(1), answerOf(2, { unwritable: '/data' }), answerOf(3));
+    expect(health).toMatchObject({
+      status: 'impaired',
+      problems: [{ what: 'node 2 may not create files in /data' }],
+    });
+  });
+
   test('counts a joining node only once it votes, and a leaving one while it still does', async () => {
     const change = {
       configuration: configurationOf([1, 2, 4], 'a'),

@@ -106,3 +106,14 @@ test('scaling down waits for the remaining replicas of every group', async () =>
   expect(resizeObstacle(health, [1, 2])?.reason).toMatch(/^group a: .*node 2 lags by 40/);
   expect(stillInGroups(health, (node) => node === 3)?.reason).toBe('node 3 still votes in group a');
 });
+
+test("a group that waits for its node's blocked repair is blocked too", async () => {
+  const waiting = { cause: 'emptyDisk', phase: 'waiting', message: '' } as const;
+  const blockedWith = async (phase: 'waiting' | 'blocked') => {
+    const change = { repair: { ...waiting, phase }, groupRepairs: [{ ...waiting, group: 'wide' }] };
+    const { nodes } = await healthOf([answerOf(1), answerOf(2), answerOf(3, change)]);
+    return nodes[2]?.groupsBlocked;
+  };
+  expect(await blockedWith('waiting')).toBeUndefined();
+  expect(await blockedWith('blocked')).toEqual(['wide']);
+});

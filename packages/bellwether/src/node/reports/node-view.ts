@@ -1,3 +1,4 @@
+import { accessSync, constants } from 'node:fs';
 import { type DatedCertificate, daysLeft, overdueMs, realTime } from '@bellwether/basics';
 import type { HistoryStatus } from '@bellwether/cluster';
 import type { LinkStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
@@ -33,6 +34,8 @@ export function viewOf(report: NodeReport): NodeView {
   const groupsWaiting = report.groups.filter(({ isServing }) => !isServing).length;
   const expiring = expiringIn(report.certificates);
   const { data, log } = disksOf(settings);
+  const unwritable =
+    status?.history?.disk && [settings.dataDir, settings.dataLogDir].find(deniesWrites);
   return {
     node: serverIdOf(settings.nodeId),
     mode: mode ?? null,
@@ -48,6 +51,7 @@ export function viewOf(report: NodeReport): NodeView {
     peersInClear: status?.peersInClear?.map(serverIdOf) ?? null,
     stall: (status && stallOf(status.vitals)) ?? null,
     disk: (log && log.freeBytes < (data?.freeBytes ?? Infinity) ? log : data) ?? null,
+    ...(unwritable && { unwritable }),
     admin: report.admin ?? null,
     certificateDaysLeft: certificateDaysLeft(report) ?? null,
     ...(expiring.length > 0 && { expiring }),
@@ -59,6 +63,16 @@ export function viewOf(report: NodeReport): NodeView {
     ...dataFields(report),
     ...resourceFields(report),
   };
+}
+
+/** A missing directory does not count, because the node writes it back. */
+function deniesWrites(directory: string | undefined): boolean {
+  try {
+    if (directory !== undefined) accessSync(directory, constants.W_OK | constants.X_OK);
+    return false;
+  } catch (error) {
+    return ['EACCES', 'EPERM', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '');
+  }
 }
 
 const presentLines = ({ members, leaving, status, settings }: NodeReport): string =>

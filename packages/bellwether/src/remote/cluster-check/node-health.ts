@@ -61,7 +61,9 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
   const isHeard = state === 'heard' && member !== undefined;
   const node = member?.id ?? answer?.id ?? null;
   const { groupsWaiting, history, repair, groupRepairs = [] } = answer?.view ?? {};
-  const blocked = groupRepairs.filter(({ phase }) => phase === 'blocked');
+  // Named groups wait for the default group to give the disk its new identity.
+  const holdsUpGroups = repair?.cause === 'emptyDisk' && repair.phase === 'blocked';
+  const blocked = groupRepairs.filter(({ phase }) => phase === 'blocked' || holdsUpGroups);
   return {
     node,
     zone: layoutAmong(answers)?.nodes.find((one) => one.node === node)?.zone ?? null,

@@ -57,6 +57,7 @@ export function problemsOf(
       ...(node.answer?.groups === undefined ? waitingGroups(node.health) : []),
       ...stalled(node),
       ...fullDisk(node),
+      ...unwritableDirectory(node),
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
     ...views.flatMap(resourceProblems),
@@ -228,6 +229,17 @@ function fullDisk({ health, answer }: ExaminedNode): readonly Problem[] {
     {
       what: `${nodeName(health)} has ${digits(freeBytes / 1024 ** 2)} MiB left on its disk`,
       advice: 'free up space: a node with a full disk stops serving',
+    },
+  ];
+}
+
+function unwritableDirectory({ health, answer }: ExaminedNode): readonly Problem[] {
+  const directory = answer?.view?.unwritable;
+  if (directory === undefined) return [];
+  return [
+    {
+      what: `${nodeName(health)} may not create files in ${directory}`,
+      advice: 'correct its owner, mode or mount: the node stops when it needs a new file',
     },
   ];
 }

@@ -41,6 +41,8 @@ export interface NodeView {
   readonly stall: Stall | null;
   /** The data or the log file system, whichever has less free space; null when unknown. */
   readonly disk: DiskSpace | null;
+  /** Its data or log directory, if it may not create files there. Its open files still work. */
+  readonly unwritable?: string;
   /** The limits that all groups of the node share. Absent in older releases. */
   readonly quotas?: readonly QuotaView[];
   /** Of all groups of the node. Absent when there are none. */
