@@ -94,9 +94,10 @@ export function lockFile(path: string, processes = SYSTEM_PROCESSES): () => void
     try {
       // The file may have been deleted, and the lock taken again.
       if (idOfPath(path) === id) rmSync(path, { force: true });
-    } finally {
-      closeSync(descriptor);
+    } catch {
+      // As on a disk that has turned read-only. Closing the descriptor makes the file stale.
     }
+    closeSync(descriptor);
   };
 }
 

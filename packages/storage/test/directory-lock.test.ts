@@ -1,6 +1,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -26,6 +36,18 @@ describe('the lock of a directory', () => {
     directory = mkdtempSync(join(tmpdir(), 'bellwether-lock-'));
   });
   afterEach(() => rmSync(directory, { recursive: true }));
+
+  it('is released even if its file cannot be removed', () => {
+    const unlock = lockDirectory(directory);
+    renameSync(directory, `${directory}.away`);
+    // A loop denies access to root too.
+    symlinkSync(directory, directory);
+    expect(unlock).not.toThrow();
+    unlinkSync(directory);
+    renameSync(`${directory}.away`, directory);
+    lockDirectory(directory)();
+    expect(readdirSync(directory)).toEqual([]);
+  });
 
   it('is refused while its holder lives, and free after its release', () => {
     const alive = { 10: '500', 11: '600' };
