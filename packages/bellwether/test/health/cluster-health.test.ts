@@ -72,6 +72,31 @@ describe('the health of a cluster', () => {
     expect(problemsIn(health)[0]).toMatch(/^no leader, though 2 of 3 voters answer: /);
   });
 
+  describe('without a leader, when only one node can be asked', () => {
+    const hearing = (...ids: number[]): Promise<ClusterHealth> => {
+      const peers = viewOf(2).peers.map((peer) => ({
+        ...peer,
+        connected: ids.includes(peer.node),
+      }));
+      return healthOf(answerOf(2, { mode: null, leader: null, peers }));
+    };
+
+    test('counts the voters that it hears', async () => {
+      const health = await hearing(3);
+      expect(health.nodes.map(({ state }) => state)).toEqual(['silent', 'waiting', 'heard']);
+      expect(problemsIn(health)[0]).toMatch(/^no leader, though 2 of 3 .*, and start node 1$/);
+    });
+
+    test('has no quorum if it hears none', async () => {
+      expect(healthText(await hearing())).toContain('\n1 of 3 voters up; no quorum\n');
+    });
+
+    test('does not claim that voters are up if it knows nothing of them', async () => {
+      const health = await healthOf(answerOf(2, { mode: null, leader: null, peers: [] }));
+      expect(healthText(health)).toContain('\nat most 3 of 3 voters up;');
+    });
+  });
+
   test('names lagging nodes, stalled or full disks, and broken connections', async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 2 ** 40 };
     const cut = viewOf(3).peers.map((peer) => ({ ...peer, connected: peer.node !== 2 }));

@@ -59,7 +59,10 @@ function toleranceLine(health: ClusterHealth): string {
   if (isSilent && health.group === undefined) return 'no server answers';
   const alive = `${votersAlive} of ${voters} voters up`;
   if (tolerance < 0) return `${alive}; no quorum`;
-  if (health.leader === null) return `${alive}; no writes until they have a leader`;
+  if (health.leader === null) {
+    const isGuess = nodes.some(({ role, state }) => role === 'voter' && state === 'unknown');
+    return `${isGuess ? 'at most ' : ''}${alive}; no writes until they have a leader`;
+  }
   if (isUnasked(health)) return `${alive}, according to their peers`;
   const tolerated = toleranceText(tolerance);
   const instead = tolerance < toleranceMax ? ` (${toleranceMax} when all are up)` : '';

@@ -108,10 +108,16 @@ export const HEARD_MS_MAX = 1_000;
 
 function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): NodeState {
   if (answer !== undefined && answer.state !== 'silent') return answer.state;
-  const peers = witnessAmong(answers)?.view?.peers ?? [];
-  const seen = peers.find(({ node }) => node === member?.id);
-  if (seen?.connected === true && (seen.silentMs ?? Infinity) <= HEARD_MS_MAX) return 'heard';
-  return answer === undefined && seen === undefined ? 'unknown' : 'silent';
+  const witness = witnessAmong(answers);
+  if (witness === undefined && answer !== undefined) return 'silent';
+  // While no node serves, any node may know of a member that could not be asked.
+  const seen = (witness === undefined ? answers : [witness])
+    .flatMap(({ view }) => view?.peers ?? [])
+    .filter(({ node }) => node === member?.id);
+  if (seen.some(({ connected, silentMs }) => connected && (silentMs ?? Infinity) <= HEARD_MS_MAX)) {
+    return 'heard';
+  }
+  return answer === undefined && seen.length === 0 ? 'unknown' : 'silent';
 }
 
 /** Describes the state for a table cell. */

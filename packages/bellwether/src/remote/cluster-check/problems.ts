@@ -77,18 +77,17 @@ export function nodeName({ node, clients }: Pick<Participant, 'node' | 'clients'
 function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
   const { voters, votersAlive, tolerance } = quorum;
   const alive = `${votersAlive} of ${voters} voters ${votersAlive === 1 ? 'answers' : 'answer'}`;
+  const silent = nodes
+    .filter(({ health }) => health.role === 'voter' && health.state === 'silent')
+    .map(({ health }) => nodeName(health));
   if (tolerance >= 0) {
-    const advice = 'check their logs for failed peer connections';
+    const start = silent.length === 0 ? '' : `, and start ${silent.join(' and ')}`;
+    const advice = `check their logs for failed peer connections or repairs${start}`;
     return { what: `no leader, though ${alive}`, advice };
   }
-  const silent = nodes.filter(({ health }) => health.role === 'voter' && health.state === 'silent');
-  const wanted = anyOf(
-    -tolerance,
-    silent.map(({ health }) => nodeName(health)),
-  );
   return {
     what: `no quorum: ${alive}`,
-    advice: `start ${wanted}; until then nothing can be written`,
+    advice: `start ${anyOf(-tolerance, silent)}; until then nothing can be written`,
   };
 }
 
