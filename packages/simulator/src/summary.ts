@@ -1,3 +1,4 @@
+import type { Bounds } from './liveness.ts';
 import type { Fault } from './nemesis/cluster.ts';
 import { ALL_FAULTS } from './nemesis/nemesis.ts';
 import type { RunResult } from './seed-runner.ts';
@@ -15,8 +16,8 @@ export class Summary {
   #done = 0;
   #indeterminate = 0;
   #reads = 0;
-  #leaderMs = 0;
-  #calmMs = 0;
+  /** The slowest recovery. Some applications measure none. */
+  #recovery: Bounds | undefined;
   readonly #operations = new Map<string, number>();
 
   get failures(): number {
@@ -31,8 +32,12 @@ export class Summary {
     this.#done += result.commands.done;
     this.#indeterminate += result.commands.indeterminate;
     this.#reads += result.reads;
-    this.#leaderMs = Math.max(this.#leaderMs, result.recovery?.leaderMs ?? 0);
-    this.#calmMs = Math.max(this.#calmMs, result.recovery?.calmMs ?? 0);
+    if (result.recovery !== undefined) {
+      this.#recovery = {
+        leaderMs: Math.max(this.#recovery?.leaderMs ?? 0, result.recovery.leaderMs),
+        calmMs: Math.max(this.#recovery?.calmMs ?? 0, result.recovery.calmMs),
+      };
+    }
     addAll(this.#operations, Object.entries(result.operations));
     addAll(this.#faults, result.faults);
     addAll(this.#traffic, Object.entries(result.traffic));
@@ -61,10 +66,15 @@ export class Summary {
       `reads      ${this.#reads}`,
       `clients    ${list(this.#operations)}`,
       `faults     ${list(this.#faults)}`,
-      `healed     a leader after ${this.#leaderMs} ms at most, converged after ${this.#calmMs} ms at most`,
+      `healed     ${describeRecovery(this.#recovery)}`,
       `messages   ${list(this.#traffic)}`,
     ];
   }
+}
+
+function describeRecovery(recovery: Bounds | undefined): string {
+  if (recovery === undefined) return 'not measured';
+  return `a leader after ${recovery.leaderMs} ms at most, converged after ${recovery.calmMs} ms at most`;
 }
 
 function addAll(sums: Map<string, number>, counts: Iterable<readonly [string, number]>): void {

@@ -4,6 +4,7 @@ import { leaderOf, type Fault } from '../src/nemesis/cluster.ts';
 import { ALL_FAULTS } from '../src/nemesis/nemesis.ts';
 import { later, sendBursts } from '../src/nemesis/steps.ts';
 import { simulateAny } from '../src/simulate.ts';
+import { Summary } from '../src/summary.ts';
 
 /** With the faults that the command line passes by default. */
 const run = (seed: number) =>
@@ -22,6 +23,18 @@ it('loses no write in silence on swapped, rolled-back, cloned and deleted disks'
 
 it('repeats a run with durable state machines exactly', async () => {
   expect((await run(102)).digest).toBe((await run(102)).digest);
+}, 60_000);
+
+it('summarises only the recovery times that were measured', async () => {
+  const result = { ...(await run(1)), hasFailed: false };
+  const summary = new Summary();
+  summary.add(result);
+  expect(summary.lines(1)).toContain('healed     not measured');
+  summary.add({ ...result, recovery: { leaderMs: 30, calmMs: 40 } });
+  summary.add({ ...result, recovery: { leaderMs: 20, calmMs: 50 } });
+  expect(summary.lines(1)).toContain(
+    'healed     a leader after 30 ms at most, converged after 50 ms at most',
+  );
 }, 60_000);
 
 it('a restarted leader sends its durable state, although it has forgotten its last commits', async () => {
