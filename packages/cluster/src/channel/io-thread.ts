@@ -48,12 +48,13 @@ type Failure = Pick<NodeJS.ErrnoException, 'message' | 'code' | 'errno' | 'sysca
  * needed and takes a few MiB, so it exits when idle.
  */
 export class DedicatedIo implements BackgroundIo {
-  readonly #writer = new IoThread('log-writer');
+  #writer = new IoThread('log-writer');
   #flusher: IoThread | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
 
   write({ descriptor, bytes, position, needsFlush }: DurableWrite, onDone: OnDone): void {
     const flush = needsFlush ? FLUSH.data : FLUSH.none;
+    if (this.#writer.hasFailed) this.#writer = new IoThread('log-writer');
     this.#writer.run({ descriptor, bytes, position, flush, onDone });
   }
 

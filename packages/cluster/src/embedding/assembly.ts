@@ -50,6 +50,7 @@ const warnOfData = (text: string): void => process.emitWarning(text, 'ClusterDat
 /** Emitted as warnings if there is no `onEvent`: otherwise calls would only time out. */
 const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
   'damageFound',
+  'diskFull',
   'filesLost',
   'diskOutdated',
   'historyConflict',

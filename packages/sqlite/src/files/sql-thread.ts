@@ -3,9 +3,9 @@ import { realTime } from '@bellwether/basics';
 import { threadOptions } from '@bellwether/cluster/internal';
 import { FILE_LIMITS } from '../limits.ts';
 import { loadDriver } from '../sql/driver.ts';
-import { translate } from '../sql/failures.ts';
+import { CANNOT_OPEN, translate } from '../sql/failures.ts';
 
-/** SQL that runs on a connection of its own, which is closed afterwards. */
+/** SQL that runs on a connection of its own, which is closed afterwards. It may run twice. */
 export interface Job {
   /** An existing database. */
   readonly file: string;
@@ -30,6 +30,16 @@ class SqlThread {
 
   /** @throws as a Connection does */
   async run(job: Job): Promise<unknown[]> {
+    try {
+      return await this.#runOnce(job);
+    } catch (error) {
+      // The thread may have lacked descriptors that were closed before its reply arrived.
+      if (!String((error as Failure).code).startsWith(CANNOT_OPEN)) throw error;
+      return this.#runOnce(job);
+    }
+  }
+
+  async #runOnce(job: Job): Promise<unknown[]> {
     realTime.clearTimeout(this.#idleTimer);
     const worker = (this.#worker ??= this.#start());
     worker.ref();
@@ -56,7 +66,8 @@ class SqlThread {
     worker.on('message', (reply: Reply) => this.#onReply(reply));
     worker.on('error', ({ message }: Error) => {
       this.#worker = undefined;
-      const failure = { message, code: undefined, errcode: undefined };
+      // The thread could not start, or load the driver. Both need descriptors.
+      const failure = { message, code: CANNOT_OPEN, errcode: undefined };
       for (const resolve of this.#waiting.splice(0)) resolve({ failure });
     });
     return worker;
@@ -98,6 +109,8 @@ function serveJobs(): void {
     name === 'node:sqlite'
       ? Reflect.get(Object(process.getBuiltinModule(name)), 'DatabaseSync')
       : process.getBuiltinModule('module').createRequire(name)(name);
+  // better-sqlite3 loads its addon on first use. If that fails, the thread must end.
+  new Driver(':memory:').close();
   parentPort!.on('message', ({ file, script, query }: Job) => {
     let connection: InstanceType<DriverClass> | undefined;
     let reply: Reply;

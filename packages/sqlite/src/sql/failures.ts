@@ -47,6 +47,7 @@ const DETERMINISTIC =
 const DISK_FULL = /^SQLITE_(?:FULL|IOERR_SHMSIZE)$/;
 /** A short read means that a file was truncated. */
 const DAMAGED = /^SQLITE_(?:CORRUPT|NOTADB|IOERR_SHORT_READ)/;
+export const CANNOT_OPEN = 'SQLITE_CANTOPEN';
 
 /** Converts a driver's error. Only an SqlError may become the result of a command. */
 export function translate(error: unknown): unknown {
@@ -58,7 +59,7 @@ export function translate(error: unknown): unknown {
   const text = `SQLite failed on this replica: ${message} (${code})`;
   if (DAMAGED.test(code)) return new StateDamaged(text, { cause: error });
   const failure = new Error(text, { cause: error });
-  if (code.startsWith('SQLITE_CANTOPEN') && lacksDescriptors())
+  if (code.startsWith(CANNOT_OPEN) && lacksDescriptors())
     return Object.assign(failure, { code: 'EMFILE' });
   return Object.assign(failure, { code: DISK_FULL.test(code) ? 'ENOSPC' : code });
 }
