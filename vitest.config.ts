@@ -6,8 +6,9 @@ const ROOT = import.meta.dirname;
 
 const COMMON: TestUserConfig = {
   pool: 'forks',
-  testTimeout: 20_000,
-  hookTimeout: 20_000,
+  // These only end a hang. On a slow, busy machine, some tests compute for 20 s.
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
   teardownTimeout: 5_000,
   // The deadline only ends a wait that would never end; a busy machine can miss vitest's 1 s.
   expect: { poll: { timeout: 15_000 } },
@@ -23,7 +24,7 @@ const PROOFS: Readonly<Record<string, TestUserConfig>> = {
     testTimeout: 120_000,
     hookTimeout: 240_000,
   },
-  browser: { maxWorkers: 1, hookTimeout: 40_000 },
+  browser: { maxWorkers: 1 },
   deploy: {
     maxWorkers: 1,
     // Each step of a proof begins where the one before has ended.

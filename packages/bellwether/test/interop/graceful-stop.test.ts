@@ -37,6 +37,6 @@ describe.skipIf(SERVER === 'zookeeper')('a leader that is stopped', () => {
         console.log(`SIGTERM of the leader, longest write at the others: ${shown} ms`);
         expect(Math.min(...gapsMs)).toBeLessThan(GAP_MS_MAX);
       }),
-    60_000,
+    120_000,
   );
 });

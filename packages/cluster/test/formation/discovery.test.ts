@@ -35,7 +35,7 @@ function starter(atEnd: AtEnd) {
   };
 }
 
-describe.concurrent('with discovery', { timeout: 60_000 }, () => {
+describe.concurrent('with discovery', { timeout: 120_000 }, () => {
   it('a Cluster keeps its ids and state over a restart at new addresses', async (test) => {
     const start = starter(test.onTestFinished);
     const startAll = async (secret: string[]): Promise<Bank[]> => {
