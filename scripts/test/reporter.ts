@@ -53,7 +53,9 @@ export default class ShortReporter extends DefaultReporter {
     // A terminal has vitest's own progress display.
     if (this.isTTY || performance.now() - this.#reportedMs < PROGRESS_INTERVAL_MS) return;
     this.#reportedMs = performance.now();
-    this.log(`${this.#done} of ${this.#files} files`);
+    const { shard } = this.ctx.config;
+    const total = shard ? `about ${Math.round(this.#files / shard.count)}` : this.#files;
+    this.log(`${this.#done} of ${total} files`);
   }
 
   protected override printTestCase(state: TestModuleState, test: TestCase): void {
