@@ -66,6 +66,8 @@ export const NODE_LIMITS = {
   /** Checks take this share of the leader's time, and are at least this far apart. */
   checkShare: 0.01,
   checkGapMsMin: 50,
+  /** A check's duration includes any time for which the process was suspended. */
+  checkGapMsMax: 2000,
   /** The interval between full comparisons of the replicas, after a write and when idle. */
   passGapMs: 1000,
   idlePassGapMs: 3_600_000,

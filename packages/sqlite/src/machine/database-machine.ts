@@ -31,8 +31,8 @@ interface MachineEvents {
 export interface CheckProgress {
   /** Where the current pass continues; '' between passes. */
   cursor: string;
-  /** True if there has been a write since the last pass began. */
-  hasWrites: boolean;
+  /** True if there has been a write, or a check out of order, since the last pass began. */
+  needsPass: boolean;
   /** The duration of the last check. */
   tookMs: number;
 }
@@ -44,7 +44,7 @@ export class DatabaseMachine
 {
   readonly durable = true;
   readonly codec = databaseCodec;
-  readonly checks: CheckProgress = { cursor: '', hasWrites: false, tookMs: 0 };
+  readonly checks: CheckProgress = { cursor: '', needsPass: false, tookMs: 0 };
   readonly #transactions: Transactions;
   #directory = '';
   #state: OpenState | undefined;
@@ -90,7 +90,7 @@ export class DatabaseMachine
       return { ok: false, error: new CommandRejected(message) };
     }
     if (command.kind === 'check') return this.#check(command, context);
-    this.checks.hasWrites = true;
+    this.checks.needsPass = true;
     this.#lastWriteIndex = context.index;
     return state.writer.apply(command, context);
   }
@@ -194,7 +194,7 @@ export class DatabaseMachine
   #onReplaced(): void {
     const { tables, writer } = this.#open;
     this.#lastWriteIndex = writer.appliedIndex;
-    this.checks.hasWrites = true;
+    this.checks.needsPass = true;
     if (tables.length > 0) this.emit('change', { tables, index: writer.appliedIndex });
     this.emit('control');
   }
@@ -204,10 +204,10 @@ export class DatabaseMachine
     const beganMs = realTime.nowMs();
     store.files.checkIdentity();
     if (command.cursor === '') {
-      this.checks.hasWrites = false;
+      this.checks.needsPass = false;
       // A pass must read the file, and not the page cache.
       store.writing.exec('PRAGMA shrink_memory');
-    }
+    } else if (command.cursor !== this.checks.cursor) this.checks.needsPass = true;
     const outcome = writer.apply(command, context);
     this.checks.cursor = outcome.ok ? (outcome.value as { next: string }).next : '';
     this.checks.tookMs = realTime.nowMs() - beganMs;

@@ -31,7 +31,12 @@ async function leadChecks(memberCount: number) {
     await vi.advanceTimersByTimeAsync(durationMs);
     return cursors.splice(0);
   };
-  return { write: (sql: string) => propose(scriptCommand(sql)), checkedIn };
+  const startFollower = (): void => {
+    const follower = { ...cluster, lead: () => undefined } as unknown as DatabaseCluster;
+    startChecks({ machine, cluster: follower, isAlone: false });
+  };
+  const write = (sql: string) => propose(scriptCommand(sql));
+  return { write, propose, checkedIn, startFollower, progress: machine.checks };
 }
 
 describe("the leader's checks", () => {
@@ -44,6 +49,34 @@ describe("the leader's checks", () => {
     await write('INSERT INTO notes DEFAULT VALUES');
     expect(await checkedIn(2000)).toEqual(pass);
     expect(await checkedIn(NODE_LIMITS.idlePassGapMs + 2000)).toEqual(pass);
+  });
+
+  it('make a whole pass for a replica that starts during one', async () => {
+    const { write, propose, checkedIn, startFollower } = await leadChecks(3);
+    await write(NOTES);
+    const pass = await checkedIn(2000);
+    await propose({ kind: 'check', cursor: '' });
+    startFollower();
+    expect(await checkedIn(60_000)).toEqual(['', ...pass]);
+  });
+
+  it('repeat a pass that a late check of the previous one has cut short', async () => {
+    const { write, propose, checkedIn } = await leadChecks(3);
+    await write(`${NOTES}; CREATE TABLE others (a)`);
+    const pass = await checkedIn(2000);
+    const shortened = ['', '["others"]'];
+    for (const cursor of shortened) await propose({ kind: 'check', cursor });
+    expect(await checkedIn(60_000)).toEqual([...shortened, ...pass]);
+  });
+
+  it('continue soon after the process was suspended during a check', async () => {
+    const { write, checkedIn, progress } = await leadChecks(3);
+    await write(NOTES);
+    const pass = await checkedIn(2000);
+    progress.tookMs = 60_000;
+    await checkedIn(2000);
+    await write('INSERT INTO notes DEFAULT VALUES');
+    expect(await checkedIn(3000)).toEqual(pass);
   });
 
   it('do not run on the only member', async () => {
