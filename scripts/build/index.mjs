@@ -27,6 +27,8 @@ async function update(directory, build) {
 /** Builds all that Node.js runs of the installed `bellwether`. */
 export function updateBundle() {
   return update(BUNDLE, async () => {
+    // Its declarations refer to those of the bundle, which only packing writes again.
+    rmSync(join(HOME, 'cjs'), { recursive: true, force: true });
     const { buildConsensusProcess, buildModules } = await import('./modules.mjs');
     const { writeThreadModules } = await import('./thread-source.mjs');
     await Promise.all([buildModules(), buildConsensusProcess(), writeThreadModules()]);
