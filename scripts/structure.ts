@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { directoriesIn, type ImportedModule, importsOf, readJson, sourcesBelow } from './files.ts';
 import { checkInstallation } from './installation.ts';
 
@@ -56,6 +56,17 @@ const LAYERS: readonly string[] = [
   'testing',
   'cli',
 ];
+
+/**
+ * The folders of packages/cluster/src, and the others that each may import. `service` and
+ * `consensus` run on different threads, and only exchange messages.
+ */
+const CLUSTER_LAYERS: Readonly<Record<string, readonly string[]>> = {
+  library: ['service', 'shared'],
+  service: ['shared'],
+  consensus: ['shared'],
+  shared: [],
+};
 
 /** These layers work without ZooKeeper's protocol, and so import none of its packages. */
 const PROTOCOL_NEUTRAL: ReadonlySet<string> = new Set(['common', 'tls', 'node']);
@@ -166,10 +177,31 @@ function checkRelative({ file, part, specifier }: Import, checked: Package): str
   return undefined;
 }
 
-function checkLayer({ file, part, specifier }: Import, checked: Package): string | undefined {
-  if (checked.id !== 'bellwether' || part !== 'src') return undefined;
-  const layerOf = (path: string): string =>
-    relative(join(checked.directory, 'src'), dirname(path)).split(sep)[0] ?? '';
+/** Returns the top folder of a source file, or '' for an entry point. */
+type LayerOf = (path: string) => string;
+
+function checkLayer(imported: Import, { id, directory }: Package): string | undefined {
+  if (imported.part !== 'src') return undefined;
+  const layerOf: LayerOf = (path) =>
+    relative(join(directory, 'src'), dirname(path)).split(sep)[0] ?? '';
+  if (id === 'cluster') return checkClusterLayer(imported, layerOf);
+  return id === 'bellwether' ? checkBellwetherLayer(imported, layerOf) : undefined;
+}
+
+function checkClusterLayer({ file, specifier }: Import, layerOf: LayerOf): string | undefined {
+  if (!specifier.startsWith('.')) return undefined;
+  const [from, to] = [layerOf(file), layerOf(resolve(dirname(file), specifier))];
+  if (from === '') {
+    const isAllowed = to !== 'consensus' || basename(file) === 'testing.ts';
+    return isAllowed ? undefined : 'runs on the consensus thread: only testing.ts may export it';
+  }
+  const allowed = CLUSTER_LAYERS[from];
+  if (allowed === undefined) return `is imported in ${from}/, which is not in CLUSTER_LAYERS`;
+  if (to === from || allowed.includes(to)) return undefined;
+  return `is not in a lower layer: ${from}/ must not import ${to || 'an entry point'}`;
+}
+
+function checkBellwetherLayer({ file, specifier }: Import, layerOf: LayerOf): string | undefined {
   const from = layerOf(file);
   // The entry points lie above all layers.
   if (from === '') return undefined;

@@ -65,7 +65,7 @@ export async function buildModules() {
 export async function buildConsensusProcess() {
   const bundle = await rolldown({
     ...INPUT,
-    input: join(PACKAGES, 'cluster', 'dist', 'channel', 'consensus-process.js'),
+    input: join(PACKAGES, 'cluster', 'dist', 'consensus', 'channel', 'consensus-process.js'),
     plugins: [filesBeside(BUNDLE), DIRECT_BUILTINS, ONE_BYTE_TEXT],
   });
   await bundle.write({ ...OUTPUT, chunkFileNames: '[name].js' });

@@ -1,6 +1,6 @@
 // Generates the module with which the published package starts the consensus thread. The thread's
 // code is one string in it, which any bundler copies unchanged. See
-// packages/cluster/src/channel/thread/index.ts.
+// packages/cluster/src/service/channel/thread/index.ts.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
@@ -23,7 +23,7 @@ export function startThread(options) {
 
 /** Writes the targets of `#start-thread` in `@bellwether/cluster` and in `bellwether`. */
 export async function writeThreadModules() {
-  const code = `// Generated from cluster/src/channel/consensus-thread.ts.
+  const code = `// Generated from cluster/src/consensus/channel/consensus-thread.ts.
 const SOURCE = ${JSON.stringify(await threadSource())};
 
 function startThread(options) {
@@ -48,7 +48,7 @@ function startThread(options) {
 async function threadSource() {
   const bundle = await rolldown({
     cwd: PACKAGES,
-    input: join(PACKAGES, 'cluster', 'dist', 'channel', 'consensus-thread.js'),
+    input: join(PACKAGES, 'cluster', 'dist', 'consensus', 'channel', 'consensus-thread.js'),
     platform: 'node',
     logLevel: 'warn',
   });

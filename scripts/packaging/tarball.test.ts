@@ -60,7 +60,9 @@ describe('its chunks', () => {
       /at (?:async )?\w+\.start \((file:.*):(\d+):\d{1,3}\)/.exec(await project.run('fails.mjs')) ??
       [];
     const above = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line));
-    expect(above.findLast((text) => text.startsWith('// '))).toBe('// cluster/dist/cluster.js');
+    expect(above.findLast((text) => text.startsWith('// '))).toBe(
+      '// cluster/dist/library/cluster.js',
+    );
   });
 
   it('let a bundle hold only what its program uses', async () => {

@@ -205,18 +205,22 @@ export * from "./c.ts"; // from './no.ts'
   });
 });
 
-describe('the layers of the package bellwether', () => {
-  const problemsOf = (file: string, specifier: string): readonly string[] =>
+const problemsInPackage =
+  (id: string) =>
+  (file: string, specifier: string): readonly string[] =>
     checkStructure(
       repositoryWith({
-        'packages/bellwether/package.json': {
-          name: 'bellwether',
+        [`packages/${id}/package.json`]: {
+          name: id,
           dependencies: { '@bellwether/protocol': '1' },
         },
-        'packages/bellwether/src/tsconfig.json': {},
-        [`packages/bellwether/src/${file}`]: `import '${specifier}';\n`,
+        [`packages/${id}/src/tsconfig.json`]: {},
+        [`packages/${id}/src/${file}`]: `import '${specifier}';\n`,
       }),
     ).filter((problem) => problem.startsWith('packages/'));
+
+describe('the layers of the package bellwether', () => {
+  const problemsOf = problemsInPackage('bellwether');
 
   test.each([
     ['node/a.ts', './http/b.ts'],
@@ -232,6 +236,29 @@ describe('the layers of the package bellwether', () => {
     ['cli/a.ts', '../index.ts', 'cli/ must not import an entry point'],
     ['node/a.ts', '@bellwether/protocol', "is part of ZooKeeper's protocol"],
     ['misc/a.ts', '../common/b.ts', 'misc/, which is not in LAYERS'],
+  ])('forbid %s to import %s', (file, specifier, reason) => {
+    expect(problemsOf(file, specifier)).toEqual([expect.stringContaining(reason)]);
+  });
+});
+
+describe('the layers of the package cluster', () => {
+  const problemsOf = problemsInPackage('cluster');
+
+  test.each([
+    ['library/a.ts', '../service/b.ts'],
+    ['consensus/driver/a.ts', '../../shared/b.ts'],
+    ['testing.ts', './consensus/a.ts'],
+  ])('allow %s to import %s', (file, specifier) => {
+    expect(problemsOf(file, specifier)).toEqual([]);
+  });
+
+  test.each([
+    ['service/a.ts', '../consensus/b.ts', 'service/ must not import consensus'],
+    ['consensus/a.ts', '../service/b.ts', 'consensus/ must not import service'],
+    ['library/a.ts', '../consensus/b.ts', 'library/ must not import consensus'],
+    ['shared/a.ts', '../library/b.ts', 'shared/ must not import library'],
+    ['internal.ts', './consensus/a.ts', 'only testing.ts may export it'],
+    ['misc/a.ts', '../shared/b.ts', 'not in CLUSTER_LAYERS'],
   ])('forbid %s to import %s', (file, specifier, reason) => {
     expect(problemsOf(file, specifier)).toEqual([expect.stringContaining(reason)]);
   });

@@ -5,4 +5,4 @@
  * @internal
  */
 
-export { startConsensusAhead } from './channel/consensus-child.ts';
+export { startConsensusAhead } from './service/channel/consensus-child.ts';

@@ -1,82 +1,77 @@
 /** The public API for embedding a cluster in a program. The `bellwether` package re-exports it. */
+export type { CallOptions, KeyMaterial } from '@bellwether/basics';
+export type { ScrubPace } from '@bellwether/storage';
+export type {
+  BackedUpGroup,
+  BackupInfo,
+  HostBackupOptions,
+  NewNodesOptions,
+  RecoverOptions,
+  RecoveryResult,
+  StoppedNodesOptions,
+} from './library/backup/backup-options.ts';
 export {
   backupStoppedNodes,
-  Cluster,
-  ClusterError,
-  ClusterHost,
-  CommandRejected,
-  DEFAULT_LIMITS,
-  DEFAULT_RETENTION,
-  DEFAULT_TIMING,
   inspectBackup,
-  isClusterError,
+  recoverCluster,
+  restoreBackup,
+} from './library/backup/offline.ts';
+export type { SurvivingGroup, SurvivorReport } from './library/backup/survivors.ts';
+export { ClusterHost } from './library/cluster-host.ts';
+export { Cluster, type PendingWork } from './library/cluster.ts';
+export type { ReadOptions } from './library/embedding/calls.ts';
+export type { LeaderTerm } from './library/embedding/leader-term.ts';
+export type { ClusterEvents } from './library/embedding/notifier.ts';
+export type { Divergence } from './library/embedding/replica-comparison.ts';
+export type { NodeOptions, ReportedMembers } from './library/embedding/server-names.ts';
+export type { GroupInfo, GroupOptions, HostEvents, HostOptions } from './library/host-options.ts';
+export type { WithDiscovery } from './library/library-start.ts';
+export {
+  DEFAULT_LIMITS,
+  DEFAULT_TIMING,
+  type ClusterOptions,
+  type EmbeddingLimits,
+} from './library/options.ts';
+export type { ReadConsistency } from './library/state-machine-service.ts';
+export type { DiscoveryOptions } from './service/formation/discovery-options.ts';
+export {
   jsonCodec,
   jsonRestore,
   jsonSnapshot,
-  recoverCluster,
-  restoreBackup,
-  StateDamaged,
   valueCodec,
   valueRestore,
   valueSnapshot,
-} from './internal.ts';
-export type {
-  AnyStateMachine,
-  BackedUpGroup,
-  BackupInfo,
-  CallOptions,
-  ClusterErrorCode,
-  ClusterErrorDetails,
-  ClusterEvents,
-  ClusterOptions,
-  Codec,
-  CommandContext,
-  CommonErrorCode,
-  ConsensusMember,
-  ConsensusTiming,
-  DiscoveryOptions,
-  Divergence,
-  DurableStateMachine,
-  EmbeddingLimits,
-  FailedEntry,
-  Failover,
-  FailoverReport,
-  GroupInfo,
-  GroupOptions,
-  HostBackupOptions,
-  HostEvents,
-  HostOptions,
-  KeyMaterial,
-  Leadership,
-  LeaderTerm,
-  LogRetention,
-  Member,
-  Members,
-  NewNodesOptions,
-  NodeOptions,
-  NodeStatus,
-  PeerStatus,
-  PeerTls,
-  PendingWork,
-  Placement,
-  ReadConsistency,
-  ReadOptions,
-  RecoverOptions,
-  RecoveryResult,
-  ReportedMembers,
-  RestoreSink,
-  ScrubPace,
-  StateMachine,
-  StoppedNodesOptions,
-  SurvivingGroup,
-  SurvivorReport,
-  WithDiscovery,
-} from './internal.ts';
+} from './shared/codecs.ts';
+export type { ConsensusMember, ConsensusTiming, Placement } from './shared/consensus-options.ts';
+export {
+  ClusterError,
+  CommandRejected,
+  isClusterError,
+  StateDamaged,
+  type ClusterErrorCode,
+  type ClusterErrorDetails,
+  type CommonErrorCode,
+  type FailedEntry,
+} from './shared/errors.ts';
+export type { FailoverReport } from './shared/failover/failover-history.ts';
+export type { Failover } from './shared/failover/failover.ts';
 export type {
   DiskRepair,
   DiskStatus,
   ForeignPeer,
   HistoryStatus,
   RepairStatus,
-} from './history/history-status.ts';
-export type { LinkStatus } from './transport/transport.ts';
+} from './shared/history/history-status.ts';
+export type { Member, Members } from './shared/membership/members.ts';
+export { DEFAULT_RETENTION, type LogRetention } from './shared/retention.ts';
+export type { Leadership, NodeStatus, PeerStatus } from './shared/service.ts';
+export type {
+  AnyStateMachine,
+  Codec,
+  CommandContext,
+  DurableStateMachine,
+  RestoreSink,
+  StateMachine,
+} from './shared/state-machine.ts';
+export type { PeerTls } from './shared/transport/peer-tls.ts';
+export type { LinkStatus } from './shared/transport/transport.ts';

@@ -1,8 +1,13 @@
 import type { Entry, LogReader, RaftNode, Role } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { commandSequence, commandTimeMs, stampTime, writeItemHeader } from '../src/command.ts';
-import { AdmissionQueue } from '../src/driver/admission-queue.ts';
-import { LIMITS } from '../src/limits.ts';
+import {
+  commandSequence,
+  commandTimeMs,
+  stampTime,
+  writeItemHeader,
+} from '../src/shared/command.ts';
+import { AdmissionQueue } from '../src/consensus/driver/admission-queue.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 
 const ITEM_BYTES = 28;
 const TERM = 5;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
-import { isPooled, BufferPool } from '../src/channel/buffer-pool.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import { isPooled, BufferPool } from '../src/shared/channel/buffer-pool.ts';
 
 const { pooledBytesMin, pooledBytesKept } = LIMITS;
 

@@ -6,8 +6,8 @@ import {
   type NodeId,
 } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { CampaignPlan } from '../src/driver/campaign-plan.ts';
-import { LIMITS } from '../src/limits.ts';
+import { CampaignPlan } from '../src/consensus/driver/campaign-plan.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 import { vitals } from './detection/vitals.ts';
 import { raftConfig } from './raft-config.ts';
 

@@ -3,21 +3,21 @@ import { describe, expect, it } from 'vitest';
 import fc from 'fast-check';
 import type { Entry, EntryKind } from '@bellwether/raft';
 import { StorageError } from '@bellwether/storage';
-import { assert } from '../src/assert.ts';
+import { assert } from '../src/shared/assert.ts';
 import {
   readToConsensus,
   readToService,
   writeCommitted,
   writeToConsensus,
   writeToService,
-} from '../src/channel/channel-frames.ts';
-import { PackedBatch } from '../src/channel/committed-batch.ts';
-import { ClusterError } from '../src/errors.ts';
-import { fatalMessage, type ToConsensus, type ToService } from '../src/messages.ts';
-import { withTraits } from '../src/traits.ts';
-import { ReusedInput } from '../src/channel/reused-input.ts';
-import { ByteWriter } from '../src/wire/bytes.ts';
-import { writeFrame } from '../src/wire/frame.ts';
+} from '../src/shared/channel/channel-frames.ts';
+import { PackedBatch } from '../src/shared/channel/committed-batch.ts';
+import { ClusterError } from '../src/shared/errors.ts';
+import { fatalMessage, type ToConsensus, type ToService } from '../src/shared/messages.ts';
+import { withTraits } from '../src/shared/traits.ts';
+import { ReusedInput } from '../src/shared/channel/reused-input.ts';
+import { ByteWriter } from '../src/shared/wire/bytes.ts';
+import { writeFrame } from '../src/shared/wire/frame.ts';
 
 /** A short fingerprint, to compare long bodies quickly. */
 const gist = (body: Uint8Array): string => `${body.length} bytes, crc ${crc32(body)}`;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type DeadVoterRules, DeadVoterWatch } from '../src/membership/dead-voter-watch.ts';
-import { memberOf } from '../src/membership/initial-membership.ts';
-import type { Member } from '../src/membership/members.ts';
+import { type DeadVoterRules, DeadVoterWatch } from '../src/shared/membership/dead-voter-watch.ts';
+import { memberOf } from '../src/shared/membership/initial-membership.ts';
+import type { Member } from '../src/shared/membership/members.ts';
 
 const member = (id: number, more: Partial<Member>): Member =>
   memberOf({ id, host: 'h', port: id, ...more });

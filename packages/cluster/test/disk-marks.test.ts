@@ -1,11 +1,11 @@
 import { MemoryFileSystem, replaceSmallFile } from '@bellwether/storage';
 import { describe, expect, it, vi } from 'vitest';
-import type { LocalNode } from '../src/driver/local-node.ts';
-import { DiskFiles } from '../src/history/disk-files.ts';
-import { outdatedBy } from '../src/history/disk-marks.ts';
-import { decodeHistoryPayload } from '../src/history/history-message.ts';
-import { firstDifference, lineageOfSnapshot, type Stretch } from '../src/history/lineage.ts';
-import { PeerDisks } from '../src/history/peer-disks.ts';
+import type { LocalNode } from '../src/consensus/driver/local-node.ts';
+import { DiskFiles } from '../src/shared/history/disk-files.ts';
+import { outdatedBy } from '../src/shared/history/disk-marks.ts';
+import { decodeHistoryPayload } from '../src/consensus/history/history-message.ts';
+import { firstDifference, lineageOfSnapshot, type Stretch } from '../src/shared/history/lineage.ts';
+import { PeerDisks } from '../src/consensus/history/peer-disks.ts';
 
 const OWN = { id: 'a', generation: 1, starts: 5, runs: [55, 44] };
 const MARK = { id: 'a', generation: 1, starts: 4, run: 44, index: 10 };

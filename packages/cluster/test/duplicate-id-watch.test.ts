@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
-import { DuplicateIdWatch } from '../src/transport/duplicate-id-watch.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import { DuplicateIdWatch } from '../src/shared/transport/duplicate-id-watch.ts';
 
 const present = { run: 'one', address: '10.0.0.1:2888' };
 const caller = { run: 'two', address: '10.0.0.2:2888' };

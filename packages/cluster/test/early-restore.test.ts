@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { LogStore, RealFileSystem } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { EarlyRestore } from '../src/channel/early-restore.ts';
-import { Restorer } from '../src/driver/restorer.ts';
-import { encodePreamble } from '../src/driver/snapshot-preamble.ts';
-import type { ToService } from '../src/messages.ts';
+import { EarlyRestore } from '../src/service/channel/early-restore.ts';
+import { Restorer } from '../src/consensus/driver/restorer.ts';
+import { encodePreamble } from '../src/shared/snapshot-preamble.ts';
+import type { ToService } from '../src/shared/messages.ts';
 
 const clusterId = 'early';
 const CHUNKS = ['restoreBegin', 'first', 'second'];

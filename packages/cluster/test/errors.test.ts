@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as built from '@bellwether/cluster';
-import { ClusterError, CommandRejected, isClusterError } from '../src/errors.ts';
-import { Machine } from '../src/embedding/machine.ts';
+import { ClusterError, CommandRejected, isClusterError } from '../src/shared/errors.ts';
+import { Machine } from '../src/library/embedding/machine.ts';
 
 // The sources and the build are two copies, as when an application installs the package twice.
 

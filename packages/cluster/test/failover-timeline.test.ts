@@ -1,16 +1,16 @@
 import type { RequestVote } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import type { Clock } from '../src/clock.ts';
+import type { Clock } from '../src/shared/clock.ts';
 import {
   DURATION_BOUNDS_MS,
   NO_DURATIONS,
   withDuration,
-} from '../src/failover/duration-histogram.ts';
-import type { Failover } from '../src/failover/failover.ts';
-import { NO_FAILOVERS, withFailover } from '../src/failover/failover-history.ts';
-import { FailoverTimeline } from '../src/failover/failover-timeline.ts';
-import { LIMITS } from '../src/limits.ts';
-import type { Leadership } from '../src/service.ts';
+} from '../src/shared/failover/duration-histogram.ts';
+import type { Failover } from '../src/shared/failover/failover.ts';
+import { NO_FAILOVERS, withFailover } from '../src/shared/failover/failover-history.ts';
+import { FailoverTimeline } from '../src/shared/failover/failover-timeline.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import type { Leadership } from '../src/shared/service.ts';
 
 const WALL_MS = 1_700_000_000_000;
 

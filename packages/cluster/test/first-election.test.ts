@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Vitals } from '../src/detection/vitals.ts';
-import { FirstElection } from '../src/membership/first-election.ts';
+import type { Vitals } from '../src/shared/detection/vitals.ts';
+import { FirstElection } from '../src/shared/membership/first-election.ts';
 
 const IMPORTED = 2 ** 32;
 const FROM_2 = { from: 2, to: 1, term: 2 };

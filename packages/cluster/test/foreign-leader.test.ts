@@ -1,7 +1,7 @@
 import type { SnapshotMetadata } from '@bellwether/raft';
 import { expect, it } from 'vitest';
-import { foreignLeader } from '../src/driver/foreign-leader.ts';
-import type { PeerMessage } from '../src/wire/peer-message.ts';
+import { foreignLeader } from '../src/consensus/driver/foreign-leader.ts';
+import type { PeerMessage } from '../src/shared/wire/peer-message.ts';
 
 const append = (prevIndex: number) =>
   ({ type: 'AppendEntries', from: 2, prevIndex }) as PeerMessage;

@@ -4,7 +4,7 @@ import {
   type MemberRole,
   refusalOfMembers,
   refusalOfMove,
-} from '../src/membership/group-quorums.ts';
+} from '../src/shared/membership/group-quorums.ts';
 
 const ALL = [1, 2, 3, 4, 5];
 const MEMBERS = ALL.map((id): MemberRole => ({ id, role: 'voter' }));

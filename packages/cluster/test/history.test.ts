@@ -1,8 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { areForeign, decodeClaim, encodeClaim, type Claim } from '../src/history/claims.ts';
-import { decodeHistoryPayload, encodeHistoryPayload } from '../src/history/history-message.ts';
-import type { Report } from '../src/history/history-message.ts';
-import { boundsOf, lostQuorum } from '../src/history/promise-bounds.ts';
+import {
+  areForeign,
+  decodeClaim,
+  encodeClaim,
+  type Claim,
+} from '../src/consensus/history/claims.ts';
+import {
+  decodeHistoryPayload,
+  encodeHistoryPayload,
+} from '../src/consensus/history/history-message.ts';
+import type { Report } from '../src/consensus/history/history-message.ts';
+import { boundsOf, lostQuorum } from '../src/consensus/history/promise-bounds.ts';
 
 const imported = { origin: 'import', base: 'abc', baseIndex: 2 ** 32 } as const;
 const CLAIMS = {

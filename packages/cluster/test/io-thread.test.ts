@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { DedicatedIo } from '../src/channel/io-thread.ts';
-import { LIMITS } from '../src/limits.ts';
+import { DedicatedIo } from '../src/consensus/channel/io-thread.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 import { temporaryDirectory } from './support.ts';
 
 const io = new DedicatedIo();

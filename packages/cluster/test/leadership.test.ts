@@ -1,8 +1,8 @@
 import type { RaftNode } from '@bellwether/raft';
 import { expect, it } from 'vitest';
-import { LeadershipWatch } from '../src/driver/leadership.ts';
-import { LIMITS } from '../src/limits.ts';
-import type { Leadership } from '../src/service.ts';
+import { LeadershipWatch } from '../src/consensus/driver/leadership.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import type { Leadership } from '../src/shared/service.ts';
 
 /** Node 1, which follows node 2 in term 1, and whose service knows that. */
 function fixture(

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { LocalNode } from '../src/driver/local-node.ts';
-import { SharedHold } from '../src/leader-hold.ts';
-import { Leases } from '../src/leases/leases.ts';
-import type { LeaseMessage, VitalsMessage } from '../src/wire/peer-message.ts';
+import type { LocalNode } from '../src/consensus/driver/local-node.ts';
+import { SharedHold } from '../src/shared/leader-hold.ts';
+import { Leases } from '../src/consensus/leases/leases.ts';
+import type { LeaseMessage, VitalsMessage } from '../src/shared/wire/peer-message.ts';
 
 const [HOLDER, LEADER, THIRD] = [1, 2, 3];
 const TICK_MS = 50;

@@ -1,9 +1,9 @@
 import { MemoryLog, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { encodeClaim, type Claim } from '../src/history/claims.ts';
-import { ClusterIdentity } from '../src/history/cluster-identity.ts';
-import type { Transport } from '../src/transport/transport.ts';
-import type { PeerMessage } from '../src/wire/peer-message.ts';
+import { encodeClaim, type Claim } from '../src/consensus/history/claims.ts';
+import { ClusterIdentity } from '../src/consensus/history/cluster-identity.ts';
+import type { Transport } from '../src/shared/transport/transport.ts';
+import type { PeerMessage } from '../src/shared/wire/peer-message.ts';
 import { raftConfig } from './raft-config.ts';
 
 const CONFIG = raftConfig(1, [1, 2, 3, 4, 5]);

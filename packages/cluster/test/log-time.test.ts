@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Clock } from '../src/clock.ts';
-import { LogTime } from '../src/driver/log-time.ts';
+import type { Clock } from '../src/shared/clock.ts';
+import { LogTime } from '../src/consensus/driver/log-time.ts';
 
 const WALL_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;

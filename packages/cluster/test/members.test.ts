@@ -2,15 +2,22 @@ import type { Membership } from '@bellwether/raft';
 import { encodeMembership } from '@bellwether/raft';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CatchUpWatch } from '../src/membership/catch-up-watch.ts';
-import { DeadVoterWatch } from '../src/membership/dead-voter-watch.ts';
-import { problemsInMembers } from '../src/membership/members-check.ts';
-import { decodeMembers, encodeMembers, membersInEntry } from '../src/membership/members-codec.ts';
-import type { MembersMessage } from '../src/membership/members-message.ts';
-import { decodeMembersMessage, encodeMembersMessage } from '../src/membership/members-message.ts';
-import type { Member, Members } from '../src/membership/members.ts';
-import { isReached, nextStep } from '../src/membership/next-step.ts';
-import { LIMITS } from '../src/limits.ts';
+import { CatchUpWatch } from '../src/shared/membership/catch-up-watch.ts';
+import { DeadVoterWatch } from '../src/shared/membership/dead-voter-watch.ts';
+import { problemsInMembers } from '../src/shared/membership/members-check.ts';
+import {
+  decodeMembers,
+  encodeMembers,
+  membersInEntry,
+} from '../src/shared/membership/members-codec.ts';
+import type { MembersMessage } from '../src/shared/membership/members-message.ts';
+import {
+  decodeMembersMessage,
+  encodeMembersMessage,
+} from '../src/shared/membership/members-message.ts';
+import type { Member, Members } from '../src/shared/membership/members.ts';
+import { isReached, nextStep } from '../src/shared/membership/next-step.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 
 const member = (id: number, role: Member['role'] = 'voter'): Member => {
   return { id, host: '127.0.0.1', port: 2000 + id, role, priority: 1, note: '' };

@@ -1,11 +1,11 @@
 import type { NodeId, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../src/clock.ts';
-import { MembershipLeader } from '../src/driver/membership-leader.ts';
-import type { Member } from '../src/membership/members.ts';
-import type { MembershipStep } from '../src/membership/next-step.ts';
-import { OwnAddresses } from '../src/membership/own-addresses.ts';
-import type { Transport } from '../src/transport/transport.ts';
+import { systemClock } from '../src/shared/clock.ts';
+import { MembershipLeader } from '../src/consensus/driver/membership-leader.ts';
+import type { Member } from '../src/shared/membership/members.ts';
+import type { MembershipStep } from '../src/shared/membership/next-step.ts';
+import { OwnAddresses } from '../src/consensus/driver/own-addresses.ts';
+import type { Transport } from '../src/shared/transport/transport.ts';
 
 const TERM_START = 10;
 

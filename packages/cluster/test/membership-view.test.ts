@@ -1,9 +1,9 @@
 import type { Membership } from '@bellwether/raft';
 import { expect, it } from 'vitest';
-import type { LocalNode } from '../src/driver/local-node.ts';
-import { MembershipView } from '../src/driver/membership-view.ts';
-import { memberOf } from '../src/membership/initial-membership.ts';
-import { encodeMembers } from '../src/membership/members-codec.ts';
+import type { LocalNode } from '../src/consensus/driver/local-node.ts';
+import { MembershipView } from '../src/consensus/driver/membership-view.ts';
+import { memberOf } from '../src/shared/membership/initial-membership.ts';
+import { encodeMembers } from '../src/shared/membership/members-codec.ts';
 
 function membershipOf(version: number, voters: number[], votersOutgoing: number[]): Membership {
   const members = voters.map((id) => memberOf({ id, host: 'localhost', port: id }));

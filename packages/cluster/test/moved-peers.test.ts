@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { Cluster, ConsensusClient, type MakeConsensus } from '@bellwether/cluster/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 import { Accounts, bank, deposit } from './embedding/accounts.ts';
 import { transports } from './transports.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
-import type { ToService } from '../src/messages.ts';
-import { DeferredReports } from '../src/channel/deferred-reports.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import type { ToService } from '../src/shared/messages.ts';
+import { DeferredReports } from '../src/consensus/channel/deferred-reports.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
-import { refusalAsPeer, type PeerRules } from '../src/transport/peer-identity.ts';
+import { refusalAsPeer, type PeerRules } from '../src/shared/transport/peer-identity.ts';
 
 const reason = whyNoCertificates();
 const BOTH = { extensions: ['extendedKeyUsage = serverAuth,clientAuth'] };

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { findFreePorts } from '@bellwether/testbed';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { OnEvent } from '../src/log-note.ts';
-import { TcpTransport } from '../src/transport/tcp-transport.ts';
+import type { OnEvent } from '../src/shared/log-note.ts';
+import { TcpTransport } from '../src/shared/transport/tcp-transport.ts';
 import { Recorder } from './recorder.ts';
 import { Signal } from './support.ts';
 

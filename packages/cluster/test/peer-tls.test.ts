@@ -8,10 +8,10 @@ import {
   whyNoCertificates,
 } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 import type { KeyMaterial } from '@bellwether/basics';
-import type { PeerTls } from '../src/transport/peer-tls.ts';
-import { TcpTransport } from '../src/transport/tcp-transport.ts';
+import type { PeerTls } from '../src/shared/transport/peer-tls.ts';
+import { TcpTransport } from '../src/shared/transport/tcp-transport.ts';
 import { Recorder } from './recorder.ts';
 import { Signal } from './support.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { commandSequence, forEachCommand, writeItemHeader } from '../src/command.ts';
-import { CommandAdmission } from '../src/forwarding/command-admission.ts';
-import { PendingCommands } from '../src/forwarding/pending-commands.ts';
-import { LIMITS } from '../src/limits.ts';
+import { commandSequence, forEachCommand, writeItemHeader } from '../src/shared/command.ts';
+import { CommandAdmission } from '../src/consensus/forwarding/command-admission.ts';
+import { PendingCommands } from '../src/consensus/forwarding/pending-commands.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 
 const ITEM_BYTES = 28;
 

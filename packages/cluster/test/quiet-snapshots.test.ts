@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { QuietSnapshots } from '../src/channel/quiet-snapshots.ts';
+import { QuietSnapshots } from '../src/consensus/channel/quiet-snapshots.ts';
 
 const MIB = 2 ** 20;
 

@@ -1,6 +1,6 @@
 import type { NodeId } from '@bellwether/raft';
-import type { SnapshotSink, TransportHandler } from '../src/transport/transport.ts';
-import type { PeerMessage } from '../src/wire/peer-message.ts';
+import type { SnapshotSink, TransportHandler } from '../src/shared/transport/transport.ts';
+import type { PeerMessage } from '../src/shared/wire/peer-message.ts';
 import type { Signal } from './support.ts';
 
 /** Records a transport's events. */

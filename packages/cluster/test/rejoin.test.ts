@@ -1,10 +1,10 @@
 import { MemoryLog, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { decodeHistoryPayload, type Report } from '../src/history/history-message.ts';
-import { Rejoin } from '../src/history/rejoin.ts';
-import { LIMITS } from '../src/limits.ts';
-import type { Transport } from '../src/transport/transport.ts';
-import type { HistoryMessage } from '../src/wire/peer-message.ts';
+import { decodeHistoryPayload, type Report } from '../src/consensus/history/history-message.ts';
+import { Rejoin } from '../src/consensus/history/rejoin.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import type { Transport } from '../src/shared/transport/transport.ts';
+import type { HistoryMessage } from '../src/shared/wire/peer-message.ts';
 import { raftConfig } from './raft-config.ts';
 
 const MEMBERSHIP = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };

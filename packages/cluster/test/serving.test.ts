@@ -1,7 +1,7 @@
 import { NO_NODE, type Entry } from '@bellwether/raft';
 import { expect, it } from 'vitest';
-import { MemoryNode } from '../src/groups/warm-up/memory-node.ts';
-import { VirtualTime } from '../src/groups/warm-up/virtual-time.ts';
+import { MemoryNode } from '../src/consensus/groups/warm-up/memory-node.ts';
+import { VirtualTime } from '../src/consensus/groups/warm-up/virtual-time.ts';
 
 const MEMBERS = [1, 2, 3].map((id) => ({ id, host: 'test', port: id }));
 const NO_DATA = new Uint8Array(0);

@@ -4,9 +4,9 @@ import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { InstallSnapshot } from '@bellwether/raft';
 import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { SecurityOptions } from '../src/transport/peer-security.ts';
-import { SecureSockets, type SecureSocketError } from '../src/transport/secure-socket.ts';
-import { problemsInSecrets } from '../src/transport/shared-secret.ts';
+import type { SecurityOptions } from '../src/shared/transport/peer-security.ts';
+import { SecureSockets, type SecureSocketError } from '../src/shared/transport/secure-socket.ts';
+import { problemsInSecrets } from '../src/shared/transport/shared-secret.ts';
 import { HOST, transports } from './transports.ts';
 
 const OLD = 'the old secret of this test';

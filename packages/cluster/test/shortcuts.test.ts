@@ -1,8 +1,12 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FrameSocket } from '../src/transport/frame-socket.ts';
-import { DirectOutput, readDirectly, readIntoSharedBuffer } from '../src/transport/shortcuts.ts';
+import { FrameSocket } from '../src/shared/transport/frame-socket.ts';
+import {
+  DirectOutput,
+  readDirectly,
+  readIntoSharedBuffer,
+} from '../src/shared/transport/shortcuts.ts';
 
 async function socketPair(): Promise<readonly [Socket, Socket]> {
   const server = createServer().listen(0, '127.0.0.1');

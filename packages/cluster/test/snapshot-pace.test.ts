@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { SnapshotPace } from '../src/channel/snapshot-pace.ts';
-import { LIMITS } from '../src/limits.ts';
+import { SnapshotPace } from '../src/service/channel/snapshot-pace.ts';
+import { LIMITS } from '../src/shared/limits.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

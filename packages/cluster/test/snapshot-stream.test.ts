@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { MemoryLog } from '@bellwether/raft';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
-import { FrameSocket } from '../src/transport/frame-socket.ts';
-import { sendSnapshot, takeSnapshot } from '../src/transport/snapshot-stream.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import { FrameSocket } from '../src/shared/transport/frame-socket.ts';
+import { sendSnapshot, takeSnapshot } from '../src/shared/transport/snapshot-stream.ts';
 
 const CHUNK = 0x43;
 const IGNORE = { onFrame: () => {}, onClose: () => {} };

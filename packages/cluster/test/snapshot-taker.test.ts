@@ -1,9 +1,10 @@
 import type { RaftNode } from '@bellwether/raft';
 import type { LogStore } from '@bellwether/storage';
 import { expect, it, vi } from 'vitest';
-import type { ServicePort } from '../src/driver/service-port.ts';
-import { DEFAULT_RETENTION, SnapshotTaker } from '../src/driver/snapshot-taker.ts';
-import type { Transport } from '../src/transport/transport.ts';
+import type { ServicePort } from '../src/consensus/driver/service-port.ts';
+import { SnapshotTaker } from '../src/consensus/driver/snapshot-taker.ts';
+import { DEFAULT_RETENTION } from '../src/shared/retention.ts';
+import type { Transport } from '../src/shared/transport/transport.ts';
 
 it('a snapshot is not requested during a restore, but immediately after it', () => {
   const asked: string[] = [];

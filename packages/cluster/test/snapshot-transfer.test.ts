@@ -2,8 +2,8 @@ import type { InstallSnapshot, Message, RaftNode } from '@bellwether/raft';
 import { LogStore } from '@bellwether/storage';
 import { FaultyFileSystem } from '@bellwether/storage/testing';
 import { describe, expect, it } from 'vitest';
-import { receiveSnapshot, sendNewestSnapshot } from '../src/driver/snapshot-transfer.ts';
-import type { Transport } from '../src/transport/transport.ts';
+import { receiveSnapshot, sendNewestSnapshot } from '../src/consensus/driver/snapshot-transfer.ts';
+import type { Transport } from '../src/shared/transport/transport.ts';
 
 const MEMBERSHIP = { voters: [1, 2], votersOutgoing: [], learners: [] };
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { threadOptions } from '../src/channel/thread-options.ts';
+import { threadOptions } from '../src/shared/channel/thread-options.ts';
 
 it('leaves out preloads, loaders and whatever else describes the program', () => {
   const execArgv = ['--input-type=module', '-r', 'agent', '--import=tsx', '--inspect', '-e', '1'];

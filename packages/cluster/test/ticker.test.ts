@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { LIMITS } from '../src/limits.ts';
-import { Ticker } from '../src/channel/ticker.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import { Ticker } from '../src/consensus/channel/ticker.ts';
 
 function fixture() {
   let ticks = 0;

@@ -1,10 +1,10 @@
 import { NO_NODE, type NodeId, type ProgressStatus, type RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import type { PeerVitals } from '../src/detection/vitals.ts';
-import { Succession } from '../src/driver/succession.ts';
-import { Transfers, type TransferAttempt } from '../src/driver/transfers.ts';
-import { LIMITS } from '../src/limits.ts';
-import type { TransferOutcome } from '../src/service.ts';
+import type { PeerVitals } from '../src/shared/detection/vitals.ts';
+import { Succession } from '../src/consensus/driver/succession.ts';
+import { Transfers, type TransferAttempt } from '../src/consensus/driver/transfers.ts';
+import { LIMITS } from '../src/shared/limits.ts';
+import type { TransferOutcome } from '../src/shared/service.ts';
 import { vitals } from './detection/vitals.ts';
 
 const WELL: PeerVitals = { vitals: vitals({}), ageMs: 0 };

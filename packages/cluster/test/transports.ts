@@ -1,7 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
 import { findFreePorts } from '@bellwether/testbed';
 import { onTestFinished } from 'vitest';
-import { TcpTransport, type TcpTransportOptions } from '../src/transport/tcp-transport.ts';
+import { TcpTransport, type TcpTransportOptions } from '../src/shared/transport/tcp-transport.ts';
 import { Recorder } from './recorder.ts';
 import { Signal } from './support.ts';
 

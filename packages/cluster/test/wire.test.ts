@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '@bellwether/raft';
-import { HAND_OVER_REASONS } from '../src/failover/failover.ts';
-import { ByteWriter } from '../src/wire/bytes.ts';
-import { FrameSplitter, writeFrame } from '../src/wire/frame.ts';
+import { HAND_OVER_REASONS } from '../src/shared/failover/failover.ts';
+import { ByteWriter } from '../src/shared/wire/bytes.ts';
+import { FrameSplitter, writeFrame } from '../src/shared/wire/frame.ts';
 import {
   commonVersion,
   PEER_PROTOCOL,
@@ -13,9 +13,9 @@ import {
   writeAccept,
   writeHello,
   writeRefusal,
-} from '../src/wire/handshake.ts';
-import { readMessage, writeMessage } from '../src/wire/message-codec.ts';
-import type { PeerMessage } from '../src/wire/peer-message.ts';
+} from '../src/shared/wire/handshake.ts';
+import { readMessage, writeMessage } from '../src/shared/wire/message-codec.ts';
+import type { PeerMessage } from '../src/shared/wire/peer-message.ts';
 import { vitals } from './detection/vitals.ts';
 
 const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { FollowedEntry } from '../src/work/followed-entry.ts';
-import { FollowerSyncs } from '../src/work/follower-syncs.ts';
+import { FollowedEntry } from '../src/shared/work/followed-entry.ts';
+import { FollowerSyncs } from '../src/shared/work/follower-syncs.ts';
 
 describe('the sampled entry', () => {
   const PEERS = new Set([2, 3]);

@@ -3,8 +3,7 @@
  * seeds-3.test.ts and seeds-5.test.ts are the control, without bugs.
  */
 import type { PeerMessage, Transport } from '@bellwether/cluster/internal';
-import { ConsensusDriver } from '@bellwether/cluster/internal';
-import { CommandAdmission } from '@bellwether/cluster/testing';
+import { ConsensusDriver, CommandAdmission } from '@bellwether/cluster/testing';
 import { RaftNode } from '@bellwether/raft';
 import type { File, FileSystem, LogStore } from '@bellwether/storage';
 import { afterEach, describe, expect, it, vi } from 'vitest';

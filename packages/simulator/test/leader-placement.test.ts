@@ -1,4 +1,4 @@
-import type { ConsensusDriver } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import { describe, expect, it } from 'vitest';
 import type { Application, Stage } from '../src/application.ts';
 import { IDEAL_CONDITIONS } from '../src/conditions.ts';

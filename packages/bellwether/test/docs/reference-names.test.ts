@@ -20,7 +20,7 @@ describe('docs/reference/errors.md', () => {
     codes.filter((code) => !page.includes(`\`${code}\``));
 
   it.each([
-    ['packages/cluster/src/errors.ts', 'ClusterErrorCode'],
+    ['packages/cluster/src/shared/errors.ts', 'ClusterErrorCode'],
     ['packages/storage/src/errors.ts', 'StorageErrorCode'],
     ['packages/sqlite/src/errors.ts', 'SqlErrorCode'],
     ['packages/client/src/errors.ts', 'OwnCode'],

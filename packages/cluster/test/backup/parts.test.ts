@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { PeerStreams } from '../../src/backup/peer-streams.ts';
-import { SnapshotTurns } from '../../src/backup/snapshot-turns.ts';
+import { PeerStreams } from '../../src/service/backup/peer-streams.ts';
+import { SnapshotTurns } from '../../src/service/backup/snapshot-turns.ts';
 
 async function all(chunks: AsyncIterable<Uint8Array>): Promise<number[]> {
   const firstBytes: number[] = [];

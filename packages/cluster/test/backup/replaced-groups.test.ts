@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { readManifest, saveArchive } from '../../src/backup/archive-file.ts';
+import { readManifest, saveArchive } from '../../src/service/backup/archive-file.ts';
 import { temporaryDirectory } from '../support.ts';
 
 const HOST = {

@@ -1,10 +1,10 @@
 import type { NodeId, RaftNode, Role } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { STALL_LIMITS } from '../../src/detection/limits.ts';
-import { RunningClock } from '../../src/detection/running-clock.ts';
-import type { PeerVitals } from '../../src/detection/vitals.ts';
-import { LeaderWatch } from '../../src/driver/leader-watch.ts';
-import type { PeerMessage } from '../../src/wire/peer-message.ts';
+import { STALL_LIMITS } from '../../src/shared/detection/limits.ts';
+import { RunningClock } from '../../src/shared/detection/running-clock.ts';
+import type { PeerVitals } from '../../src/shared/detection/vitals.ts';
+import { LeaderWatch } from '../../src/consensus/driver/leader-watch.ts';
+import type { PeerMessage } from '../../src/shared/wire/peer-message.ts';
 import { vitals } from './vitals.ts';
 
 const BOUNDS = { beatMs: 50, silenceMsMin: 200, silenceMsMax: 800 };

@@ -1,11 +1,11 @@
 import type { NodeId, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { PLACEMENT_LIMITS } from '../../src/detection/limits.ts';
-import { Ranking, Rankings } from '../../src/detection/ranking.ts';
-import { RecentLatency, type Latency } from '../../src/detection/recent-latency.ts';
-import type { Standing } from '../../src/detection/standing.ts';
-import { PlacementWatch } from '../../src/driver/placement-watch.ts';
-import type { HandOverReason } from '../../src/failover/failover.ts';
+import { PLACEMENT_LIMITS } from '../../src/shared/detection/limits.ts';
+import { Ranking, Rankings } from '../../src/shared/detection/ranking.ts';
+import { RecentLatency, type Latency } from '../../src/shared/detection/recent-latency.ts';
+import type { Standing } from '../../src/shared/detection/standing.ts';
+import { PlacementWatch } from '../../src/consensus/driver/placement-watch.ts';
+import type { HandOverReason } from '../../src/shared/failover/failover.ts';
 
 const { dwellMs, linksDwellMs, avoidMs, backoffMsMin, slotMs, slotsMax, slotsMin } =
   PLACEMENT_LIMITS;

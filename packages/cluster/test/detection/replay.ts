@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { RunningClock } from '../../src/detection/running-clock.ts';
-import type { SilenceBounds } from '../../src/detection/silence-detector.ts';
-import { SilenceDetector } from '../../src/detection/silence-detector.ts';
+import { RunningClock } from '../../src/shared/detection/running-clock.ts';
+import type { SilenceBounds } from '../../src/shared/detection/silence-detector.ts';
+import { SilenceDetector } from '../../src/shared/detection/silence-detector.ts';
 
 const TICK_MS = 10;
 

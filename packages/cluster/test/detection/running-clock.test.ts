@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DETECTOR_LIMITS, STALL_LIMITS } from '../../src/detection/limits.ts';
-import { RunningClock } from '../../src/detection/running-clock.ts';
+import { DETECTOR_LIMITS, STALL_LIMITS } from '../../src/shared/detection/limits.ts';
+import { RunningClock } from '../../src/shared/detection/running-clock.ts';
 
 const TICK_MS = 10;
 const STEP_MS_MAX = TICK_MS * DETECTOR_LIMITS.ticksCountedMax;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { STALL_LIMITS } from '../../src/detection/limits.ts';
-import { ServiceProbe } from '../../src/detection/service-probe.ts';
+import { STALL_LIMITS } from '../../src/shared/detection/limits.ts';
+import { ServiceProbe } from '../../src/shared/detection/service-probe.ts';
 
 const MIB = 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DETECTOR_LIMITS } from '../../src/detection/limits.ts';
-import { SilenceDetector } from '../../src/detection/silence-detector.ts';
+import { DETECTOR_LIMITS } from '../../src/shared/detection/limits.ts';
+import { SilenceDetector } from '../../src/shared/detection/silence-detector.ts';
 import { readTrace, Replay } from './replay.ts';
 
 const BOUNDS = { beatMs: 50, silenceMsMin: 200, silenceMsMax: 800 };

@@ -1,9 +1,9 @@
 import type { NodeId, RaftNode } from '@bellwether/raft';
 import { describe, expect, it } from 'vitest';
-import { STALL_LIMITS } from '../../src/detection/limits.ts';
-import type { PeerVitals, Vitals } from '../../src/detection/vitals.ts';
-import { StallWatch } from '../../src/driver/stall-watch.ts';
-import { Succession } from '../../src/driver/succession.ts';
+import { STALL_LIMITS } from '../../src/shared/detection/limits.ts';
+import type { PeerVitals, Vitals } from '../../src/shared/detection/vitals.ts';
+import { StallWatch } from '../../src/consensus/driver/stall-watch.ts';
+import { Succession } from '../../src/consensus/driver/succession.ts';
 import { vitals } from './vitals.ts';
 
 const STUCK = vitals({ flushPendingMs: STALL_LIMITS.diskStallMs });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { STALL_LIMITS } from '../../src/detection/limits.ts';
-import { isFit, stallOf } from '../../src/detection/stall.ts';
+import { STALL_LIMITS } from '../../src/shared/detection/limits.ts';
+import { isFit, stallOf } from '../../src/shared/detection/stall.ts';
 import { vitals } from './vitals.ts';
 
 const { diskStallMs, serviceStallMs, overloadMs } = STALL_LIMITS;

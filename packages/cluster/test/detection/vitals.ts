@@ -1,4 +1,4 @@
-import type { Vitals } from '../../src/detection/vitals.ts';
+import type { Vitals } from '../../src/shared/detection/vitals.ts';
 
 /** The vitals of a healthy follower, with overrides. */
 export function vitals(given: Partial<Vitals>): Vitals {

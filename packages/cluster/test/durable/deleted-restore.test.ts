@@ -1,9 +1,9 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { DurableState } from '../../src/durable/durable-state.ts';
-import { StateDirectory } from '../../src/durable/state-directory.ts';
-import { snapshotHeader } from '../../src/embedding/snapshot-frames.ts';
+import { DurableState } from '../../src/library/durable/durable-state.ts';
+import { StateDirectory } from '../../src/service/state-directory.ts';
+import { snapshotHeader } from '../../src/library/embedding/snapshot-frames.ts';
 import { temporaryDirectory } from '../support.ts';
 
 it.each(['restore', 'open'])('a state that is deleted in %s() gets no index', async (step) => {

@@ -1,9 +1,9 @@
 import type { RaftNode } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import { expect, it } from 'vitest';
-import { Checkpoints } from '../../src/driver/checkpoints.ts';
-import { LIMITS } from '../../src/limits.ts';
-import type { Transport } from '../../src/transport/transport.ts';
+import { Checkpoints } from '../../src/consensus/driver/checkpoints.ts';
+import { LIMITS } from '../../src/shared/limits.ts';
+import type { Transport } from '../../src/shared/transport/transport.ts';
 
 const AWAY = 9;
 const KEPT_BYTES = 4000;

@@ -8,10 +8,10 @@ import {
   valueCodec,
   valueRestore,
   valueSnapshot,
-} from '../../src/embedding/codecs.ts';
-import { type Dialect, jsonDialect, valueDialect } from '../../src/embedding/codecs/dialects.ts';
-import { encodeValue } from '../../src/embedding/codecs/writer.ts';
-import { LIMITS } from '../../src/limits.ts';
+} from '../../src/shared/codecs.ts';
+import { type Dialect, jsonDialect, valueDialect } from '../../src/shared/codecs/dialects.ts';
+import { encodeValue } from '../../src/shared/codecs/writer.ts';
+import { LIMITS } from '../../src/shared/limits.ts';
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const textOf = (chunks: Iterable<Uint8Array>): string => Buffer.concat([...chunks]).toString();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { decodeReport, encodeReport } from '../../src/embedding/comparison-report.ts';
-import { EMBEDDING_LIMITS } from '../../src/embedding/limits.ts';
-import { ReplicaComparison } from '../../src/embedding/replica-comparison.ts';
-import { hashOf } from '../../src/embedding/structural-hash.ts';
+import { decodeReport, encodeReport } from '../../src/library/embedding/comparison-report.ts';
+import { EMBEDDING_LIMITS } from '../../src/shared/embedding-limits.ts';
+import { ReplicaComparison } from '../../src/library/embedding/replica-comparison.ts';
+import { hashOf } from '../../src/library/embedding/structural-hash.ts';
 
 describe('a comparison of replicas', () => {
   const comparison = (voters = [1, 2, 3], nodeId = 1) =>

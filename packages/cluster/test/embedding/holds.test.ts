@@ -2,9 +2,9 @@ import { realTime } from '@bellwether/basics';
 import type { RaftNode } from '@bellwether/raft';
 import { followFakeTimers } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { systemClock } from '../../src/clock.ts';
-import { HoldRenewal } from '../../src/driver/hold-renewal.ts';
-import { LeaderTermKeeper, type HeldTerm } from '../../src/embedding/leader-term.ts';
+import { systemClock } from '../../src/shared/clock.ts';
+import { HoldRenewal } from '../../src/consensus/driver/hold-renewal.ts';
+import { LeaderTermKeeper, type HeldTerm } from '../../src/library/embedding/leader-term.ts';
 
 /** Both ends of a hold, on node 1 of three, with a clock that the test moves. */
 function fixture() {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { frameCommand, readFramedCommand } from '../../src/embedding/command-frame.ts';
-import { frameSnapshot, SnapshotPieces } from '../../src/embedding/snapshot-frames.ts';
-import { hashOf } from '../../src/embedding/structural-hash.ts';
-import { LIMITS } from '../../src/limits.ts';
+import { frameCommand, readFramedCommand } from '../../src/library/embedding/command-frame.ts';
+import { frameSnapshot, SnapshotPieces } from '../../src/library/embedding/snapshot-frames.ts';
+import { hashOf } from '../../src/library/embedding/structural-hash.ts';
+import { LIMITS } from '../../src/shared/limits.ts';
 
 describe('frames', () => {
   it('give a state machine its commands back', () => {

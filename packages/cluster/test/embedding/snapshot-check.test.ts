@@ -1,6 +1,6 @@
 import { jsonCodec, jsonRestore, jsonSnapshot, type StateMachine } from '@bellwether/cluster';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SnapshotCheck } from '../../src/embedding/snapshot-check.ts';
+import { SnapshotCheck } from '../../src/library/embedding/snapshot-check.ts';
 import { counter, site } from '../groups/hosts.ts';
 import { Accounts, bank, deposit } from './accounts.ts';
 

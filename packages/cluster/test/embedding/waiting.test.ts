@@ -1,10 +1,10 @@
 import { followFakeTimers } from '@bellwether/testbed';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realTime } from '@bellwether/basics';
-import { withTimeout } from '../../src/embedding/call-timeout.ts';
-import { Proposals } from '../../src/embedding/proposals.ts';
-import { Reads } from '../../src/embedding/reads.ts';
-import type { Waiter } from '../../src/embedding/waiter.ts';
+import { withTimeout } from '../../src/service/call-timeout.ts';
+import { Proposals } from '../../src/library/embedding/proposals.ts';
+import { Reads } from '../../src/library/embedding/reads.ts';
+import type { Waiter } from '../../src/service/waiter.ts';
 
 afterEach(() => {
   vi.useRealTimers();

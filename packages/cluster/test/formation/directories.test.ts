@@ -2,8 +2,8 @@ import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { lockFile, RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { checkFixedDirectory } from '../../src/formation/data-ownership.ts';
-import { ReplicaDirectories } from '../../src/formation/replica-directories.ts';
+import { checkFixedDirectory } from '../../src/service/formation/data-ownership.ts';
+import { ReplicaDirectories } from '../../src/service/formation/replica-directories.ts';
 import { temporaryDirectory } from '../support.ts';
 
 type Options = Partial<ConstructorParameters<typeof ReplicaDirectories>[0]>;

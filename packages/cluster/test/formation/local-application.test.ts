@@ -1,9 +1,9 @@
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parseAnnouncement, type Announcement } from '../../src/formation/announcement.ts';
-import { applicationFolders } from '../../src/formation/application-folder.ts';
-import { LocalApplication } from '../../src/formation/local-application.ts';
+import { parseAnnouncement, type Announcement } from '../../src/service/formation/announcement.ts';
+import { applicationFolders } from '../../src/service/formation/application-folder.ts';
+import { LocalApplication } from '../../src/service/formation/local-application.ts';
 import { temporaryDirectory } from '../support.ts';
 
 /**

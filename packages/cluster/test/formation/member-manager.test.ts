@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Announcement } from '../../src/formation/announcement.ts';
-import { MemberManager } from '../../src/formation/member-manager.ts';
-import { PeerTable } from '../../src/formation/peer-table.ts';
-import { Uptimes } from '../../src/formation/uptimes.ts';
+import type { Announcement } from '../../src/service/formation/announcement.ts';
+import { MemberManager } from '../../src/service/formation/member-manager.ts';
+import { PeerTable } from '../../src/service/formation/peer-table.ts';
+import { Uptimes } from '../../src/service/formation/uptimes.ts';
 import type { Member, NodeStatus } from '../../src/index.ts';
-import { memberOf } from '../../src/membership/initial-membership.ts';
+import { memberOf } from '../../src/shared/membership/initial-membership.ts';
 
 function announcement(id: number): Announcement {
   const flags = { isRunning: true, isLeaving: false, isClosing: false };

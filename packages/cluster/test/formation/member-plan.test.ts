@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { minCopiesOf, votersKept, votersToServe } from '../../src/formation/copies.ts';
-import { type Candidate, planMembers, type VoteRules } from '../../src/formation/member-plan.ts';
-import { memberOf } from '../../src/membership/initial-membership.ts';
+import { minCopiesOf, votersKept, votersToServe } from '../../src/service/formation/copies.ts';
+import {
+  type Candidate,
+  planMembers,
+  type VoteRules,
+} from '../../src/service/formation/member-plan.ts';
+import { memberOf } from '../../src/shared/membership/initial-membership.ts';
 
 const RULES: VoteRules = {
   maxVoters: 5,

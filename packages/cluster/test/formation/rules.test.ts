@@ -2,12 +2,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parseAnnouncement, type Announcement } from '../../src/formation/announcement.ts';
-import { firstStep } from '../../src/formation/bootstrap.ts';
-import { parseDiscovery } from '../../src/formation/discovery.ts';
-import type { FormationSettings } from '../../src/formation/environment.ts';
-import { PeerTable } from '../../src/formation/peer-table.ts';
-import { readReplicaFile, writeReplicaFile } from '../../src/formation/replica-file.ts';
+import { parseAnnouncement, type Announcement } from '../../src/service/formation/announcement.ts';
+import { firstStep } from '../../src/service/formation/bootstrap.ts';
+import { parseDiscovery } from '../../src/service/formation/discovery.ts';
+import type { FormationSettings } from '../../src/service/formation/environment.ts';
+import { PeerTable } from '../../src/service/formation/peer-table.ts';
+import { readReplicaFile, writeReplicaFile } from '../../src/service/formation/replica-file.ts';
 import type { ProbeResult } from '../../src/internal.ts';
 import { temporaryDirectory } from '../support.ts';
 

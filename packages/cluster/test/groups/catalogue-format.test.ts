@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, jsonCodec, jsonRestore, jsonSnapshot } from '@bellwether/cluster';
 import { describe, expect, it } from 'vitest';
-import { Catalogue } from '../../src/groups/service/catalogue.ts';
+import { Catalogue } from '../../src/service/groups/catalogue.ts';
 import { site } from './hosts.ts';
 
 /** Written by the first release with groups: five commands, then the resulting snapshot. */

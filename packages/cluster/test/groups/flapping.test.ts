@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { TIMING } from '../../src/groups/warm-up/memory-node.ts';
-import { VirtualTime } from '../../src/groups/warm-up/virtual-time.ts';
+import { TIMING } from '../../src/consensus/groups/warm-up/memory-node.ts';
+import { VirtualTime } from '../../src/consensus/groups/warm-up/virtual-time.ts';
 import { hostOf } from './memory-hosts.ts';
 
 it('a node that keeps failing gets no groups to lead, until it has stayed up', () => {

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
-import type { GroupControl } from '../../src/groups/control-messages.ts';
-import { GROUP_LIMITS } from '../../src/groups/limits.ts';
+import type { GroupControl } from '../../src/shared/groups/control-messages.ts';
+import { GROUP_LIMITS } from '../../src/shared/groups/limits.ts';
 import {
   Catalogue,
   livesOn,
   moveCommand,
   type CatalogueCommand,
-} from '../../src/groups/service/catalogue.ts';
-import { GroupReconciler } from '../../src/groups/service/group-reconciler.ts';
-import { memberOf } from '../../src/membership/initial-membership.ts';
-import type { NodeStatus } from '../../src/service.ts';
+} from '../../src/service/groups/catalogue.ts';
+import { GroupReconciler } from '../../src/service/groups/group-reconciler.ts';
+import { memberOf } from '../../src/shared/membership/initial-membership.ts';
+import type { NodeStatus } from '../../src/shared/service.ts';
 
 /** Node 1, with the groups a, b and c. It only records what the reconciler asks for. */
 function node() {

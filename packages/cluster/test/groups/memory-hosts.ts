@@ -1,13 +1,13 @@
 import { NO_NODE, type NodeId } from '@bellwether/raft';
 import { MemoryFileSystem, SharedLog } from '@bellwether/storage';
-import { readToService } from '../../src/channel/channel-frames.ts';
-import { Bundle, forEachItem, THE_NODE } from '../../src/groups/bundle.ts';
-import { RunningGroups } from '../../src/groups/consensus/running-groups.ts';
-import { writeControl } from '../../src/groups/control-messages.ts';
-import { LOG_BYTES, MemoryNode, TIMING } from '../../src/groups/warm-up/memory-node.ts';
-import type { VirtualTime } from '../../src/groups/warm-up/virtual-time.ts';
-import { memberOf } from '../../src/membership/initial-membership.ts';
-import type { ToService } from '../../src/messages.ts';
+import { readToService } from '../../src/shared/channel/channel-frames.ts';
+import { Bundle, forEachItem, THE_NODE } from '../../src/shared/groups/bundle.ts';
+import { RunningGroups } from '../../src/consensus/groups/running-groups.ts';
+import { writeControl } from '../../src/shared/groups/control-messages.ts';
+import { LOG_BYTES, MemoryNode, TIMING } from '../../src/consensus/groups/warm-up/memory-node.ts';
+import type { VirtualTime } from '../../src/consensus/groups/warm-up/virtual-time.ts';
+import { memberOf } from '../../src/shared/membership/initial-membership.ts';
+import type { ToService } from '../../src/shared/messages.ts';
 
 const GROUP = 1;
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { GROUP_LIMITS } from '../../src/groups/limits.ts';
-import { MissingCopies } from '../../src/groups/service/missing-copies.ts';
-import type { RepairStatus } from '../../src/history/history-status.ts';
+import { GROUP_LIMITS } from '../../src/shared/groups/limits.ts';
+import { MissingCopies } from '../../src/service/groups/missing-copies.ts';
+import type { RepairStatus } from '../../src/shared/history/history-status.ts';
 
 const GROUP = { id: 1, name: 'orders' };
 

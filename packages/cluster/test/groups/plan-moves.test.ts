@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { planMoves } from '../../src/groups/consensus/plan-moves.ts';
+import { planMoves } from '../../src/consensus/groups/plan-moves.ts';
 
 /**
  * Node 1 leads groups with these weights, which are also their IDs. `loads` are for nodes 2 and 3.

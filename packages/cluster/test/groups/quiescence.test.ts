@@ -1,7 +1,7 @@
 import { NO_NODE } from '@bellwether/raft';
 import { expect, it } from 'vitest';
-import { TIMING } from '../../src/groups/warm-up/memory-node.ts';
-import { VirtualTime } from '../../src/groups/warm-up/virtual-time.ts';
+import { TIMING } from '../../src/consensus/groups/warm-up/memory-node.ts';
+import { VirtualTime } from '../../src/consensus/groups/warm-up/virtual-time.ts';
 import { hostOf } from './memory-hosts.ts';
 
 it('a group that loses its quorum tells its service before it becomes quiescent', () => {

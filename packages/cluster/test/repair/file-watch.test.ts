@@ -1,8 +1,8 @@
 import { LogStore, Scrubber } from '@bellwether/storage';
 import { FaultyFileSystem } from '@bellwether/storage/testing';
 import { describe, expect, it } from 'vitest';
-import { FileWatch } from '../../src/repair/file-watch.ts';
-import { RepairLog } from '../../src/repair/repair-log.ts';
+import { FileWatch } from '../../src/consensus/repair/file-watch.ts';
+import { RepairLog } from '../../src/shared/repair/repair-log.ts';
 
 const membership = { voters: [1], votersOutgoing: [], learners: [] };
 const repairOf = (path: string): string => `the damage in ${path} is repaired`;

@@ -1,9 +1,9 @@
 import type { Message, RaftNode, Ready } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import { expect, it } from 'vitest';
-import { systemClock } from '../../src/clock.ts';
-import { AnswerTimer } from '../../src/detection/answer-timer.ts';
-import { Persister } from '../../src/driver/persister.ts';
+import { systemClock } from '../../src/shared/clock.ts';
+import { AnswerTimer } from '../../src/shared/detection/answer-timer.ts';
+import { Persister } from '../../src/consensus/driver/persister.ts';
 
 it('on a full disk only the newest pending response is kept', () => {
   const flushes: ((error: undefined) => void)[] = [];

@@ -1,11 +1,11 @@
 import type { NodeId } from '@bellwether/raft';
-import { VirtualTime } from '../../src/groups/warm-up/virtual-time.ts';
-import { RoutedTransport } from '../../src/routing/routed-transport.ts';
-import type { DirectTransport, SnapshotSink } from '../../src/transport/transport.ts';
-import type { TransportHandler } from '../../src/transport/transport.ts';
-import { ByteWriter } from '../../src/wire/bytes.ts';
-import { readMessage, writeMessage } from '../../src/wire/message-codec.ts';
-import type { PeerMessage } from '../../src/wire/peer-message.ts';
+import { VirtualTime } from '../../src/consensus/groups/warm-up/virtual-time.ts';
+import { RoutedTransport } from '../../src/consensus/routing/routed-transport.ts';
+import type { DirectTransport, SnapshotSink } from '../../src/shared/transport/transport.ts';
+import type { TransportHandler } from '../../src/shared/transport/transport.ts';
+import { ByteWriter } from '../../src/shared/wire/bytes.ts';
+import { readMessage, writeMessage } from '../../src/shared/wire/message-codec.ts';
+import type { PeerMessage } from '../../src/shared/wire/peer-message.ts';
 
 const TICK_MS = 10;
 const HEARTBEAT_TICKS = 5;

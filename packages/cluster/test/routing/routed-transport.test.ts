@@ -1,9 +1,9 @@
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ROUTING_LIMITS } from '../../src/routing/limits.ts';
-import { decodePacket, decodeReport, encodePacket } from '../../src/routing/packets.ts';
-import type { PeerMessage } from '../../src/wire/peer-message.ts';
+import { ROUTING_LIMITS } from '../../src/consensus/routing/limits.ts';
+import { decodePacket, decodeReport, encodePacket } from '../../src/consensus/routing/packets.ts';
+import type { PeerMessage } from '../../src/shared/wire/peer-message.ts';
 import { Mesh } from './mesh.ts';
 
 const MIB = 1024 * 1024;

@@ -1,4 +1,4 @@
-import { statusOf } from '@bellwether/cluster/internal';
+import { statusOf } from '@bellwether/cluster/testing';
 import type { Clients } from '../application.ts';
 import { Violation } from '../invariants/violation.ts';
 import { awaitConvergence, type Bounds } from '../liveness.ts';

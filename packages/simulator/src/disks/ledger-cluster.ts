@@ -1,4 +1,5 @@
-import { statusOf, type Consensus, type ConsensusDriver } from '@bellwether/cluster/internal';
+import type { Consensus } from '@bellwether/cluster/internal';
+import { statusOf, type ConsensusDriver } from '@bellwether/cluster/testing';
 import type { NodeId, RaftConfig } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { ServicePlace } from '../application.ts';

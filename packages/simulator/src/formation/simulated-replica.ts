@@ -1,4 +1,5 @@
-import { LIMITS, type NodePlan, statusOf } from '@bellwether/cluster/internal';
+import { LIMITS, type NodePlan } from '@bellwether/cluster/internal';
+import { statusOf } from '@bellwether/cluster/testing';
 import type { RaftNode } from '@bellwether/raft';
 import type { SimulatedService } from '../application.ts';
 import { SimulatedDisk } from '../node/disk.ts';

@@ -1,4 +1,4 @@
-import type { ConsensusDriver } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import type { Membership } from '@bellwether/raft';
 import { Invariants } from '../invariants/invariants.ts';
 import type { ProcessId } from '../node/observer.ts';

@@ -1,4 +1,4 @@
-import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/internal';
+import type { ConnectingDriver, DriverOptions } from '@bellwether/cluster/testing';
 import type { Transport, TransportHandler } from '@bellwether/cluster/internal';
 import { GroupHost, type HostedGroup, type HostedGroupOptions } from '@bellwether/cluster/testing';
 import type { RaftConfig } from '@bellwether/raft';

@@ -1,8 +1,12 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import { type CatalogueCommand, type GroupRecord, LIMITS } from '@bellwether/cluster/internal';
 import { type Catalogue, livesOn } from '@bellwether/cluster/internal';
-import { type GroupControl, GroupReconciler } from '@bellwether/cluster/testing';
-import { initialMembershipOf, membersOfGroup } from '@bellwether/cluster/testing';
+import {
+  type GroupControl,
+  GroupReconciler,
+  initialMembershipOf,
+  membersOfGroup,
+} from '@bellwether/cluster/testing';
 import type { GroupId } from '@bellwether/storage';
 import { assert } from '../assert.ts';
 import type { SimulatedProcess } from '../node/simulated-node.ts';

@@ -1,4 +1,4 @@
-import { statusOf, type ConsensusDriver } from '@bellwether/cluster/internal';
+import { statusOf, type ConsensusDriver } from '@bellwether/cluster/testing';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import type { SimulatedService } from '../application.ts';
 import type { AppliedEntry, Observer, ProcessId } from '../node/observer.ts';

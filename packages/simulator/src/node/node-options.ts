@@ -1,5 +1,6 @@
 import type { LogRetention } from '@bellwether/cluster';
-import type { DriverOptions, Transport } from '@bellwether/cluster/internal';
+import type { Transport } from '@bellwether/cluster/internal';
+import type { DriverOptions } from '@bellwether/cluster/testing';
 import type { RaftConfig } from '@bellwether/raft';
 import type { FileSystem, LogStore, StorageLimits } from '@bellwether/storage';
 import type { Application } from '../application.ts';

@@ -1,4 +1,5 @@
-import type { ConsensusDriver, PeerMessage } from '@bellwether/cluster/internal';
+import type { PeerMessage } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import type { EntryKind, LogIndex, NodeId, RequestId, Term } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { SimulatedService } from '../application.ts';

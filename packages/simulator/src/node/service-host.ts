@@ -1,8 +1,9 @@
 import type { Leadership } from '@bellwether/cluster';
-import type { MembersChange, ServicePort } from '@bellwether/cluster/internal';
+import type { MembersChange } from '@bellwether/cluster/internal';
+import type { ServicePort } from '@bellwether/cluster/testing';
 import { DEFAULT_TIMING } from '@bellwether/cluster';
 import { commandIncarnation, ConsensusClient, PackedBatch } from '@bellwether/cluster/internal';
-import type { ConsensusDriver } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import { committedMessage, BufferPool } from '@bellwether/cluster/testing';
 import type { ToConsensus, ToService } from '@bellwether/cluster/testing';
 import type { Entry, LogIndex, NodeId, ReadBasis, RequestId } from '@bellwether/raft';

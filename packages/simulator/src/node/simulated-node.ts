@@ -1,14 +1,17 @@
 import {
-  type ConnectingDriver,
-  ConsensusDriver,
-  type DriverOptions,
-  identityStoreOf,
   type PeerHistories,
   silenceBoundsFor,
   type Transport,
   type TransportHandler,
 } from '@bellwether/cluster/internal';
-import { RoutedTransport, type RoutedTransportOptions } from '@bellwether/cluster/testing';
+import {
+  type ConnectingDriver,
+  ConsensusDriver,
+  type DriverOptions,
+  identityStoreOf,
+  RoutedTransport,
+  type RoutedTransportOptions,
+} from '@bellwether/cluster/testing';
 import type { NodeId } from '@bellwether/raft';
 import {
   FileGuard,

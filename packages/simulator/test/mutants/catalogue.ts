@@ -34,7 +34,7 @@ export const CANARY: Mutant = {
   what: 'every node applies something other than what was committed',
   patches: [
     patch(
-      'cluster/src/driver/delivery.ts',
+      'cluster/src/consensus/driver/delivery.ts',
       'this.#service.deliver(entries);',
       'this.#service.deliver(entries.map((entry) => ({ ...entry, term: entry.term + Math.random() })));',
     ),

@@ -1,6 +1,6 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
-const HISTORY = 'cluster/src/history';
+const HISTORY = 'cluster/src/consensus/history';
 
 const onDisks = (name: string, what: string, seedsMax: number, change: Patch): Mutant => ({
   name,
@@ -17,7 +17,11 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     'trusts-replaced-disk',
     'a disk votes although its node has since run on another',
     300,
-    patch(`${HISTORY}/disk-marks.ts`, "> 0) return 'replaced';", '> 0) return undefined;'),
+    patch(
+      'cluster/src/shared/history/disk-marks.ts',
+      "> 0) return 'replaced';",
+      '> 0) return undefined;',
+    ),
   ),
   {
     ...onDisks(
@@ -25,7 +29,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       'only the default group forgets the votes of an outdated disk',
       600,
       patch(
-        'cluster/src/groups/consensus/group-host.ts',
+        'cluster/src/consensus/groups/group-host.ts',
         'group.driver.history.forget(how);',
         'void how;',
       ),
@@ -42,6 +46,10 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     'clone-dials-source',
     'a clone that has recorded one of its addresses dials the old ones again',
     50,
-    patch('cluster/src/membership/own-addresses.ts', 'list.length > 0 ?', 'list.length < 0 ?'),
+    patch(
+      'cluster/src/consensus/driver/own-addresses.ts',
+      'list.length > 0 ?',
+      'list.length < 0 ?',
+    ),
   ),
 ];

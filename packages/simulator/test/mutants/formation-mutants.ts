@@ -1,6 +1,6 @@
 import { type Mutant, patch } from './mutant.ts';
 
-const FORMATION = 'cluster/src/formation';
+const FORMATION = 'cluster/src/service/formation';
 
 /** Guesses of formation and of the members' leases. */
 export const FORMATION_MUTANTS: readonly Mutant[] = [
@@ -84,13 +84,21 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
     application: 'replicas',
     nodes: 3,
     patches: [
-      patch('cluster/src/leases/lease-grants.ts', 'membership) <= 0.5', 'membership) <= 0'),
+      patch(
+        'cluster/src/consensus/leases/lease-grants.ts',
+        'membership) <= 0.5',
+        'membership) <= 0',
+      ),
       patch(
         'bellwether/src/zookeeper/sessions/expiry-command.ts',
         'expiry.term === term',
         'expiry.term <= term',
       ),
-      patch('cluster/src/leases/lease-grants.ts', "role !== 'leader' ||", "role === 'follower' ||"),
+      patch(
+        'cluster/src/consensus/leases/lease-grants.ts',
+        "role !== 'leader' ||",
+        "role === 'follower' ||",
+      ),
     ],
     seedsMax: 100,
   },
@@ -99,7 +107,9 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
     what: 'the voters wait for less than a lease lasts',
     application: 'replicas',
     nodes: 3,
-    patches: [patch('cluster/src/leases/lease-rules.ts', 'driftFactor: 1.07', 'driftFactor: 0.7')],
+    patches: [
+      patch('cluster/src/shared/leases/lease-rules.ts', 'driftFactor: 1.07', 'driftFactor: 0.7'),
+    ],
     seedsMax: 150,
   },
   {

@@ -1,6 +1,6 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
-const HOST = 'cluster/src/groups/consensus';
+const HOST = 'cluster/src/consensus/groups';
 const LOG = 'storage/src/journal';
 
 const ofGroups = (name: string, what: string, seedsMax: number, change: Patch): Mutant => ({
@@ -93,7 +93,7 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
   ),
 ];
 
-const RECONCILER = 'cluster/src/groups/service/group-reconciler.ts';
+const RECONCILER = 'cluster/src/service/groups/group-reconciler.ts';
 
 const ofCatalogue = (...parts: Parameters<typeof ofGroups>): Mutant => ({
   ...ofGroups(...parts),

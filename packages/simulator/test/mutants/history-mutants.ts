@@ -1,6 +1,6 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
-const HISTORY = 'cluster/src/history';
+const HISTORY = 'cluster/src/consensus/history';
 
 const inDisasters = (name: string, what: string, seedsMax: number, change: Patch): Mutant => ({
   name,

@@ -7,7 +7,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     what: 'the hard state on disk omits the vote',
     patches: [
       patch(
-        'cluster/src/driver/driver.ts',
+        'cluster/src/consensus/driver/driver.ts',
         'this.log.setHardState(ready.hardState);',
         'this.log.setHardState({ ...ready.hardState, vote: 0 });',
       ),
@@ -343,12 +343,12 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         '',
       ),
       patch(
-        'cluster/src/membership/next-step.ts',
+        'cluster/src/shared/membership/next-step.ts',
         'if (membership.votersOutgoing.length > 0) return undefined;',
         '',
       ),
       patch(
-        'cluster/src/driver/membership-leader.ts',
+        'cluster/src/consensus/driver/membership-leader.ts',
         'if (core.membership.votersOutgoing.length > 0) return undefined;',
         '',
       ),
@@ -397,7 +397,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         'if (log.has(snapshot) && snapshot.index > log.commitIndex) {',
       ),
       patch(
-        'cluster/src/driver/snapshot-transfer.ts',
+        'cluster/src/consensus/driver/snapshot-transfer.ts',
         'offer.snapshot.index > owner.core.commitIndex && offer.term >= owner.core.term;',
         'offer.term >= owner.core.term;',
       ),

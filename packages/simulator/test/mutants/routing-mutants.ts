@@ -1,6 +1,6 @@
 import { type Mutant, type Patch, patch } from './mutant.ts';
 
-const ROUTING = 'cluster/src/routing';
+const ROUTING = 'cluster/src/consensus/routing';
 
 const withCutLinks = (name: string, what: string, seedsMax: number, change: Patch): Mutant => ({
   name,
@@ -40,7 +40,7 @@ export const ROUTING_MUTANTS: readonly Mutant[] = [
     'after a change of route, a node does not repeat which groups it leads',
     300,
     patch(
-      'cluster/src/groups/consensus/group-router.ts',
+      'cluster/src/consensus/groups/group-router.ts',
       "for (const group of groups.values()) group.transport.introduceTo(peer);\n    peer.notify({ kind: 'listEnd' });",
       '',
     ),

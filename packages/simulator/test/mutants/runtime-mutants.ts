@@ -7,7 +7,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'a node that is still starting delivers entries before it has restored its snapshot',
     patches: [
       patch(
-        'cluster/src/driver/driver.ts',
+        'cluster/src/consensus/driver/driver.ts',
         'if (this.#isWorkScheduled || this.isStopped || !this.#isStarted) return;',
         'if (this.#isWorkScheduled || this.isStopped) return;',
       ),
@@ -19,7 +19,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'a new leader admits early resends without checking its log for duplicates',
     patches: [
       patch(
-        'cluster/src/driver/admission-queue.ts',
+        'cluster/src/consensus/driver/admission-queue.ts',
         'if (seenIndex >= noopIndex || batch.length <= BATCH_ITEM_HEADER_BYTES) return true;',
         'if (seenIndex >= 0 || batch.length <= noopIndex * 0) return true;',
       ),
@@ -31,7 +31,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'the leader forgets which commands it has admitted',
     patches: [
       patch(
-        'cluster/src/forwarding/command-admission.ts',
+        'cluster/src/consensus/forwarding/command-admission.ts',
         'if (sequence <= origin.sequence) return false;',
         '',
       ),
@@ -43,7 +43,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'commands lost with a leader are not resent to the next one',
     patches: [
       patch(
-        'cluster/src/forwarding/pending-commands.ts',
+        'cluster/src/consensus/forwarding/pending-commands.ts',
         `    for (const batch of this.#batches) {
       if (this.isOpen)`,
         `    for (const batch of this.#batches) {
@@ -58,7 +58,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'commands that a snapshot may contain are sent again',
     patches: [
       patch(
-        'cluster/src/forwarding/pending-commands.ts',
+        'cluster/src/consensus/forwarding/pending-commands.ts',
         `for (let batch = this.#batches[0]; batch?.isSent === true; batch = this.#batches[0]) {`,
         `for (let batch = this.#batches[0]; batch?.isSent === true && last.term < 0; batch = this.#batches[0]) {`,
       ),
@@ -70,12 +70,12 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'the leader stamps its wall clock, also when that is behind what is in the log',
     patches: [
       patch(
-        'cluster/src/driver/admission-queue.ts',
+        'cluster/src/consensus/driver/admission-queue.ts',
         'this.#timeMs = Math.max(this.#timeMs, this.#nowMs(this.#timeMs));',
         'this.#timeMs = this.#nowMs(this.#timeMs);',
       ),
       patch(
-        'cluster/src/driver/driver.ts',
+        'cluster/src/consensus/driver/driver.ts',
         '=> this.health.logTimeMs(ms));',
         '=> this.#clock.wallMs() - 0 * ms);',
       ),
@@ -87,12 +87,12 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'a new leader stamps commands before it has seen the times of the terms before',
     patches: [
       patch(
-        'cluster/src/driver/admission-queue.ts',
+        'cluster/src/consensus/driver/admission-queue.ts',
         'if (this.#waiting.length === 0 && this.#isOpen) {',
         'if (this.#waiting.length === 0) {',
       ),
       patch(
-        'cluster/src/driver/admission-queue.ts',
+        'cluster/src/consensus/driver/admission-queue.ts',
         'if (this.#waiting.length === 0 || !this.#isOpen) return;',
         'if (this.#waiting.length === 0 && !this.#isOpen) return;',
       ),
@@ -106,7 +106,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'entries are applied to a state that is being replaced',
     patches: [
       patch(
-        'cluster/src/driver/delivery.ts',
+        'cluster/src/consensus/driver/delivery.ts',
         'return !this.#isPaused && this.#bytes < LIMITS.deliveredBytesMax;',
         'return (!this.#isPaused || this.#bytes >= 0) && this.#bytes < LIMITS.deliveredBytesMax;',
       ),
@@ -118,7 +118,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'a snapshot carries the newest membership of the log, not that of its index',
     patches: [
       patch(
-        'cluster/src/driver/snapshot-taker.ts',
+        'cluster/src/consensus/driver/snapshot-taker.ts',
         'membership: this.#core.membershipAt(index),',
         'membership: this.#core.membership,',
       ),
@@ -131,11 +131,15 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'a leader admits commands that were sent for another term',
     patches: [
       patch(
-        'cluster/src/forwarding/command-admission.ts',
+        'cluster/src/consensus/forwarding/command-admission.ts',
         'return term === this.#term;',
         'return term <= this.#term;',
       ),
-      patch('cluster/src/driver/admission-queue.ts', 'if (term > forwarded.term) return true;', ''),
+      patch(
+        'cluster/src/consensus/driver/admission-queue.ts',
+        'if (term > forwarded.term) return true;',
+        '',
+      ),
     ],
     seedsMax: 100,
     // The leader finds most late copies in its log; it takes bad links to get one past that.
@@ -146,7 +150,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'commands go to the candidate that this node voted for, despite a later leader',
     patches: [
       patch(
-        'cluster/src/forwarding/pending-commands.ts',
+        'cluster/src/consensus/forwarding/pending-commands.ts',
         'if (term === this.#term && this.#leaderId === NO_NODE) this',
         'if (term <= this.#term) this',
       ),
@@ -159,7 +163,7 @@ export const RUNTIME_MUTANTS: readonly Mutant[] = [
     what: 'the response to a read from before a restart is matched to a new read',
     patches: [
       patch(
-        'cluster/src/driver/pending-reads.ts',
+        'cluster/src/consensus/driver/pending-reads.ts',
         'this.#number = incarnation * REQUESTS_PER_INCARNATION;',
         'this.#number = incarnation * REQUESTS_PER_INCARNATION * 0;',
       ),

@@ -1,4 +1,5 @@
-import type { ConsensusDriver, PeerMessage } from '@bellwether/cluster/internal';
+import type { PeerMessage } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import { LIMITS } from '@bellwether/cluster/internal';
 import { initialMembershipOf } from '@bellwether/cluster/testing';
 import type { NodeId } from '@bellwether/raft';

@@ -1,4 +1,5 @@
-import type { ConsensusDriver, PeerMessage } from '@bellwether/cluster/internal';
+import type { PeerMessage } from '@bellwether/cluster/internal';
+import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import type { NodeId, Role, Term } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import type { Chronicle, Tone } from './chronicle.ts';

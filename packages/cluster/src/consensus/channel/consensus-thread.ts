@@ -1,0 +1,36 @@
+/* Entry point of the consensus as a worker thread of the service's process. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { assert } from '../../shared/assert.ts';
+import type { ConsensusOptions } from '../../shared/consensus-options.ts';
+import type { OnEvent } from '../../shared/log-note.ts';
+import { fatalMessage, type ToConsensus } from '../../shared/messages.ts';
+import { openWhenSpace } from '../repair/wait-for-space.ts';
+import { committedMessage } from '../../shared/channel/committed-batch.ts';
+import { openLog } from './open-log.ts';
+import { RunningConsensus } from './running-consensus.ts';
+import { BufferPool } from '../../shared/channel/buffer-pool.ts';
+
+assert(parentPort !== null, 'runs in a worker');
+const port = parentPort;
+
+// No top-level await: the published package runs this module as a script.
+start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
+
+async function start(options: ConsensusOptions): Promise<void> {
+  const buffers = new BufferPool();
+  const onEvent: OnEvent = (text, note) => port.postMessage({ type: 'event', text, note });
+  const log = await openWhenSpace(() => openLog(options), options, onEvent);
+  const consensus = new RunningConsensus(options, log, {
+    post: (message) => port.postMessage(message),
+    deliver: (entries) => {
+      const message = committedMessage(entries, buffers);
+      port.postMessage(message, [message.bytes.buffer as ArrayBuffer]);
+    },
+    close: () => port.close(),
+  });
+  port.on('message', (message: ToConsensus) => {
+    if (message.type === 'applied') buffers.giveBack(message.buffers);
+    consensus.onMessage(message);
+  });
+  await consensus.start();
+}

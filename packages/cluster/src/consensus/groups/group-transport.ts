@@ -1,0 +1,129 @@
+import type { InstallSnapshot, NodeId, Term } from '@bellwether/raft';
+import type { GroupId } from '@bellwether/storage';
+import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
+import type {
+  LinkStatus,
+  PeerAddress,
+  SnapshotSource,
+  Transport,
+} from '../../shared/transport/transport.ts';
+import { writeMessage } from '../../shared/wire/message-codec.ts';
+import type { PeerMessage, SnapshotOffer } from '../../shared/wire/peer-message.ts';
+import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
+import type { PeerNode } from './peer-node.ts';
+import type { SharedParts } from './shared-parts.ts';
+
+/**
+ * One group's view of the node's connections. A peer counts as connected while the group is open at
+ * both ends. Keeps every peer informed of the term that this node leads.
+ */
+export class GroupTransport implements Transport {
+  readonly #group: GroupId;
+  readonly #node: SharedParts;
+  readonly #ledTerm: () => Term;
+  #announcedTerm: Term | undefined;
+  #isClosed = false;
+
+  /** @param ledTerm the term that this node leads, or 0 */
+  constructor(group: GroupId, node: SharedParts, ledTerm: () => Term) {
+    this.#group = group;
+    this.#node = node;
+    this.#ledTerm = ledTerm;
+  }
+
+  /** The claim that was last announced to the peers. */
+  get claimsToLead(): boolean {
+    return (this.#announcedTerm ?? 0) > 0;
+  }
+
+  /** Returns undefined unless the group is open on that peer. */
+  peerOf(id: NodeId): PeerNode | undefined {
+    const peer = this.#node.peers.get(id);
+    return peer?.groups.has(this.#group) === true ? peer : undefined;
+  }
+
+  /** The peer that claims to lead the latest term, if that is at least `term`. */
+  claimantOf(term: Term): PeerNode | undefined {
+    let claimant: PeerNode | undefined;
+    let latest = Math.max(term, 1);
+    for (const peer of this.#node.peers.values()) {
+      const ledTerm = peer.groups.get(this.#group) ?? 0;
+      if (ledTerm < latest) continue;
+      claimant = peer;
+      latest = ledTerm;
+    }
+    return claimant;
+  }
+
+  introduceTo(peer: PeerNode): void {
+    if (this.#isClosed) return;
+    peer.notify({ kind: 'open', group: this.#group, ledTerm: this.#announcedTerm ?? 0 });
+  }
+
+  /** Requests a heartbeat from every peer that claims to lead. The response deposes a stale one. */
+  callLeaders(): void {
+    for (const peer of this.#node.peers.values()) {
+      const leads = (peer.groups.get(this.#group) ?? 0) > 0;
+      if (leads && peer.fault !== 'silence') peer.notify({ kind: 'call', group: this.#group });
+    }
+  }
+
+  setPeers(peers: readonly PeerAddress[]): void {
+    this.#node.transport.setPeersOf(this.#group, peers);
+  }
+
+  send(message: PeerMessage): void {
+    if (this.#isClosed) return;
+    this.flush();
+    if (message.type === 'AppendEntries' && this.#isBacklogged(message.to)) return;
+    this.peerOf(message.to)?.outgoing.add(this.#group, writeMessage, message);
+  }
+
+  /** Only announces leadership changes. Messages are sent at the end of the node's turn. */
+  flush(): void {
+    const ledTerm = this.#ledTerm();
+    if (ledTerm === this.#announcedTerm) return;
+    this.#announcedTerm = ledTerm;
+    for (const peer of this.#node.peers.values()) this.introduceTo(peer);
+  }
+
+  streamSnapshot(
+    offer: InstallSnapshot,
+    source: SnapshotSource,
+    onDone: (outcome: SnapshotOutcome) => void,
+  ): void {
+    const { transport } = this.#node;
+    if (transport.streams >= GROUP_LIMITS.snapshotStreamsMax || !this.isConnected(offer.to)) {
+      source.close();
+      return this.#node.soon(() => onDone('failed'));
+    }
+    const ofGroup: SnapshotOffer = { ...offer, group: this.#group };
+    transport.streams += 1;
+    transport.streamSnapshot(ofGroup, source, (outcome) => {
+      transport.streams -= 1;
+      onDone(outcome);
+    });
+  }
+
+  /** A silent peer counts as disconnected: a quiescent group cannot detect its loss otherwise. */
+  isConnected(id: NodeId): boolean {
+    const peer = this.peerOf(id);
+    return peer !== undefined && peer.fault !== 'silence';
+  }
+
+  linkTo(id: NodeId): LinkStatus | undefined {
+    return this.#node.transport.linkTo(id);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.setPeers([]);
+    for (const peer of this.#node.peers.values())
+      peer.notify({ kind: 'closed', group: this.#group });
+  }
+
+  #isBacklogged(peer: NodeId): boolean {
+    return this.#node.transport.queuedBytes(peer) > GROUP_LIMITS.backlogBytesMax;
+  }
+}

@@ -1,0 +1,45 @@
+import type { NodeId } from '@bellwether/raft';
+import { LIMITS } from '../../shared/limits.ts';
+import type { OnEvent } from '../../shared/log-note.ts';
+import { describeClaim, type Claim } from './claims.ts';
+import type { ForeignPeer } from '../../shared/history/history-status.ts';
+
+/** The nodes that were recently refused because they hold a different history. */
+export class ForeignPeers {
+  readonly #refused = new Map<NodeId, { readonly peer: ForeignPeer; readonly atMs: number }>();
+  readonly #nowMs: () => number;
+  readonly #onEvent: OnEvent;
+
+  constructor(nowMs: () => number, onEvent: OnEvent) {
+    this.#nowMs = nowMs;
+    this.#onEvent = onEvent;
+  }
+
+  /** @param theirs undefined for a node of an older release */
+  add(nodeId: NodeId, own: Claim, theirs: Claim | undefined): void {
+    this.#expire();
+    const description = describeClaim(theirs);
+    const before = this.#refused.get(nodeId)?.peer;
+    if (before === undefined && this.#refused.size >= LIMITS.unidentifiedConnectionsMax) return;
+    const id = theirs?.state === 'named' ? theirs.identity?.id : undefined;
+    this.#refused.set(nodeId, { peer: { nodeId, id, description }, atMs: this.#nowMs() });
+    if (before?.description === description) return;
+    const text = `node ${nodeId} has ${description}, and this node has ${describeClaim(own)}: they refuse each other`;
+    this.#onEvent(text, { event: 'historyConflict', peer: nodeId });
+  }
+
+  delete(nodeId: NodeId): void {
+    this.#refused.delete(nodeId);
+  }
+
+  among(peers: readonly NodeId[]): ForeignPeer[] {
+    this.#expire();
+    return peers.flatMap((id) => this.#refused.get(id)?.peer ?? []);
+  }
+
+  /** Entries can expire, because a refused node that is still running keeps retrying. */
+  #expire(): void {
+    const oldestMs = this.#nowMs() - LIMITS.foreignPeerMs;
+    for (const [id, { atMs }] of this.#refused) if (atMs < oldestMs) this.#refused.delete(id);
+  }
+}

@@ -1,0 +1,135 @@
+import type { Membership, NodeId, Term } from '@bellwether/raft';
+import type { LocalNode } from '../driver/local-node.ts';
+import type { ServicePort } from '../driver/service-port.ts';
+import { allVoters, shareOf } from '../../shared/membership/members.ts';
+import type { LeaseQuery, LeaseRenewal, LeaseReport } from '../../shared/wire/peer-message.ts';
+import { LEASE_LIMITS, votersText } from '../../shared/leases/lease-rules.ts';
+
+/** The leader's question to the voters, and those who have confirmed the silence. */
+interface Query {
+  readonly sentMs: number;
+  readonly term: Term;
+  readonly membership: Membership;
+  readonly witnesses: Set<NodeId>;
+}
+
+/** The latest renewal of one lease. */
+interface Grant {
+  readonly holder: NodeId;
+  readonly renewedMs: number;
+  /** The silence after which the holder has stopped relying on it. */
+  readonly waitMs: number;
+  /** True if the holder's connection has closed since, as it does after a crash. */
+  isSuspected: boolean;
+  unanswered: LeaseRenewal | undefined;
+  query?: Query | undefined;
+  /** The term in which this node has reported its expiry. */
+  expiredIn: Term | undefined;
+}
+
+/**
+ * A voter's side of the members' leases. A closed connection only makes the leader ask. A lease
+ * expires when a majority of the voters has granted no renewal for its whole duration.
+ */
+export class LeaseGrants {
+  readonly #owner: LocalNode;
+  readonly #service: Pick<ServicePort, 'post'>;
+  readonly #nowMs: () => number;
+  /** An earlier run of this node may have granted any lease until then. */
+  readonly #startedMs: number;
+  readonly #grants = new Map<number, Grant>();
+  #membership: Membership | undefined;
+  /** The latest membership that was seen committed, and since when. */
+  #settled: { readonly membership: Membership; readonly sinceMs: number } | undefined;
+
+  constructor(owner: LocalNode, service: Pick<ServicePort, 'post'>, nowMs: () => number) {
+    this.#owner = owner;
+    this.#service = service;
+    this.#nowMs = nowMs;
+    this.#startedMs = nowMs();
+  }
+
+  onRenewal(renewal: LeaseRenewal): void {
+    const { from: holder, key, durationMs } = renewal;
+    const expiredIn = this.#grants.get(key)?.expiredIn;
+    const [renewedMs, waitMs] = [this.#nowMs(), durationMs * LEASE_LIMITS.driftFactor];
+    const grant = { holder, renewedMs, waitMs, isSuspected: false, expiredIn, unanswered: renewal };
+    this.#grants.set(key, grant);
+    this.#answer(grant);
+  }
+
+  /** A renewal may arrive before the entry with its membership. */
+  checkMembership(): void {
+    const { membership } = this.#owner.core;
+    if (membership === this.#membership) return;
+    this.#membership = membership;
+    for (const grant of this.#grants.values()) this.#answer(grant);
+  }
+
+  onQuery({ from: to, key, sentMs }: LeaseQuery): void {
+    const { id: from, core, transport } = this.#owner;
+    const silentMs = this.#nowMs() - (this.#grants.get(key)?.renewedMs ?? this.#startedMs);
+    transport.send({ type: 'LeaseReport', from, to, key, sentMs, term: core.term, silentMs });
+  }
+
+  onReport({ from, key, sentMs, term, silentMs }: LeaseReport): void {
+    const grant = this.#grants.get(key);
+    if (grant?.query?.sentMs !== sentMs || term !== grant.query.term) return;
+    // Only the silence before the question counts, so that all witnesses speak of the same time.
+    if (silentMs - (this.#nowMs() - sentMs) < grant.waitMs) return void (grant.query = undefined);
+    grant.query.witnesses.add(from);
+    this.#decide(key, grant, grant.query);
+  }
+
+  onDisconnected(peer: NodeId): void {
+    for (const grant of this.#grants.values()) {
+      const isRecent = this.#nowMs() - grant.renewedMs < LEASE_LIMITS.closedWithinMs;
+      grant.isSuspected ||= grant.holder === peer && isRecent;
+    }
+  }
+
+  tick(): void {
+    if (this.#grants.size === 0) return;
+    const { role, term, membership, membershipIndex, commitIndex } = this.#owner.core;
+    const nowMs = this.#nowMs();
+    if (this.#settled?.membership !== membership) {
+      this.#settled = membershipIndex <= commitIndex ? { membership, sinceMs: nowMs } : undefined;
+    }
+    // The holder may have renewed with the voters of an earlier membership.
+    const settledMs = this.#settled?.sinceMs ?? nowMs;
+    for (const [key, grant] of this.#grants) {
+      if (nowMs - grant.renewedMs > 2 * LEASE_LIMITS.durationMsMax) this.#grants.delete(key);
+      if (role !== 'leader' || !grant.isSuspected || grant.expiredIn === term) continue;
+      const isSilent = nowMs - Math.max(grant.renewedMs, settledMs) >= grant.waitMs;
+      const isAsking = nowMs - (grant.query?.sentMs ?? -Infinity) < grant.waitMs;
+      if (isSilent && !isAsking) this.#ask(key, grant, nowMs);
+    }
+  }
+
+  #answer(grant: Grant): void {
+    const { id: from, core, transport } = this.#owner;
+    const { term, role, membership } = core;
+    if (grant.expiredIn === term || grant.unanswered?.voters !== votersText(membership)) return;
+    const { from: to, key, sentMs } = grant.unanswered;
+    const isLeader = role === 'leader';
+    grant.unanswered = undefined;
+    transport.send({ type: 'LeaseGrant', from, to, key, sentMs, term, isLeader });
+  }
+
+  #ask(key: number, grant: Grant, sentMs: number): void {
+    const { id: from, core, transport } = this.#owner;
+    const { term, membership } = core;
+    grant.query = { sentMs, term, membership, witnesses: new Set([from]) };
+    for (const to of allVoters(membership)) {
+      if (to === from || to === grant.holder) continue;
+      transport.send({ type: 'LeaseQuery', from, to, key, sentMs });
+    }
+    this.#decide(key, grant, grant.query);
+  }
+
+  #decide(key: number, grant: Grant, { term, witnesses, membership }: Query): void {
+    if (grant.expiredIn === term || shareOf(witnesses, membership) <= 0.5) return;
+    grant.expiredIn = term;
+    this.#service.post({ type: 'leaseExpired', key, term });
+  }
+}

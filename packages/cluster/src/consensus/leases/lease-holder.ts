@@ -1,0 +1,145 @@
+import type { Membership, NodeId, Term } from '@bellwether/raft';
+import type { LocalNode } from '../driver/local-node.ts';
+import type { ServicePort } from '../driver/service-port.ts';
+import { SharedHold } from '../../shared/leader-hold.ts';
+import type { LeaseRequest } from '../../shared/messages.ts';
+import { allVoters, shareOf } from '../../shared/membership/members.ts';
+import type { LeaseGrant, VitalsMessage } from '../../shared/wire/peer-message.ts';
+import { LEASE_LIMITS, votersText } from '../../shared/leases/lease-rules.ts';
+
+/** The deadline of a lease that the other voters are too few to end. */
+const NEVER_MS = 2 ** 42;
+
+/** One renewal, and its answers so far. */
+interface Round {
+  readonly sentMs: number;
+  readonly term: Term;
+  readonly membership: Membership;
+  readonly granters: Set<NodeId>;
+  /** The granters that were in `term`. */
+  readonly inTerm: Set<NodeId>;
+  hasLeader: boolean;
+}
+
+/**
+ * Renews this member's lease with the voters, on the consensus thread, so a busy program keeps it.
+ * Half of the voters suffice, because the others are then too few to let it expire. No leader is
+ * needed, except to begin a new period after a gap.
+ */
+export class LeaseHolder {
+  readonly #owner: LocalNode;
+  readonly #service: Pick<ServicePort, 'post'>;
+  readonly #nowMs: () => number;
+  /** When each peer of a release without leases was last heard. It never reports an expiry. */
+  readonly #olderPeers = new Map<NodeId, number>();
+  #lease: (LeaseRequest & { readonly hold: SharedHold }) | undefined;
+  #membership: Membership | undefined;
+  #rounds: readonly Round[] = [];
+  #deadlineMs = 0;
+  #periods = 0;
+
+  constructor(owner: LocalNode, service: Pick<ServicePort, 'post'>, nowMs: () => number) {
+    this.#owner = owner;
+    this.#service = service;
+    this.#nowMs = nowMs;
+  }
+
+  /** Ends the current lease, and begins to renew the requested one. */
+  onRequest(request: LeaseRequest | undefined): void {
+    this.#lease?.hold.end('disconnected');
+    this.#lease = request && { ...request, hold: new SharedHold(request.memory, this.#nowMs) };
+    this.#deadlineMs = 0;
+    this.#rounds = [];
+    this.#membership = undefined;
+    this.checkMembership();
+  }
+
+  /** Renews at once with new voters, and limits a lease that needed no renewals. */
+  checkMembership(): void {
+    const { membership } = this.#owner.core;
+    if (this.#lease === undefined || membership === this.#membership) return;
+    const before = this.#membership;
+    this.#membership = membership;
+    if (before !== undefined && votersText(before) === votersText(membership)) return;
+    this.#deadlineMs = Math.min(this.#deadlineMs, this.#nowMs() + this.#lease.durationMs);
+    this.#lease.hold.extend(this.#deadlineMs);
+    this.#renew(this.#lease);
+  }
+
+  tick(): void {
+    if (this.#lease === undefined || this.#deadlineMs === NEVER_MS) return;
+    const sinceMs = this.#nowMs() - (this.#rounds.at(-1)?.sentMs ?? -Infinity);
+    // A tick may come slightly early.
+    if (sinceMs >= 0.9 * LEASE_LIMITS.renewMs) this.#renew(this.#lease);
+  }
+
+  onGrant({ from, key, sentMs, term, isLeader }: LeaseGrant): void {
+    const round = this.#rounds.find((it) => it.sentMs === sentMs);
+    if (round === undefined || key !== this.#lease?.key) return;
+    round.granters.add(from);
+    if (term === round.term) round.inTerm.add(from);
+    round.hasLeader ||= isLeader && term === round.term;
+    this.#count(round);
+  }
+
+  onVitals({ from, grantsLeases }: VitalsMessage): void {
+    if (grantsLeases === true) this.#olderPeers.delete(from);
+    else this.#olderPeers.set(from, this.#nowMs());
+  }
+
+  onDisconnected(peer: NodeId): void {
+    this.#olderPeers.delete(peer);
+  }
+
+  #renew({ key, durationMs }: LeaseRequest): void {
+    const { id: from, core, transport } = this.#owner;
+    const membership = this.#membership!;
+    // It identifies the round.
+    const sentMs = Math.max(this.#nowMs(), (this.#rounds.at(-1)?.sentMs ?? 0) + 0.001);
+    const voters = votersText(membership);
+    const granters = new Set([from]);
+    for (const to of allVoters(membership).filter((id) => id !== from)) {
+      const heardMs = this.#olderPeers.get(to) ?? -Infinity;
+      if (sentMs - heardMs < LEASE_LIMITS.olderVoterMs) granters.add(to);
+      else transport.send({ type: 'LeaseRenewal', from, to, key, sentMs, durationMs, voters });
+    }
+    const hasLeader = granters.has(core.leaderId);
+    const round = {
+      sentMs,
+      term: core.term,
+      membership,
+      granters,
+      inTerm: new Set(granters),
+      hasLeader,
+    };
+    this.#rounds = [...this.#rounds.filter((it) => it.sentMs > sentMs - durationMs), round];
+    this.#count(round);
+  }
+
+  #count(round: Round): void {
+    const { hold } = this.#lease!;
+    const [deadlineMs, nowMs] = [this.#deadlineOf(round), this.#nowMs()];
+    if (
+      !areEnough(round.granters, round.membership) ||
+      deadlineMs <= Math.max(nowMs, this.#deadlineMs)
+    )
+      return;
+    if (nowMs >= this.#deadlineMs || !hold.extend(deadlineMs)) {
+      // Only the current leader knows that it has not reported an expiry during the gap.
+      if (!round.hasLeader || !areEnough(round.inTerm, round.membership)) return;
+      hold.begin((this.#periods += 1), deadlineMs);
+      this.#service.post({ type: 'leaseBegan' });
+    }
+    this.#deadlineMs = deadlineMs;
+  }
+
+  #deadlineOf({ sentMs }: Round): number {
+    const { id, core } = this.#owner;
+    if (areEnough(new Set([id]), this.#membership!)) return NEVER_MS;
+    const limitMs = this.#olderPeers.has(core.leaderId) ? LEASE_LIMITS.olderLeaderMsMax : Infinity;
+    return sentMs + Math.min(this.#lease!.durationMs, limitMs);
+  }
+}
+
+const areEnough = (granters: ReadonlySet<NodeId>, membership: Membership): boolean =>
+  shareOf(granters, membership) >= 0.5;

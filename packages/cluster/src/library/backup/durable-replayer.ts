@@ -1,0 +1,120 @@
+import { existsSync } from 'node:fs';
+import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LogIndex } from '@bellwether/raft';
+import { PRIVATE_DIRECTORY } from '@bellwether/storage';
+import { decodePreamble } from '../../shared/snapshot-preamble.ts';
+import { DurableState } from '../durable/durable-state.ts';
+import { isStateDamaged } from '../durable/local-failure.ts';
+import { StateDirectory } from '../../service/state-directory.ts';
+import { Machine } from '../embedding/machine.ts';
+import type { Replica } from '../embedding/replica.ts';
+import { versionOfSnapshot } from '../embedding/snapshot-frames.ts';
+import { ClusterError, isClusterError } from '../../shared/errors.ts';
+import type { DurableStateMachine } from '../../shared/state-machine.ts';
+import { entriesOf, type Chain } from '../../service/backup/best-log.ts';
+import { committedEntryOf, offlineReplica, replayFailure } from './embedded-state.ts';
+import { groupLabel, type Part } from '../../service/backup/image.ts';
+import { ARCHIVE_LIMITS } from '../../service/backup/limits.ts';
+
+/** What survives of a durable state machine. */
+export interface DurableRemains {
+  readonly chain: Chain | undefined;
+  /** The states in the stopped nodes' directories, the preferred one first. */
+  readonly states: readonly StateDirectory[];
+}
+
+/**
+ * Rebuilds a durable state in a temporary directory, because the stopped nodes' files are only read:
+ * from a snapshot or a copy of a node's state, and then the rest of the log.
+ */
+export class DurableReplayer {
+  readonly #group: string | null;
+  readonly #stateMachine: DurableStateMachine<unknown, unknown, unknown>;
+  readonly #temporaryDirectory: string;
+  readonly #machine: Machine<unknown, unknown, unknown, unknown>;
+  readonly #replica: Replica<unknown, unknown, unknown, unknown>;
+
+  constructor(
+    group: string | null,
+    stateMachine: DurableStateMachine<unknown, unknown, unknown>,
+    temporaryDirectory: string,
+    skipEntries?: readonly string[],
+  ) {
+    this.#group = group;
+    this.#stateMachine = stateMachine;
+    this.#temporaryDirectory = temporaryDirectory;
+    this.#machine = new Machine(stateMachine);
+    this.#replica = offlineReplica(group, this.#machine, skipEntries);
+  }
+
+  /** Yields the state once. Its files are removed when the iteration continues or ends. */
+  async *replay(remains: DurableRemains): AsyncGenerator<Pick<Part, 'index' | 'chunks'>> {
+    await mkdir(this.#temporaryDirectory, { ...PRIVATE_DIRECTORY, recursive: true });
+    // With the dot, a recovery's target still counts as empty.
+    const scratch = await mkdtemp(join(this.#temporaryDirectory, '.bellwether-recovery-'));
+    const directory = new StateDirectory(scratch, undefined);
+    const state = new DurableState(this.#stateMachine, this.#machine, directory);
+    try {
+      await this.#openBase(state, remains);
+      if (remains.chain !== undefined) await this.#applyRest(state, remains.chain);
+      yield { index: state.index, chunks: state.snapshot() };
+    } catch (cause) {
+      const isExplained = isClusterError(cause) || (cause as { syscall?: string }).syscall;
+      throw isExplained ? cause : replayFailure(this.#group, cause, undefined);
+    } finally {
+      await state.close().catch(() => undefined);
+      await rm(scratch, { recursive: true, force: true });
+    }
+  }
+
+  async #openBase(state: DurableState, { chain, states }: DurableRemains): Promise<void> {
+    if (chain?.snapshot === undefined) return state.open();
+    const { index } = chain.snapshot;
+    const chunks = chain.snapshot.chunks();
+    const { isCheckpoint } = decodePreamble(chunks.next().value as Uint8Array | undefined);
+    if (isCheckpoint) {
+      for (const header of chunks) this.#machine.require(versionOfSnapshot(header));
+      return this.#openCopy(state, states, index);
+    }
+    await state.beginRestore();
+    for (const chunk of chunks) await state.restorePiece(chunk);
+    await state.endRestore(index);
+  }
+
+  async #openCopy(state: DurableState, sources: readonly StateDirectory[], indexMin: LogIndex) {
+    const problems: string[] = [];
+    for (const { path, isIncomplete } of sources) {
+      if (isIncomplete || !existsSync(path)) continue;
+      await state.close();
+      await rm(state.directory.path, { recursive: true, force: true });
+      await cp(path, state.directory.path, { recursive: true });
+      try {
+        await state.open();
+        if (state.index >= indexMin) return;
+        problems.push(`${path} ends at index ${state.index}`);
+      } catch (error) {
+        if (!isStateDamaged(error)) throw error;
+        problems.push(`${path} is damaged: ${error.message}`);
+      }
+    }
+    const message =
+      `the log of ${groupLabel(this.#group)} needs a state at index ${indexMin} or later, but ` +
+      `${problems.join('; ') || 'no directory has one'}. Add more directories, or restore a backup`;
+    throw new ClusterError('RECOVERY_REFUSED', message);
+  }
+
+  async #applyRest(state: DurableState, chain: Chain): Promise<void> {
+    for (const stored of entriesOf(chain)) {
+      const entry = committedEntryOf(stored);
+      if (entry.index <= state.index) {
+        this.#replica.skip(entry);
+        continue;
+      }
+      if (entry.kind === 'command') this.#replica.apply(entry);
+      const isFull = entry.index - state.index >= ARCHIVE_LIMITS.replayedPerCommit;
+      const isLast = entry.index === chain.end.index;
+      if (isFull || isLast || state.needsCommit) await state.commit(entry.index);
+    }
+  }
+}

@@ -1,0 +1,35 @@
+/** Backup and recovery, for the server and the library. */
+export {
+  ARCHIVE_MAGIC,
+  decodeArchive,
+  encodeArchive,
+  failureFrame,
+} from '../../service/backup/archive.ts';
+export {
+  isPacked,
+  pathFor,
+  readManifest,
+  saveArchive,
+  summaryOf,
+} from '../../service/backup/archive-file.ts';
+export type * from './backup-options.ts';
+export { isEmbeddedCommand, isEmbeddedSnapshot } from './embedded-state.ts';
+export * from '../../service/backup/image.ts';
+export * from '../../service/backup/initial-directory.ts';
+export { ARCHIVE_LIMITS } from '../../service/backup/limits.ts';
+export * from '../../service/backup/new-cluster.ts';
+export * from '../../service/backup/online-parts.ts';
+export { historyTag, tagOf } from '../../service/backup/other-history.ts';
+export {
+  unfinishedPath,
+  writeNewFile,
+  writeOutput,
+  type Written,
+} from '../../service/backup/output.ts';
+export { PeerStreamError, PeerStreams } from '../../service/backup/peer-streams.ts';
+export { writeRecovered } from './recovery.ts';
+export { checkIsNotInnerFolder, checkIsNotJournal } from '../../service/backup/stopped-node.ts';
+export { Survivors } from './survivors.ts';
+export { areOfOneHistory } from '../../service/backup/one-history.ts';
+export { hasRoomLike, isWritable } from '../../service/backup/temporary-directory.ts';
+export { outdatedDirectories } from '../../service/backup/outdated-directories.ts';

@@ -1,0 +1,468 @@
+import { EventEmitter } from 'node:events';
+import { NO_OPTIONS, realTime, sleep, type Given, type KeyMaterial } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
+import type { BackupInfo, HostBackupOptions } from './backup/backup-options.ts';
+import { HostBackups } from './backup/running-node.ts';
+import { Cluster } from './cluster.ts';
+import type { ConsensusMember } from '../shared/consensus-options.ts';
+import { eraseGroupStates } from '../service/state-directory.ts';
+import type { MakeConsensus } from '../service/channel/consensus-client.ts';
+import { checkCall, withTimeout, type CallOptions } from '../service/call-timeout.ts';
+import type { ReportedMembers } from './embedding/server-names.ts';
+import { ClusterError, isClusterError } from '../shared/errors.ts';
+import type { DiscoveredNode } from '../service/formation/discovered-node.ts';
+import {
+  checkFixedStart,
+  checkManualMembers,
+  managedNodeOf,
+  startDiscovered,
+  usesDiscovery,
+  type WithDiscovery,
+} from './library-start.ts';
+import { LIMITS } from '../shared/limits.ts';
+import {
+  type GroupRefusal,
+  nodesUp,
+  pinnedGroups,
+  refusalOfMembers,
+  refusalOfMove,
+} from '../shared/membership/group-quorums.ts';
+import { participants, type Member } from '../shared/membership/members.ts';
+import { checkOptions } from './options-check.ts';
+import type { ClusterOptions } from './options.ts';
+import { missingCopyOf } from '../shared/repair/missing-copy.ts';
+import type { NodeStatus } from '../shared/service.ts';
+import type { AnyStateMachine } from '../shared/state-machine.ts';
+import {
+  GROUP_OPTIONS,
+  type GroupInfo,
+  type GroupOptions,
+  HOST_OPTIONS,
+  type HostEvents,
+  type HostOptions,
+} from './host-options.ts';
+import { startCatalogue, type CatalogueCluster } from './catalogue-cluster.ts';
+import { Catalogue, livesOn, moveCommand, type GroupRecord } from '../service/groups/catalogue.ts';
+import { GroupKeeper } from '../service/groups/group-keeper.ts';
+import { checkGroupName, checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
+
+type AnyMachine = AnyStateMachine<unknown, unknown, unknown>;
+type AnyGroup = Cluster<unknown, unknown, unknown>;
+type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
+
+/**
+ * A node that hosts many groups. Each group is a `Cluster` with its own leader, log and state
+ * machine. The groups share one consensus thread, one connection per peer and one flush. Creating,
+ * opening, moving or removing a group requires a majority of the hosts.
+ */
+export class ClusterHost extends EventEmitter<HostEvents> {
+  readonly #options: HostOptions;
+  readonly #node: NodeSettings;
+  readonly #cluster: CatalogueCluster['cluster'];
+  readonly #catalogue: Catalogue;
+  readonly #keeper: GroupKeeper<AnyGroup>;
+  readonly #open = new Map<string, AnyGroup>();
+  readonly #machines = new WeakMap<AnyGroup, AnyMachine>();
+  readonly #backups: HostBackups;
+  #discovered: DiscoveredNode | undefined;
+  #stopped: Promise<void> | undefined;
+
+  private constructor(options: HostOptions, node: NodeSettings, parts: CatalogueCluster) {
+    super();
+    this.#options = options;
+    this.#node = node;
+    this.#cluster = parts.cluster;
+    this.#catalogue = parts.catalogue;
+    this.#keeper = new GroupKeeper({
+      ...parts,
+      membersOf: membersOfGroup,
+      propose: (command) => void this.#cluster.propose(command).catch(ignore),
+      onChange: (before, after) => this.#onChange(before, after),
+      // After a failure, the next start or removal tries again.
+      onErase: (kept, newest) => void eraseGroupStates(node.dataDir, kept, newest).catch(ignore),
+    });
+    this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
+    this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
+    this.#cluster.readBarrier().then(() => this.#keeper.begin(), ignore);
+  }
+
+  /**
+   * Starts this node: opens its data, and connects to the peers. With `discovery`, it waits until
+   * this node is a member, and has no `missingCopy`.
+   *
+   * @throws ClusterError as `Cluster.start`
+   */
+  static async start(given: HostOptions | WithDiscovery<HostOptions>): Promise<ClusterHost> {
+    const defaultName = 'bellwether-host';
+    if (!usesDiscovery<HostOptions>(given)) {
+      const node = checkedNodeSettings(given);
+      checkFixedStart(node, defaultName);
+      return new ClusterHost(given, node, await startCatalogue(node));
+    }
+    return startDiscovered<HostOptions, ClusterHost>(given, {
+      defaultName,
+      check: checkedNodeSettings,
+      start: async (options, discovered) => {
+        const node = checkedNodeSettings(options);
+        const parts = await startCatalogue(node);
+        const host = new ClusterHost(options, node, parts);
+        host.#discovered = discovered;
+        return [
+          host,
+          managedNodeOf(parts.defaultGroup, {
+            votesElsewhere: () => host.#votesInGroup(),
+            missingCopy: () => host.missingCopy,
+          }),
+        ];
+      },
+    });
+  }
+
+  /** The id of this node. */
+  get id(): NodeId {
+    return this.#cluster.id;
+  }
+
+  /** The status of this node and its connections. */
+  get status(): NodeStatus {
+    return this.#cluster.status;
+  }
+
+  /**
+   * Why this node is not ready to stand in for another: it is still copying the list of groups, or a
+   * group that is opened here. Undefined otherwise. A group that is down does not count.
+   */
+  get missingCopy(): string | undefined {
+    return missingCopyOf(this.status) ?? this.#keeper.missingCopy;
+  }
+
+  /** The hosts; undefined until this node has joined. */
+  get members(): ReportedMembers | undefined {
+    return this.#cluster.members;
+  }
+
+  /** All groups of the cluster that this node knows of. */
+  get groups(): readonly GroupInfo[] {
+    return [...this.#catalogue.groups.values()].map((group) => this.#infoOf(group));
+  }
+
+  /**
+   * Opens this node's replica of a group, creating the group if it does not exist. The group elects
+   * a leader once a majority of its nodes has opened it.
+   *
+   * @param stateMachine a new instance; omit it if the host has `stateMachineFor`
+   * @param options `nodes` applies only if the group is created
+   * @throws ClusterError NO_GROUP if the group is placed on other nodes; as `createGroup` and
+   *   `Cluster.start`
+   */
+  async group<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
+    name: string,
+    stateMachine?: AnyStateMachine<Command, Result, Query, Answer>,
+    options: GroupOptions = NO_OPTIONS,
+  ): Promise<Cluster<Command, Result, Query, Answer>> {
+    const { stateMachineFor } = this.#options;
+    if ((stateMachine === undefined) === (stateMachineFor === undefined)) {
+      const message =
+        'pass either a state machine to group() or stateMachineFor to the host, not both';
+      throw new ClusterError('BAD_OPTIONS', message);
+    }
+    if (stateMachine !== undefined) checkOptions({ ...this.#node, stateMachine });
+    const replica = await this.#change(name, options, async (signal) => {
+      if (this.find(name) === undefined) {
+        // A replica that has failed may still be closing.
+        await this.#open.get(name)?.stop();
+        await this.#create(name, options, signal);
+      }
+      return this.#replicaOf(name, stateMachine);
+    });
+    if (stateMachine !== undefined && this.#machines.get(replica) !== stateMachine) {
+      const message = `group ${name} is open here with another state machine: use find()`;
+      throw new ClusterError('BAD_OPTIONS', message);
+    }
+    return replica as Cluster<Command, Result, Query, Answer>;
+  }
+
+  /** Returns this node's replica of a group if it is open here. Contacts no other node. */
+  find<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
+    name: string,
+  ): Cluster<Command, Result, Query, Answer> | undefined {
+    const replica = this.#open.get(name) as Cluster<Command, Result, Query, Answer> | undefined;
+    return replica?.failure === undefined ? replica : undefined;
+  }
+
+  /**
+   * Creates a group, which need not be placed on this node. An existing group is left unchanged.
+   *
+   * @throws ClusterError BAD_OPTIONS, MEMBERS_REFUSED, COMMAND_REJECTED for too many groups.
+   *   Indeterminate: ABORTED, TIMED_OUT, or the error that stopped this node
+   */
+  createGroup(name: string, options: GroupOptions = NO_OPTIONS): Promise<GroupInfo> {
+    return this.#change(name, options, async (signal) => {
+      await this.#create(name, options, signal);
+      return this.#infoOf(this.#recordOf(name));
+    });
+  }
+
+  /**
+   * Moves a group to other nodes. It keeps serving: new replicas catch up before old ones leave.
+   *
+   * @returns a promise that resolves when the move is complete
+   * @throws ClusterError NO_GROUP; MEMBERS_REFUSED if the group has no quorum, or would have none;
+   *   as `createGroup`
+   */
+  moveGroup(name: string, options: GroupOptions): Promise<GroupInfo> {
+    return this.#change(name, options, async (signal) => {
+      const members = await this.#currentMembers(signal);
+      const { nodes } = options;
+      checkGroupNodes(nodes, members);
+      const group = { ...this.#recordOf(name), up: nodesUp(this.status) };
+      throwIfRefused(refusalOfMove(group, members, nodes));
+      await this.#cluster.propose(moveCommand(name, nodes, members), { signal });
+      await this.#until(() => this.#recordOf(name).leaving === undefined, signal);
+      await this.#keeper.catchUp();
+      return this.#infoOf(this.#recordOf(name));
+    });
+  }
+
+  /**
+   * Removes a group and its data on all nodes. A node that is down erases it when it returns.
+   *
+   * @returns true if the group existed
+   * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT, or the error that stopped
+   *   this node
+   */
+  removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
+    return this.#change(name, options, async (signal) => {
+      const removed = await this.#cluster.propose({ type: 'remove', name }, { signal });
+      await this.#keeper.catchUp();
+      return removed !== undefined;
+    });
+  }
+
+  /**
+   * Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. A demotion
+   * is refused if it would cost a group its quorum or its last voter.
+   */
+  addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
+    const add: Steps<ReportedMembers> = async (signal) => {
+      checkManualMembers(this.#discovered, 'addNode');
+      if (node?.role === 'learner') {
+        await this.#checkGroups(signal, (members) =>
+          members.map((it) => (it.id === node.id ? { ...it, role: 'learner' } : it)),
+        );
+      }
+      return this.#cluster.addNode(node, { signal });
+    };
+    return this.#inSteps('the membership change', options, add);
+  }
+
+  /**
+   * Like `Cluster.removeNode`, but also waits until the groups that are open here have removed the
+   * node. Call it on another node than the one that leaves, and stop that one afterwards.
+   *
+   * @throws ClusterError MEMBERS_REFUSED also if a group cannot do without the node
+   */
+  removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
+    const isIn = ({ status, failure }: AnyGroup): boolean =>
+      failure === undefined && participants(status.raft.membership).has(id);
+    return this.#inSteps(`the removal of node ${id}`, options, async (signal) => {
+      checkManualMembers(this.#discovered, 'removeNode');
+      await this.#checkGroups(signal, (members) => members.filter((it) => it.id !== id));
+      const members = await this.#cluster.removeNode(id, { signal });
+      await this.#until(() => id === this.id || ![...this.#open.values()].some(isIn), signal);
+      return members;
+    });
+  }
+
+  /** Like `Cluster.renewCertificates`. */
+  renewCertificates(material: Given<KeyMaterial>): void {
+    this.#cluster.renewCertificates(material);
+    this.#discovered?.renewCertificates(material);
+  }
+
+  /**
+   * Like `Cluster.backup`, for all groups, including those placed on other nodes. If some are down,
+   * it saves the others to `<file>.partial`, and rejects with BACKUP_FAILED.
+   */
+  backup(file: string, options: HostBackupOptions = NO_OPTIONS): Promise<BackupInfo> {
+    return this.#backups.write(file, options);
+  }
+
+  /** Transfers the leadership of this node's groups, then stops them. The data is kept. */
+  stop(): Promise<void> {
+    return (this.#stopped ??= this.#stop());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #stop(): Promise<void> {
+    if (this.#discovered !== undefined) await this.#discovered.leave();
+    if (this.#cluster.failure === undefined) await this.#keeper.leave();
+    await this.#keeper.stop();
+    await this.#cluster.stop();
+    this.#discovered?.releaseDirectory();
+  }
+
+  async #stopAfterFailure(): Promise<void> {
+    await this.#keeper.stop();
+    this.#discovered?.releaseDirectory();
+  }
+
+  async #change<T>(name: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
+    checkGroupName(name);
+    if (options?.nodes !== undefined) checkManualMembers(this.#discovered, 'the `nodes` option');
+    return this.#inSteps(`group ${name}`, options, steps);
+  }
+
+  /** Runs several steps under one timeout. */
+  #inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
+    const { requestTimeoutMs: timeoutMs } = this.#options;
+    const kind = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
+    return withTimeout(kind, options, (waiter) => {
+      const controller = new AbortController();
+      steps(controller.signal).then(
+        (value) => waiter.resolve(value),
+        (error: Error) => waiter.reject(error),
+      );
+      return () => controller.abort();
+    });
+  }
+
+  /** The catalogue is up to date afterwards, too. */
+  async #currentMembers(signal: AbortSignal): Promise<readonly Member[]> {
+    await this.#cluster.readBarrier({ signal });
+    this.#keeper.begin();
+    await this.#until(() => this.members !== undefined, signal);
+    return this.members?.members ?? [];
+  }
+
+  async #checkGroups(
+    signal: AbortSignal,
+    change: (members: readonly Member[]) => readonly Member[],
+  ): Promise<void> {
+    const members = await this.#currentMembers(signal);
+    const up = nodesUp(this.status);
+    const groups = pinnedGroups(this.#catalogue.groups.values()).map((it) => ({ ...it, up }));
+    throwIfRefused(refusalOfMembers(groups, members, change(members)));
+  }
+
+  async #create(name: string, { nodes }: GroupOptions, signal: AbortSignal): Promise<void> {
+    const members = await this.#currentMembers(signal);
+    await this.#until(() => this.#catalogue.groups.get(name)?.founders.length !== 0, signal);
+    if (this.#catalogue.groups.has(name)) return;
+    checkGroupNodes(nodes, members);
+    const plan = { name, nodes, founders: membersOfGroup({ name, nodes }, members) };
+    await this.#cluster.propose({ type: 'create', plan }, { signal });
+  }
+
+  #replicaOf(name: string, given: AnyMachine | undefined): Promise<AnyGroup> {
+    const group = this.#recordOf(name);
+    if (!livesOn(group, this.id)) {
+      const where = `is placed on nodes ${group.nodes?.join(', ')}, not on node ${this.id}`;
+      throw new ClusterError('NO_GROUP', `group ${name} ${where}`);
+    }
+    const start = async (consensusOf: MakeConsensus): Promise<AnyGroup> => {
+      const stateMachine = given ?? this.#options.stateMachineFor!(name);
+      const { onEvent: log } = this.#node;
+      const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
+      const onFatal = (error: ClusterError): void => this.#onFatal(error, name);
+      const options = {
+        ...this.#node,
+        tls: undefined,
+        secret: undefined,
+        stateMachine,
+        onEvent,
+        onFatal,
+      };
+      const replica = await Cluster.startWithConsensus(options, consensusOf, group.id);
+      this.#machines.set(replica, stateMachine);
+      if (this.#catalogue.groups.get(name)?.id === group.id) this.#open.set(name, replica);
+      return replica;
+    };
+    return this.#keeper.replicaOf(group) ?? this.#keeper.open(group, start);
+  }
+
+  #votesInGroup(): boolean {
+    return [...this.#open.values()].some(({ status, failure }) => {
+      const { voters, votersOutgoing } = status.raft.membership;
+      const votes = [...voters, ...votersOutgoing].includes(this.id);
+      return failure === undefined && (votes || status.raft.role === 'leader');
+    });
+  }
+
+  #recordOf(name: string): GroupRecord {
+    const group = this.#catalogue.groups.get(name);
+    if (group === undefined) throw new ClusterError('NO_GROUP', `there is no group ${name}`);
+    return group;
+  }
+
+  #infoOf({ name, nodes, leaving }: GroupRecord): GroupInfo {
+    const all = this.members?.members.map(({ id }) => id) ?? [];
+    const present = all.filter((id) => nodes?.includes(id) ?? true);
+    return { name, nodes: present, isMoving: leaving !== undefined };
+  }
+
+  #onChange(before: GroupRecord | undefined, after: GroupRecord | undefined): void {
+    const { name } = (after ?? before) as GroupRecord;
+    const [wasHere, isHere] = [before, after].map((it) => it !== undefined && livesOn(it, this.id));
+    if (!isHere) this.#open.delete(name);
+    if (after === undefined) return void this.emit('groupRemoved', name);
+    if (isHere && !wasHere && this.#options.stateMachineFor !== undefined) {
+      this.#replicaOf(name, undefined).catch((cause: unknown) => this.#onNotOpened(name, cause));
+    }
+    if (before === undefined) this.emit('group', this.#infoOf(after));
+  }
+
+  #onNotOpened(name: string, cause: unknown): void {
+    if (this.#stopped !== undefined) return;
+    const message = `stateMachineFor('${name}') threw: ${String(cause)}`;
+    const thrown = new ClusterError('STATE_MACHINE_FAILED', message, { cause });
+    this.#onFatal(isClusterError(cause) ? cause : thrown, name);
+  }
+
+  /** A node failure fails all its groups, but is reported only once. */
+  #onFatal(error: ClusterError, name: string | undefined): void {
+    if (name === undefined) {
+      this.#discovered?.fail(error);
+      void this.#stopAfterFailure();
+    } else if (this.#cluster.failure !== undefined) return;
+    const { onFatal } = this.#options;
+    onFatal?.(error, name);
+    if (this.listenerCount('error') > 0) return void this.emit('error', error, name);
+    if (onFatal !== undefined || this.#open.get(name ?? '')?.listenerCount('error')) return;
+    realTime.setImmediate(() => {
+      throw error;
+    });
+  }
+
+  /** Polls for a condition that shows in status reports. */
+  async #until(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!condition()) {
+      if (this.#cluster.failure !== undefined) throw this.#cluster.failure;
+      await sleep(LIMITS.reportDelayMs);
+      signal.throwIfAborted();
+    }
+  }
+}
+
+/** Returns the options that the groups share. @throws ClusterError BAD_OPTIONS */
+function checkedNodeSettings(options: HostOptions): NodeSettings {
+  checkCall(options, HOST_OPTIONS);
+  const { stateMachineFor, onFatal: _onFatal, ...node } = options;
+  checkOptions({ ...node, stateMachine: new Catalogue() });
+  if (stateMachineFor !== undefined && typeof stateMachineFor !== 'function') {
+    throw new ClusterError('BAD_OPTIONS', 'stateMachineFor: must be a function');
+  }
+  return node;
+}
+
+function throwIfRefused(refusal: GroupRefusal | undefined): void {
+  if (refusal !== undefined) throw new ClusterError('MEMBERS_REFUSED', refusal.message);
+}
+
+type Steps<T> = (signal: AbortSignal) => Promise<T>;
+
+/** For errors that mean that the node has stopped, which is reported elsewhere. */
+const ignore = (): void => {};

@@ -1,0 +1,173 @@
+import type { Given } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
+import type { ScrubPace } from '@bellwether/storage';
+import { silenceBoundsFor } from '../shared/detection/limits.ts';
+import type { LogRetention } from '../shared/retention.ts';
+import { EMBEDDING_LIMITS } from '../shared/embedding-limits.ts';
+import type { Divergence } from './embedding/replica-comparison.ts';
+import type { ClusterError } from '../shared/errors.ts';
+import { LIMITS } from '../shared/limits.ts';
+import type { Leadership } from '../shared/service.ts';
+import type { AnyStateMachine } from '../shared/state-machine.ts';
+import type { ConsensusMember, ConsensusTiming, Placement } from '../shared/consensus-options.ts';
+import type { PeerTls } from '../shared/transport/peer-tls.ts';
+
+/** Options for starting a node of an embedded cluster. */
+export interface ClusterOptions<
+  Command = Uint8Array,
+  Result = unknown,
+  Query = never,
+  Answer = unknown,
+> {
+  /** This node's id. Must be in `peers`. */
+  readonly id: NodeId;
+  /**
+   * The initial members and their peer addresses, including this node. After bootstrap, the
+   * membership stored in the log takes precedence (see `addNode`).
+   */
+  readonly peers: readonly ConsensusMember[];
+  /**
+   * 'founds' (the default) bootstraps a new cluster. Use 'joins' to enter a running one: the node
+   * starts empty and waits until `addNode` is called for it on another node.
+   */
+  readonly start?: 'founds' | 'joins';
+  /** Directory for this node's log and snapshots. Created if missing. */
+  readonly dataDir: string;
+  /** A separate directory for the log, for example on its own disk. Default: `dataDir`. */
+  readonly dataLogDir?: string;
+  /** A fresh instance. Unless it is durable, its state is rebuilt from the snapshot and the log. */
+  readonly stateMachine: AnyStateMachine<Command, Result, Query, Answer>;
+  /** Guards against joining the wrong cluster. The same on all nodes. Default: 'bellwether'. */
+  readonly clusterId?: string;
+  /** TLS between the nodes. Default: plaintext. */
+  readonly tls?: PeerTls | undefined;
+  /**
+   * Instead of `tls`: a random string of at least 16 characters, which authenticates the nodes and
+   * encrypts their traffic. To rotate it, restart the nodes with `[old, new]`, and then with `new`.
+   */
+  readonly secret?: string | readonly string[] | undefined;
+  /** Heartbeat and failure detection timing. The same on all nodes. Default: DEFAULT_TIMING. */
+  readonly timing?: Partial<ConsensusTiming>;
+  /**
+   * Allows reads with consistency 'lease'. Must be the same on all nodes. Slows failover: no new
+   * leader is elected until the old leader's lease has expired (`electionTicksMin`, one second by
+   * default).
+   */
+  readonly leaseReads?: boolean;
+  /**
+   * Detects non-deterministic state machines. With 'results', nodes compare command results. With
+   * 'state', they also compare the whole state every 64 entries, which suits tests and small
+   * states. A node that differs from the majority rebuilds its state; it stops with DIVERGED if
+   * that keeps happening or `selfRepair` is false. Default: 'results', or 'off' if NODE_ENV is
+   * production.
+   */
+  readonly compareReplicas?: 'off' | 'results' | 'state';
+  /**
+   * Tests `snapshot` and `restore` at startup and a few times during the first commands of a new
+   * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production. Durable
+   * state machines are not checked.
+   */
+  readonly checkSnapshots?: boolean | undefined;
+  /**
+   * The default `timeoutMs` of every call. If it is not set, calls wait until a quorum is available.
+   */
+  readonly requestTimeoutMs?: number | undefined;
+  /**
+   * The longest time that the program may block its event loop and remain the leader. After that,
+   * leadership moves to a responsive node. Default: 5,000.
+   */
+  readonly eventLoopBlockMsMax?: number | undefined;
+  /**
+   * Log entries to skip, by the ids that STATE_MACHINE_FAILED reports. Use it for an entry that
+   * crashes every node. Must be the same on all nodes.
+   */
+  readonly skipEntries?: readonly string[] | undefined;
+  /**
+   * Limits on this node's pending requests. Further requests fail with OVERLOADED. Default:
+   * DEFAULT_LIMITS.
+   */
+  readonly limits?: Partial<EmbeddingLimits>;
+  /**
+   * Automatically removes a voter that has been down for this long, provided that at least three
+   * others exist and all are up. Must be the same on all nodes. Default: never.
+   */
+  readonly removeDeadAfterMs?: number;
+  /**
+   * Swaps the roles of a voter that has been down for this long and a standby: an up-to-date
+   * learner in the same zone whose priority is not 0. Must be the same on all nodes. Default:
+   * never.
+   */
+  readonly replaceDeadAfterMs?: number;
+  /**
+   * This node's failure domain, such as a rack or an availability zone. Visible to all nodes in
+   * `members`. Default: the zone of its entry in `peers`.
+   */
+  readonly zone?: string | undefined;
+  /**
+   * The voters in `peers` that must be up and empty before a new cluster is bootstrapped. With
+   * 'all', two nodes that have lost their disks cannot start a second history while the third is
+   * down. Default: 'majority'.
+   */
+  readonly firstElection?: 'majority' | 'all' | undefined;
+  /**
+   * If true (the default), the node repairs a damaged data directory or a diverged state
+   * automatically, and waits for space on a full disk. If false, it stops or refuses to start.
+   */
+  readonly selfRepair?: boolean | undefined;
+  /**
+   * By default ('spread'), a leader hands over to a voter that is clearly better connected or much
+   * faster, and hosts balance the leaders of their groups. With 'manual', this node keeps what it
+   * leads for as long as it works.
+   */
+  readonly placement?: Placement | undefined;
+  /** Pace of the background check of this node's files. Default: every 5 minutes, at 1 MiB/s. */
+  readonly scrub?: Given<ScrubPace> | undefined;
+  /** Snapshot frequency and log retention. Default: DEFAULT_RETENTION. */
+  readonly retention?: Partial<LogRetention>;
+  /**
+   * Called when this node becomes the leader, starts serving or steps down; when another leader
+   * starts serving; and when there is still no leader two ticks after one was lost.
+   */
+  readonly onLeadership?: (leadership: Leadership) => void;
+  /** Called when replicas differ. Default: emits a process warning. */
+  readonly onDivergence?: (divergence: Divergence) => void;
+  /** Receives log messages. */
+  readonly onEvent?: ((text: string) => void) | undefined;
+  /**
+   * Called when a fatal error has stopped the node and rejected its promises. The process should
+   * exit. Without this callback or an `error` listener, the error is an uncaught exception.
+   */
+  readonly onFatal?: (error: ClusterError) => void;
+}
+
+/** Limits on the pending requests of one node. */
+export interface EmbeddingLimits {
+  /** Pending commands. Default: 65,536. */
+  readonly proposalsMax: number;
+  /** Total size of pending commands. Default: 64 MiB. */
+  readonly proposalBytesMax: number;
+  /** Pending reads. Default: 65,536. */
+  readonly readsMax: number;
+}
+
+export const DEFAULT_LIMITS: EmbeddingLimits = {
+  proposalsMax: EMBEDDING_LIMITS.proposalsMax,
+  proposalBytesMax: EMBEDDING_LIMITS.proposalBytesMax,
+  readsMax: EMBEDDING_LIMITS.readsMax,
+};
+
+/** Fills in defaults. The silence bounds are derived from the heartbeat interval. */
+export function completeTiming(given: Given<ConsensusTiming> = {}): ConsensusTiming {
+  const clock = {
+    tickMs: given.tickMs ?? LIMITS.tickMs,
+    heartbeatTicks: given.heartbeatTicks ?? LIMITS.heartbeatTicks,
+    electionTicksMin: given.electionTicksMin ?? LIMITS.electionTicksMin,
+    electionTicksSpread: given.electionTicksSpread ?? LIMITS.electionTicksSpread,
+  };
+  const bounds = silenceBoundsFor(clock.tickMs * clock.heartbeatTicks);
+  const silenceMsMin = given.silenceMsMin ?? bounds.silenceMsMin;
+  const silenceMsMax = given.silenceMsMax ?? Math.max(bounds.silenceMsMax, silenceMsMin);
+  return { ...clock, silenceMsMin, silenceMsMax };
+}
+
+export const DEFAULT_TIMING: ConsensusTiming = completeTiming();

@@ -1,0 +1,45 @@
+import type { Worker } from 'node:worker_threads';
+import { assert } from '../../shared/assert.ts';
+import { LIMITS } from '../../shared/limits.ts';
+import { EventLoop } from './event-loop.ts';
+import { startThread } from './thread/index.ts';
+import { threadOptions } from '../../shared/channel/thread-options.ts';
+import type { ConsensusOptions } from '../../shared/consensus-options.ts';
+import type { ToConsensus, ToService } from '../../shared/messages.ts';
+import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
+
+/** The channel to a consensus that runs in a worker thread of this process. */
+export class WorkerChannel extends EventLoop implements ConsensusChannel {
+  readonly #options: ConsensusOptions;
+  #worker: Worker | undefined;
+
+  constructor(options: ConsensusOptions) {
+    super();
+    this.#options = options;
+  }
+
+  open(handlers: ChannelHandlers): void {
+    const worker = startWorker(this.#options);
+    worker.on('message', (message: ToService) => handlers.onMessage(message));
+    worker.on('error', (error) => handlers.onError(error));
+    worker.on('exit', () => handlers.onExit());
+    this.#worker = worker;
+  }
+
+  post(message: ToConsensus, transfer?: readonly ArrayBuffer[]): void {
+    assert(this.#worker !== undefined, 'a consensus is started before it is asked for anything');
+    this.#worker.postMessage(message, transfer);
+  }
+
+  terminate(): void {
+    void this.#worker?.terminate();
+  }
+}
+
+function startWorker(options: ConsensusOptions): Worker {
+  const name = `consensus-${options.id}`;
+  const { threadYoungMibMax, memoryThreadYoungMibMax } = LIMITS;
+  const youngMib = options.storage === 'memory' ? memoryThreadYoungMibMax : threadYoungMibMax;
+  const resourceLimits = { maxYoungGenerationSizeMb: youngMib };
+  return startThread({ ...threadOptions(), workerData: options, name, resourceLimits });
+}

@@ -1,0 +1,147 @@
+import { NODE_ID_MAX, type LogIndex, type NodeId } from '@bellwether/raft';
+import { LIMITS } from '../../shared/limits.ts';
+import type { PeerAddress } from '../../shared/transport/transport.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+
+/** The address of a replica's discovery port. */
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A replica's id, and the address of its discovery port. */
+export interface Located extends Address {
+  readonly id: NodeId;
+}
+
+/** The cluster that a replica belongs to. */
+export interface ClusterName {
+  /** Random, and chosen by the replica that bootstrapped the cluster. */
+  readonly id: string;
+  /** The clusters that this one was restarted from, the latest first. */
+  readonly replaces: readonly string[];
+}
+
+/**
+ * What a replica says about itself. A probe sends one and receives one, each as a line of JSON.
+ * Fields that a release does not know are ignored.
+ */
+export interface Announcement extends Located {
+  /** Replicas with different names ignore each other. */
+  readonly name: string;
+  /** Under discovery 'local', hashes of the replica's folders. Only `DiscoveryPort` uses them. */
+  readonly application?: readonly string[] | undefined;
+  /** Absent until the replica has bootstrapped or chosen a cluster. */
+  readonly cluster?: ClusterName | undefined;
+  /** Absent while the replica knows no leader. */
+  readonly leader?: Located | undefined;
+  /** The members of its cluster or, before it has one, the replicas that it has heard from. */
+  readonly peers: readonly Located[];
+  /** True while its node runs, so that it can be made a member. */
+  readonly isRunning: boolean;
+  readonly isLeaving: boolean;
+  /** From a leader: the receiver may stop with its vote, because no replica is to take it. */
+  readonly isClosing: boolean;
+  readonly appliedIndex: LogIndex;
+  readonly membersVersion?: LogIndex | undefined;
+  /** `FencingTokens.highest` of its node. */
+  readonly token?: number | undefined;
+  /** Without a leader and a disk: the voters whose processes it knows to have ended. */
+  readonly gone?: readonly NodeId[] | undefined;
+  /** Likewise: true if it can never be elected. */
+  readonly cannotLead?: boolean | undefined;
+  /** Its setting, which the survivors of a cluster follow too. */
+  readonly recoverAfterMs?: number | undefined;
+}
+
+/**
+ * The outcome of a probe.
+ *
+ * - vacant: the port is on this machine, and no process has it.
+ * - foreign: it is not the address of a replica of this application.
+ * - refused: nothing listens there, or a firewall rejects the connection.
+ * - denied: the peer has another secret, or does not trust the certificate.
+ * - silent: anything else. A replica may be running there.
+ */
+export type ProbeResult = Announcement | 'vacant' | 'foreign' | 'refused' | 'denied' | 'silent';
+
+export const addressText = ({ host, port }: Address): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+
+export const isSameAddress = (one: Address, other: Address): boolean =>
+  one.host === other.host && one.port === other.port;
+
+/** The consensus listens on the port after the discovery port. Port 0 means no network at all. */
+export const consensusAddress = ({ id, host, port }: Located): PeerAddress => ({
+  id,
+  host,
+  port: port === 0 ? 0 : port + 1,
+});
+
+/** The inverse of `consensusAddress`. */
+export const discoveryAddress = ({ id, host, port }: PeerAddress): Located => ({
+  id,
+  host,
+  port: port === 0 ? 0 : port - 1,
+});
+
+/** Returns undefined unless `text` is a well-formed announcement. */
+export function parseAnnouncement(text: string): Announcement | undefined {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  return isAnnouncement(value) ? value : undefined;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+
+const isBetween = (value: unknown, min: number, max: number): boolean =>
+  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max;
+
+const isText = (value: unknown): boolean =>
+  typeof value === 'string' && value !== '' && value.length <= LIMITS.hostCharactersMax;
+
+const isList = (value: unknown, max: number, isItem: (item: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.length <= max && value.every(isItem);
+
+export const isNodeId = (value: unknown): value is NodeId => isBetween(value, 1, NODE_ID_MAX);
+
+function isLocated(value: unknown): boolean {
+  if (!isObject(value)) return false;
+  return isNodeId(value['id']) && isText(value['host']) && isBetween(value['port'], 0, 65_534);
+}
+
+export function isClusterName(value: unknown): value is ClusterName {
+  if (!isObject(value)) return false;
+  return isText(value['id']) && isList(value['replaces'], FORMATION_LIMITS.replacedMax, isText);
+}
+
+function isAnnouncement(value: unknown): value is Announcement {
+  if (!isObject(value) || !isLocated(value)) return false;
+  const { name, cluster, leader, peers, isRunning, isLeaving, isClosing, appliedIndex } = value;
+  const {
+    membersVersion = 0,
+    token = 0,
+    gone = [],
+    cannotLead = false,
+    recoverAfterMs = 0,
+  } = value;
+  return (
+    isText(name) &&
+    (value['application'] === undefined ||
+      isList(value['application'], FORMATION_LIMITS.addressesMax, isText)) &&
+    (cluster === undefined || isClusterName(cluster)) &&
+    (leader === undefined || isLocated(leader)) &&
+    isList(peers, FORMATION_LIMITS.addressesMax, isLocated) &&
+    [isRunning, isLeaving, isClosing, cannotLead].every((flag) => typeof flag === 'boolean') &&
+    isList(gone, FORMATION_LIMITS.addressesMax, isNodeId) &&
+    [appliedIndex, membersVersion, token, recoverAfterMs].every((it) =>
+      isBetween(it, 0, Number.MAX_SAFE_INTEGER),
+    )
+  );
+}

@@ -1,0 +1,397 @@
+import { NO_NODE, type NodeId } from '@bellwether/raft';
+import { ClusterError } from '../../shared/errors.ts';
+import { allVoters } from '../../shared/membership/members.ts';
+import type { NodeStatus } from '../../shared/service.ts';
+import { AddressOverrides } from './address-overrides.ts';
+import {
+  addressText,
+  consensusAddress,
+  discoveryAddress,
+  type Announcement,
+  type ClusterName,
+  type Located,
+} from './announcement.ts';
+import { deniedText, firstStep } from './bootstrap.ts';
+import { majorityOf, votersToServe } from './copies.ts';
+import type {
+  FormationEnvironment,
+  FormationSettings,
+  ManagedNode,
+  ReplicaRecord,
+} from './environment.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+import { MemberManager } from './member-manager.ts';
+import { PeerTable } from './peer-table.ts';
+import { RedundancyWatch } from './redundancy.ts';
+import { SplitWatch } from './split-watch.ts';
+import {
+  CommittedCondition,
+  hasItsRole,
+  isAbandoned,
+  isRegistered,
+  isReleased,
+  leaderOf,
+  lostMajorityText,
+  reachesMajority,
+  twinText,
+  unplacedText,
+  unreachedText,
+} from './standing.ts';
+import { Survivors } from './survivors.ts';
+import { Uptimes } from './uptimes.ts';
+
+/** The state that belongs to one node. A restart from the survivors starts another node. */
+interface Run {
+  readonly node: ManagedNode;
+  readonly ready: CommittedCondition;
+  readonly released: CommittedCondition;
+  readonly overrides: AddressOverrides;
+  readonly uptimes: Uptimes;
+  /** The voters that the cluster needs before this node is first ready. */
+  votersMin: number;
+  manager?: { readonly term: number; readonly members: MemberManager } | undefined;
+  leaderlessSinceMs?: number | undefined;
+  /** Set while a replica without a disk knows of no leader. */
+  survivors?: Survivors | undefined;
+  /** When its node first caught up with a leader. */
+  caughtUpMs?: number;
+  hasReportedLoss?: boolean;
+  hasBeenReady?: boolean;
+}
+
+/**
+ * Makes one replica a member of its application's cluster, and keeps it one: it finds the others,
+ * bootstraps or joins, manages the membership while it leads, and leaves gracefully. It does no I/O
+ * of its own. docs/internals/formation.md has the reasons for its rules.
+ */
+export class Formation {
+  readonly #settings: FormationSettings;
+  readonly #environment: FormationEnvironment;
+  readonly #table: PeerTable;
+  readonly #splits: SplitWatch;
+  /** Undefined without a network, where one replica is what the user wants. */
+  readonly #redundancy: RedundancyWatch | undefined;
+  #id: NodeId;
+  #cluster: ClusterName | undefined;
+  #run: Run | undefined;
+  /** Counts only the time in which this process was running. */
+  #nowMs = 0;
+  #tickedMs: number;
+  #reportedMs = 0;
+  #leavingSinceMs: number | undefined;
+  #hasLeft = false;
+  #neighbours: readonly NodeId[] = [];
+  #problem: string | undefined = 'this replica is starting';
+
+  /** @param stored the record that this replica's data directory holds, if any */
+  constructor(
+    settings: FormationSettings,
+    environment: FormationEnvironment,
+    stored: ReplicaRecord | undefined,
+  ) {
+    this.#settings = settings;
+    this.#environment = environment;
+    this.#splits = new SplitWatch(environment);
+    this.#redundancy = settings.address.port === 0 ? undefined : new RedundancyWatch(environment);
+    this.#id = stored?.id ?? environment.newNodeId();
+    this.#tickedMs = environment.nowMs();
+    const nowMs = (): number => this.#nowMs;
+    this.#table = new PeerTable({
+      settings,
+      environment,
+      nowMs,
+      announce: () => this.#announce(),
+      isAbandoned: (address) => isAbandoned(this.#run?.node.status, address),
+    });
+    if (stored !== undefined) this.#start(stored, []);
+  }
+
+  /** Why this replica is not ready to serve; undefined if it is. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** True if the next tick can wait for a new status of the node, or for a probe. */
+  get isAtRest(): boolean {
+    const status = this.#run?.node.status;
+    if (status === undefined || this.#problem !== undefined) return false;
+    return status.leadership.isServing && status.peers.every(({ connected }) => connected);
+  }
+
+  /** True once `leave` has done what it can, and the node may be stopped. */
+  get hasLeft(): boolean {
+    return this.#hasLeft;
+  }
+
+  /**
+   * Asks the leader to move this replica's vote to another.
+   *
+   * @param neighbours the replicas whose data is in the same `dataDir`
+   */
+  leave(neighbours: readonly NodeId[] = []): void {
+    this.#neighbours = neighbours;
+    this.#leavingSinceMs ??= this.#nowMs;
+    this.#problem = 'this replica is leaving the cluster';
+    if (this.#cluster === undefined) this.#hasLeft = true;
+  }
+
+  /** Answers another replica's probe. */
+  onProbe(request: Announcement): Announcement {
+    this.#table.hear(request);
+    return this.#announce(request.id);
+  }
+
+  /** Call it every `FORMATION_LIMITS.tickMs`, unless `isAtRest`. */
+  tick(): void {
+    const clockMs = this.#environment.nowMs();
+    this.#nowMs += Math.min(clockMs - this.#tickedMs, FORMATION_LIMITS.tickGapMsMax);
+    this.#tickedMs = clockMs;
+    if (this.#hasLeft) return;
+    this.#table.prune();
+    if (this.#cluster === undefined) this.#seek();
+    else if (this.#run !== undefined) this.#maintain(this.#run, this.#cluster);
+  }
+
+  /** @param receiver known only for an answer */
+  #announce(receiver?: NodeId): Announcement {
+    const recoverAfterMs = Math.ceil(this.#settings.recoverAfterMs ?? Infinity);
+    const status = this.#run?.node.status;
+    const heard = (): Located[] =>
+      this.#table.announcements.map(({ id, host, port }) => ({ id, host, port }));
+    const own = { id: this.#id, ...this.#settings.address };
+    const locate = (it: Located): Located | undefined =>
+      isAbandoned(status, it) ? [own, ...heard()].find(({ id }) => id === it.id) : it;
+    const members = status?.members?.members.flatMap((it) => locate(discoveryAddress(it)) ?? []);
+    const leader = status && leaderOf(status);
+    return {
+      name: this.#settings.name,
+      ...own,
+      cluster: this.#cluster,
+      leader: leader && locate(leader),
+      peers: (members ?? heard()).slice(0, FORMATION_LIMITS.addressesMax),
+      isRunning: status !== undefined,
+      isLeaving: this.#leavingSinceMs !== undefined,
+      isClosing: this.#run?.manager?.members.mayStop(receiver) === true,
+      appliedIndex: status?.raft.appliedIndex ?? 0,
+      membersVersion: status?.members?.version,
+      token: this.#run?.node.tokens.highest,
+      recoverAfterMs: Number.isSafeInteger(recoverAfterMs) ? recoverAfterMs : undefined,
+      ...this.#run?.survivors?.report,
+    };
+  }
+
+  #seek(): void {
+    this.#table.search(FORMATION_LIMITS.searchMs);
+    const situation = { id: this.#id, settings: this.#settings, table: this.#table };
+    const step = firstStep({ ...situation, nowMs: this.#nowMs });
+    if (step.kind === 'join') return this.#join(step.through, this.#id);
+    if (step.kind === 'bootstrap') return this.#bootstrap(this.#id, []);
+    if (step.kind === 'wait') return this.#wait(`waiting for a cluster: ${step.reason}`);
+    this.#environment.onError(new ClusterError('WRONG_SECRET', step.reason));
+  }
+
+  #wait(reason: string): void {
+    if (this.#leavingSinceMs !== undefined) return;
+    this.#problem = reason;
+    const { reportMs, settleMs } = FORMATION_LIMITS;
+    const dueMs = this.#reportedMs === 0 ? 2 * settleMs : this.#reportedMs + reportMs;
+    if (this.#nowMs < dueMs) return;
+    this.#reportedMs = this.#nowMs;
+    this.#environment.onEvent(reason, 'warn');
+  }
+
+  #bootstrap(id: NodeId, replaces: readonly string[]): void {
+    const cluster = { id: this.#environment.newClusterId(), replaces };
+    if (this.#settings.address.port !== 0) {
+      this.#environment.onEvent(`bootstrapping cluster ${cluster.id} as node ${id}`, 'info');
+    }
+    this.#start({ id, cluster, start: 'founds' }, []);
+  }
+
+  #join({ cluster, leader, peers }: Announcement, id: NodeId): void {
+    this.#environment.onEvent(`joining cluster ${cluster!.id} as node ${id}`, 'info');
+    this.#start({ id, cluster: cluster!, start: 'joins' }, leader ? [leader, ...peers] : peers);
+  }
+
+  #start(record: ReplicaRecord, peers: readonly Located[]): void {
+    const own = { id: record.id, ...this.#settings.address };
+    const members = [own, ...peers]
+      .filter((one, at, all) => {
+        const isSame = (it: Located): boolean =>
+          it.id === one.id || addressText(it) === addressText(one);
+        return all.findIndex(isSame) === at;
+      })
+      .map(consensusAddress);
+    const isFirst = record.start === 'founds' && record.cluster.replaces.length === 0;
+    const { expectedReplicas } = this.#settings;
+    const founders = isFirst ? Math.min(majorityOf(expectedReplicas), 3) : 1;
+    const votersMin = Math.max(founders, votersToServe(this.#settings));
+    this.#id = record.id;
+    this.#cluster = record.cluster;
+    this.#run = undefined;
+    if (this.#leavingSinceMs === undefined) this.#problem = 'this replica is starting';
+    this.#environment.startNode({ ...record, members }, (node) => {
+      const [ready, released] = [new CommittedCondition(), new CommittedCondition()];
+      const [overrides, uptimes] = [new AddressOverrides(), new Uptimes()];
+      this.#run = { node, ready, released, overrides, uptimes, votersMin };
+    });
+  }
+
+  #maintain(run: Run, cluster: ClusterName): void {
+    const { status } = run.node;
+    // A node that replays the log may follow a leader that its membership does not name yet.
+    const hasLeader = status.leadership.leaderId !== NO_NODE;
+    run.leaderlessSinceMs = hasLeader ? undefined : (run.leaderlessSinceMs ?? this.#nowMs);
+    const heard = this.#table.announcements;
+    const fellows = heard.filter((it) => it.cluster?.id === cluster.id);
+    const isLed = fellows.some(({ leader }) => leader !== undefined);
+    if (hasLeader || isLed) run.survivors = undefined;
+    if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
+    run.uptimes.update(status, this.#nowMs);
+    const twin = run.hasBeenReady ? undefined : fellows.find(({ id }) => id === this.#id);
+    if (twin) this.#environment.onError(new ClusterError('DATA_DIR_FAILED', twinText(twin)));
+    this.#followAddresses(run, status, fellows);
+    this.#lead(run, status);
+    this.#contactLeader(run, status, fellows);
+    if (this.#leavingSinceMs !== undefined) return this.#checkLeft(run, status, fellows);
+    this.#checkReady(run, status, isLed);
+    if (this.#problem === undefined) this.#redundancy?.check(status, this.#nowMs);
+    const successor = heard.find((it) => it.leader && it.cluster?.replaces.includes(cluster.id));
+    if (hasLeader) return this.#splits.check(run.node, cluster, heard, this.#nowMs);
+    if (successor !== undefined) return this.#join(successor, this.#environment.newNodeId());
+    if (isLed || this.#settings.isDurable) return;
+    run.survivors ??= new Survivors(this.#settings, this.#table, this.#nowMs);
+    run.survivors.update(status, fellows, this.#nowMs);
+    const reason =
+      run.caughtUpMs !== undefined && run.survivors.reasonToRestart(this.#announce(), this.#nowMs);
+    if (reason) this.#restart(cluster, reason, run);
+    else this.#giveUpIfDue(run, run.survivors);
+  }
+
+  #followAddresses(
+    run: Run,
+    { members, moved }: NodeStatus,
+    fellows: readonly Announcement[],
+  ): void {
+    const all = members === undefined ? [] : [...members.members, ...members.leaving];
+    const changed = run.overrides.update(all, fellows.map(consensusAddress), moved);
+    if (changed !== undefined) run.node.setAddresses(changed);
+  }
+
+  #lead(run: Run, { leadership, members }: NodeStatus): void {
+    const { role, term, isServing } = leadership;
+    if (role !== 'leader' || !isServing) return void (run.manager = undefined);
+    if (run.manager?.term !== term) {
+      const manager = new MemberManager(run.node, this.#table, this.#settings, run.uptimes);
+      run.manager = { term, members: manager };
+    }
+    const needs = { votersAwaited: run.votersMin, neighbours: this.#neighbours };
+    run.manager.members.tick(this.#announce(), needs, this.#nowMs);
+    const { watchMs, searchMs } = FORMATION_LIMITS;
+    const known = new Set(members?.members.map((it) => addressText(discoveryAddress(it))));
+    this.#table.lookUp(watchMs);
+    for (const { address, isListed, announcement } of this.#table.sightings) {
+      const isOfInterest = isListed || announcement !== undefined;
+      // The end of another cluster is urgent, because the tokens must then be raised.
+      const intervalMs = announcement?.leader === undefined ? watchMs : searchMs;
+      if (isOfInterest && !known.has(addressText(address))) this.#table.probe(address, intervalMs);
+    }
+  }
+
+  /** A replica asks to be added, moved or released by announcing itself to the leader. */
+  #contactLeader(run: Run, status: NodeStatus, fellows: readonly Announcement[]): void {
+    const leader = leaderOf(status);
+    const isLeaving = this.#leavingSinceMs !== undefined;
+    if (leader !== undefined && !isLeaving && isRegistered(status, this.#settings.address)) return;
+    const { leaderProbeMs, searchMs } = FORMATION_LIMITS;
+    const leaderId = leader?.id ?? fellows.find((it) => it.leader?.id === it.id)?.id;
+    const target = fellows.find(({ id }) => id === leaderId) ?? leader;
+    if (target !== undefined) this.#table.probe(target, leaderProbeMs);
+    const isReached = target !== undefined && this.#table.at(target)?.outcome === 'answered';
+    if (isReached || leaderId === this.#id) return;
+    // An ordinary failover is over before this.
+    const leaderlessMs = this.#nowMs - (run.leaderlessSinceMs ?? -Infinity);
+    if (run.hasBeenReady === true && leaderlessMs < searchMs) return;
+    const { members = [], leaving = [] } = status.members ?? {};
+    const voting = leaving.filter(({ id }) => allVoters(status.raft.membership).includes(id));
+    for (const member of [...members, ...voting]) this.#table.mention(discoveryAddress(member));
+    this.#table.search(searchMs);
+  }
+
+  /** @param isLed whether another replica of this cluster has a leader */
+  #checkReady(run: Run, status: NodeStatus, isLed: boolean): void {
+    const { address, isDurable } = this.#settings;
+    if (run.leaderlessSinceMs !== undefined && status.members !== undefined) {
+      if (this.#nowMs - run.leaderlessSinceMs < FORMATION_LIMITS.leaderlessMs) return;
+      if (isLed) return this.#wait(unreachedText(address));
+      const denier = this.#table.sightings.find((it) => it.isListed && it.outcome === 'denied');
+      const cause = denier === undefined ? '' : `${deniedText(denier)}. Meanwhile `;
+      const text = cause + lostMajorityText(status, isDurable);
+      if (run.hasBeenReady !== true || run.hasReportedLoss === true) return this.#wait(text);
+      [run.hasReportedLoss, this.#problem, this.#reportedMs] = [true, text, this.#nowMs];
+      return this.#environment.onError(new ClusterError('NO_MAJORITY', text));
+    }
+    run.hasReportedLoss = false;
+    const isMember = isRegistered(status, address) && status.leadership.isServing;
+    // A replica that serves already stays ready through a failover or its own promotion.
+    if (this.#problem === undefined && status.isMember) return;
+    const { voters } = status.raft.membership;
+    const isPlaced = isMember && hasItsRole(status) && voters.length >= run.votersMin;
+    // The only voter may be stopped as soon as its successor is ready, and have little time.
+    const isSuccessor = voters.length === 1 && voters[0] !== this.#id;
+    const mayVote = this.#nowMs - (run.caughtUpMs ?? Infinity) >= run.node.promotionMs;
+    if (run.ready.isMet(isPlaced, status) && (mayVote || !isSuccessor)) {
+      [this.#problem, run.hasBeenReady, run.votersMin] = [undefined, true, 1];
+    } else if (isMember) this.#wait(unplacedText(status, run.votersMin));
+    else if (status.leadership.leaderId === NO_NODE) this.#wait(unreachedText(address));
+    else this.#wait('catching up with the leader');
+  }
+
+  #checkLeft(run: Run, status: NodeStatus, fellows: readonly Announcement[]): void {
+    const { leaveMsMax, leaderlessMs } = FORMATION_LIMITS;
+    const leader = [this.#announce(this.#id), ...fellows].find((it) => it.leader?.id === it.id);
+    const isUnknown = leader?.peers.every(({ id }) => id !== this.#id) === true;
+    const isFree = isReleased(status) && run.node.votesElsewhere?.() !== true;
+    const isLeaderless = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
+    // The others have stopped with their votes.
+    const isLast = this.#settings.isDurable && status.isMember && !reachesMajority(status);
+    const isLate = this.#nowMs - this.#leavingSinceMs! >= leaveMsMax;
+    if (isLate) this.#environment.onEvent('stopping before another replica took over', 'warn');
+    this.#hasLeft =
+      run.released.isMet(isFree, status) ||
+      leader?.isClosing === true ||
+      (isUnknown && !status.isMember) ||
+      isLeaderless ||
+      isLast ||
+      isLate;
+  }
+
+  /**
+   * A replica that has never served has promised nothing. Without this, one early crash of the first
+   * replica would leave those that were joining it waiting forever.
+   */
+  #giveUpIfDue(run: Run, survivors: Survivors): void {
+    const { recoverAfterMs } = this.#settings;
+    const mayRestart = recoverAfterMs ? recoverAfterMs < Infinity : survivors.isLossProven;
+    if (run.hasBeenReady === true || (run.caughtUpMs !== undefined && mayRestart)) return;
+    if (this.#nowMs - run.leaderlessSinceMs! < FORMATION_LIMITS.giveUpMs) return;
+    if (!survivors.isDispensable(this.#nowMs)) return;
+    this.#environment.onEvent('the cluster lost its leader while this replica was joining', 'warn');
+    this.#id = this.#environment.newNodeId();
+    this.#cluster = undefined;
+    this.#run = undefined;
+    this.#environment.stopNode();
+  }
+
+  /** The survivor with the most recent state bootstraps a new cluster from it. */
+  #restart(cluster: ClusterName, reason: string, { node, leaderlessSinceMs }: Run): void {
+    const seconds = Math.round((this.#nowMs - leaderlessSinceMs!) / 1000);
+    const message =
+      `${reason}: restarting the cluster from this replica, which last had a leader ${seconds} s ` +
+      `ago. Writes that had not reached it, after entry ${node.status.raft.appliedIndex}, may be ` +
+      'lost. Singletons start again, and locks are released';
+    this.#environment.onError(new ClusterError('CLUSTER_RESTARTED', message));
+    const replaces = [cluster.id, ...cluster.replaces].slice(0, FORMATION_LIMITS.replacedMax);
+    this.#bootstrap(this.#environment.newNodeId(), replaces);
+  }
+}

@@ -1,0 +1,43 @@
+import { stallOf } from '../../shared/detection/stall.ts';
+import type { NodeStatus, PeerStatus } from '../../shared/service.ts';
+import { majorityOf } from './copies.ts';
+import type { FormationEnvironment } from './environment.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+
+function canWrite({ connected, silentMs = 0, vitals }: PeerStatus): boolean {
+  const hasStuckDisk = vitals !== undefined && stallOf(vitals.vitals) === 'disk';
+  return connected && silentMs < FORMATION_LIMITS.silenceMs && !hasStuckDisk;
+}
+
+/** The further failures of voters that the cluster survives; negative without a majority. */
+export function failuresTolerated({ raft, peers, repair }: NodeStatus): number {
+  const { voters } = raft.membership;
+  const working = peers.filter(canWrite).map(({ nodeId }) => nodeId);
+  if (repair === undefined) working.push(raft.id);
+  return voters.filter((id) => working.includes(id)).length - majorityOf(voters.length);
+}
+
+/** Warns once, on the leader, when the cluster has tolerated no further failure for a while. */
+export class RedundancyWatch {
+  readonly #environment: Pick<FormationEnvironment, 'onEvent'>;
+  #dueMs: number | undefined;
+
+  constructor(environment: Pick<FormationEnvironment, 'onEvent'>) {
+    this.#environment = environment;
+  }
+
+  check(status: NodeStatus, nowMs: number): void {
+    const hasNone = status.leadership.role === 'leader' && failuresTolerated(status) === 0;
+    this.#dueMs = hasNone ? (this.#dueMs ?? nowMs + FORMATION_LIMITS.reportMs) : undefined;
+    if (nowMs < (this.#dueMs ?? Infinity)) return;
+    this.#dueMs = Infinity;
+    const reason = reasonWith(status.raft.membership.voters.length);
+    this.#environment.onEvent(`the cluster has no redundancy: ${reason}`, 'warn');
+  }
+}
+
+function reasonWith(voters: number): string {
+  if (voters === 1) return 'one replica acknowledges writes alone. Run three or more';
+  if (voters === 2) return 'it stops if either of its 2 voters fails. Run three or more';
+  return `only ${majorityOf(voters)} of its ${voters} voters work, and it stops if another fails`;
+}

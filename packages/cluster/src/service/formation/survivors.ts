@@ -1,0 +1,140 @@
+import type { NodeId } from '@bellwether/raft';
+import { allVoters, findMember, shareOf } from '../../shared/membership/members.ts';
+import type { NodeStatus } from '../../shared/service.ts';
+import {
+  discoveryAddress,
+  isSameAddress,
+  type Announcement,
+  type Located,
+} from './announcement.ts';
+import { mayHideReplica } from './bootstrap.ts';
+import type { FormationSettings } from './environment.ts';
+import { FORMATION_LIMITS } from './limits.ts';
+import type { PeerTable, Sighting } from './peer-table.ts';
+
+/** The choices of a replica without a disk, during one time without a leader. */
+export class Survivors {
+  readonly #settings: FormationSettings;
+  readonly #table: PeerTable;
+  readonly #sinceMs: number;
+  /** Voters whose processes have ended. Without a disk, they never return. */
+  readonly #gone = new Set<NodeId>();
+  #others: readonly Located[] = [];
+  #isVoter = true;
+  /** True if it lacks an entry that another survivor knows to be committed. */
+  #isBehind = false;
+  #isConnected = false;
+  /** Since when too many voters have been known to be gone. */
+  #provenSinceMs: number | undefined;
+
+  constructor(settings: FormationSettings, table: PeerTable, nowMs: number) {
+    this.#settings = settings;
+    this.#table = table;
+    this.#sinceMs = nowMs;
+  }
+
+  get isLossProven(): boolean {
+    return this.#provenSinceMs !== undefined;
+  }
+
+  /** What the other survivors need to know. */
+  get report(): Pick<Announcement, 'gone' | 'cannotLead'> {
+    return {
+      gone: [...this.#gone],
+      cannotLead: this.isLossProven || this.#isBehind || !this.#isVoter,
+    };
+  }
+
+  update(
+    { raft, members, peers }: NodeStatus,
+    fellows: readonly Announcement[],
+    nowMs: number,
+  ): void {
+    const voters = allVoters(raft.membership);
+    this.#isVoter = voters.includes(raft.id);
+    this.#isBehind = fellows.some(
+      ({ appliedIndex, membersVersion = 0 }) =>
+        appliedIndex > raft.lastIndex ||
+        (membersVersion <= appliedIndex && membersVersion > (members?.version ?? 0)),
+    );
+    this.#isConnected = fellows.length > 0 || peers.some(({ connected }) => connected);
+    this.#others = voters
+      .flatMap((id) => (id === raft.id ? undefined : members && findMember(members, id)) ?? [])
+      .map(discoveryAddress);
+    for (const voter of this.#others) {
+      const isReported = fellows.some(({ gone }) => gone?.includes(voter.id));
+      if (isReported || this.#hasEnded(voter)) this.#gone.add(voter.id);
+    }
+    const left = new Set(voters.filter((id) => !this.#gone.has(id)));
+    const isLost = voters.length > 0 && shareOf(left, raft.membership) <= 0.5;
+    this.#provenSinceMs = isLost ? (this.#provenSinceMs ?? nowMs) : undefined;
+  }
+
+  /** Why this replica should start a new cluster from its state now; undefined if it should not. */
+  reasonToRestart(own: Announcement, nowMs: number): string | undefined {
+    const heard = this.#table.announcements;
+    // A replica that cannot even reach DNS is probably the one that is cut off.
+    if (this.#table.lookupProblem !== undefined || !isBestSurvivor(own, heard)) return undefined;
+    const { holdMs, recoverAfterMs } = this.#settings;
+    const waitMs = (this.#isConnected ? holdMs?.connected : holdMs?.cutOff) ?? 0;
+    const leaderlessMs = nowMs - this.#sinceMs;
+    if (leaderlessMs < Math.max(FORMATION_LIMITS.leaderlessMs, waitMs)) return undefined;
+    const isDue =
+      recoverAfterMs !== Infinity && nowMs - (this.#provenSinceMs ?? Infinity) >= waitMs;
+    if (isDue && this.#isEveryoneAccountedFor(own, nowMs)) {
+      return `the processes of the voters ${[...this.#gone].join(', ')} have ended`;
+    }
+    const requests = [this.#settings, ...heard].map((it) => it.recoverAfterMs ?? Infinity);
+    const limitMs = Math.min(...requests);
+    return leaderlessMs >= limitMs ? `there was no leader for ${limitMs} ms` : undefined;
+  }
+
+  /** True unless a voter that is only cut off may still need this node's vote. */
+  isDispensable(nowMs: number): boolean {
+    const mayRun = (voter: Located): boolean => {
+      const sighting = this.#table.at(voter);
+      return sighting?.isListed === true && mayHideReplica(sighting, this.#settings, nowMs);
+    };
+    return !this.#isVoter || !this.#others.some(mayRun);
+  }
+
+  /** A refused connection is no proof, because a firewall can cause it. */
+  #hasEnded(voter: Located): boolean {
+    if (isSameAddress(voter, this.#settings.address)) return true;
+    const sighting = this.#table.at(voter);
+    if (sighting === undefined || sighting.outcomeAskedMs < this.#sinceMs) return false;
+    const { outcome, announcement } = sighting;
+    return outcome === 'vacant' || (outcome === 'answered' && announcement?.id !== voter.id);
+  }
+
+  /** True if no replica can lead under a later membership, or restart the cluster as well. */
+  #isEveryoneAccountedFor({ cluster }: Announcement, nowMs: number): boolean {
+    const { announcements, sightings } = this.#table;
+    const agrees = (it: Announcement): boolean =>
+      it.cluster === undefined || it.cannotLead === true;
+    const answers = ({ id }: Located): boolean =>
+      announcements.some((it) => it.id === id && it.cluster?.id === cluster?.id);
+    const gone = this.#others.filter(({ id }) => this.#gone.has(id));
+    // The membership may still name a learner whose pod was deleted.
+    const isDeleted = ({ isListed, failingSinceMs = nowMs }: Sighting): boolean =>
+      !isListed && nowMs - failingSinceMs >= FORMATION_LIMITS.unreachableMs;
+    const open = sightings.filter(
+      (it) => !isDeleted(it) && !gone.some((voter) => isSameAddress(voter, it.address)),
+    );
+    return (
+      announcements.every(agrees) &&
+      this.#others.every((voter) => gone.includes(voter) || answers(voter)) &&
+      !open.some((sighting) => mayHideReplica(sighting, this.#settings, nowMs))
+    );
+  }
+}
+
+/** True if no other survivor has a more recent state, or is already restarting the cluster. */
+function isBestSurvivor(own: Announcement, heard: readonly Announcement[]): boolean {
+  const clusterId = own.cluster!.id;
+  return !heard.some((other) => {
+    if (other.cluster?.replaces.includes(clusterId) === true) return true;
+    if (other.cluster?.id !== clusterId) return false;
+    return !other.isLeaving && (other.appliedIndex - own.appliedIndex || own.id - other.id) > 0;
+  });
+}

@@ -1,0 +1,173 @@
+import { realTime } from '@bellwether/basics';
+import type { GroupId } from '@bellwether/storage';
+import { mayBootstrap } from '../backup/restored-groups.ts';
+import type { ConsensusClient } from '../channel/consensus-client.ts';
+import type { ConsensusOptions } from '../../shared/consensus-options.ts';
+import type { MakeConsensus } from '../channel/consensus-client.ts';
+import { newIncarnation } from '../../shared/incarnation.ts';
+import { ClusterError } from '../../shared/errors.ts';
+import type { OnEvent } from '../../shared/log-note.ts';
+import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
+import type { GroupSettings } from '../../shared/groups/control-messages.ts';
+import type { GroupRecord } from './catalogue.ts';
+import type { GroupChannels } from './group-channels.ts';
+import { GroupClient } from './group-client.ts';
+import { GroupReconciler, type ReconcilerOptions } from './group-reconciler.ts';
+import { MissingCopies } from './missing-copies.ts';
+
+export interface GroupKeeperOptions extends ReconcilerOptions {
+  readonly channels: GroupChannels;
+  readonly defaultGroup: ConsensusClient;
+}
+
+/** Starts and stops this node's replicas. GroupReconciler decides what the catalogue requires. */
+export class GroupKeeper<Replica extends { stop(): Promise<void> }> {
+  readonly #options: GroupKeeperOptions;
+  readonly #opening = new Semaphore(GROUP_LIMITS.openingMax);
+  /** Replicas, from the request to open them until their consensus has closed. */
+  readonly #replicas = new Map<GroupId, Promise<Replica>>();
+  readonly #closing = new Map<GroupId, Promise<void>>();
+  readonly #reconciler: GroupReconciler;
+  readonly #missing = new MissingCopies(() => realTime.nowMs());
+  #hasBegun = false;
+  #onLeft: (() => void) | undefined;
+
+  constructor(options: GroupKeeperOptions) {
+    this.#options = options;
+    this.#reconciler = new GroupReconciler(options, {
+      has: (id) => this.#replicas.has(id),
+      close: (ids, onClosed) => void Promise.all(ids.map((id) => this.#close(id))).then(onClosed),
+    });
+    options.channels.onStatus = () => this.#reconciler.onStatus();
+    options.channels.onOutcome = (outcome) =>
+      outcome.type === 'left' ? this.#onLeft?.() : this.#reconciler.onOutcome(outcome);
+  }
+
+  /** Why another node must not be taken down yet; undefined if this one has its groups. */
+  get missingCopy(): string | undefined {
+    return this.#hasBegun ? this.#missing.text : 'it does not know its groups yet';
+  }
+
+  /** Call once the catalogue is current. */
+  begin(): void {
+    if (this.#hasBegun) return;
+    this.#hasBegun = true;
+    const { catalogue, defaultGroup } = this.#options;
+    for (const { id, nodes } of catalogue.groups.values()) {
+      if (nodes?.includes(defaultGroup.nodeId) !== false) this.#missing.expect(id);
+    }
+    this.#reconciler.begin();
+  }
+
+  /** Returns undefined unless the group is open here, or being opened. */
+  replicaOf({ id }: GroupRecord): Promise<Replica> | undefined {
+    return this.#closing.has(id) ? undefined : this.#replicas.get(id);
+  }
+
+  /**
+   * Opens a group that has no replica here. `start` creates its service and starts the consensus.
+   */
+  open(
+    group: GroupRecord,
+    start: (consensusOf: MakeConsensus) => Promise<Replica>,
+  ): Promise<Replica> {
+    const earlier = this.#closing.get(group.id);
+    const forget = (): void => {
+      if (this.#replicas.get(group.id) !== opened) return;
+      this.#replicas.delete(group.id);
+      this.#missing.forget(group.id);
+    };
+    let consensus: ConsensusClient | undefined;
+    const opened = this.#opening.run(async () => {
+      await earlier;
+      if (this.#reconciler.isStopping) throw new ClusterError('STOPPED', 'the node was stopped');
+      const replica = await start((options, onEvent) => {
+        return (consensus = this.#consensusOf(group, options, onEvent, forget));
+      });
+      this.#reconciler.onOpened(group);
+      return replica;
+    });
+    opened.catch(() => consensus ?? forget());
+    this.#closing.delete(group.id);
+    this.#replicas.set(group.id, opened);
+    this.#missing.onOpening(group);
+    this.#reconciler.reconcile();
+    return opened;
+  }
+
+  /** Transfers the groups' leaderships. Resolves when all attempts have ended. */
+  async leave(): Promise<void> {
+    this.#reconciler.stop();
+    if (this.#replicas.size === 0) return;
+    this.#options.channels.order({ type: 'leave' });
+    await new Promise<void>((resolve) => (this.#onLeft = resolve));
+  }
+
+  async stop(): Promise<void> {
+    this.#reconciler.stop();
+    this.#onLeft?.();
+    await Promise.all([...this.#replicas.keys()].map((id) => this.#close(id)));
+  }
+
+  /** Reconciles at once, and resolves when the obsolete replicas have stopped. */
+  async catchUp(): Promise<void> {
+    this.#reconciler.reconcile();
+    await Promise.all(this.#closing.values());
+  }
+
+  #consensusOf(
+    group: GroupRecord,
+    options: ConsensusOptions,
+    onEvent: OnEvent,
+    onClosed: () => void,
+  ): ConsensusClient {
+    const { channels, defaultGroup } = this.#options;
+    const settings: GroupSettings = {
+      ...this.#reconciler.settingsOf(group),
+      ...(!mayBootstrap(group, options.dataDirectory) && { start: 'joins' }),
+      incarnation: newIncarnation(),
+      retention: options.retention,
+      leaseReads: options.leaseReads,
+      stateMachineVersion: options.stateMachineVersion,
+      isDurable: options.isDurable,
+    };
+    const channel = channels.channelOf(group.id, settings, onClosed);
+    const client = new GroupClient({ ...options, ...settings }, onEvent, channel, defaultGroup);
+    client.onStatus = () => this.#missing.onStatus(group, client.status);
+    return client;
+  }
+
+  #close(id: GroupId): Promise<void> {
+    const stop = async (): Promise<void> => {
+      const replica = await this.#replicas.get(id)?.catch(() => undefined);
+      await replica?.stop();
+      if (this.#closing.get(id) === closed) this.#closing.delete(id);
+    };
+    const closed = this.#closing.get(id) ?? stop();
+    this.#closing.set(id, closed);
+    return closed;
+  }
+}
+
+/** Runs jobs in arrival order, with limited concurrency. */
+class Semaphore {
+  readonly #waiting: (() => void)[] = [];
+  #free: number;
+
+  constructor(runningMax: number) {
+    this.#free = runningMax;
+  }
+
+  async run<T>(job: () => Promise<T>): Promise<T> {
+    await new Promise<void>((resolve) => {
+      if (this.#free-- > 0) resolve();
+      else this.#waiting.push(resolve);
+    });
+    try {
+      return await job();
+    } finally {
+      this.#free += 1;
+      this.#waiting.shift()?.();
+    }
+  }
+}

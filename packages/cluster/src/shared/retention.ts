@@ -1,0 +1,18 @@
+import { STORAGE_LIMITS } from '@bellwether/storage';
+import { LIMITS } from './limits.ts';
+
+/** Snapshot frequency and log retention. */
+export interface LogRetention {
+  /** Bytes of entries since the last snapshot after which the next is taken. */
+  readonly snapshotAfterBytes: number;
+  /** Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot. */
+  readonly entriesKept: number;
+  /** Size of a log segment. The log is released in whole segments. */
+  readonly segmentBytes: number;
+}
+
+export const DEFAULT_RETENTION: LogRetention = {
+  snapshotAfterBytes: LIMITS.snapshotAfterBytes,
+  entriesKept: LIMITS.entriesKeptBeforeSnapshot,
+  segmentBytes: STORAGE_LIMITS.segmentBytes,
+};
