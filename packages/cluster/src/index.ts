@@ -75,3 +75,4 @@ export type {
 } from './shared/state-machine.ts';
 export type { PeerTls } from './shared/transport/peer-tls.ts';
 export type { LinkStatus } from './shared/transport/transport.ts';
+export type { AppGroupOptions } from './library/app-group.ts';

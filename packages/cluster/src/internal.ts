@@ -8,9 +8,9 @@ export * from './index.ts';
 export * from './library/backup/index.ts';
 export { checkPath } from './library/backup/offline.ts';
 export { managedNodeOf } from './library/library-start.ts';
-export { CLUSTER_OPTIONS } from './library/options-check.ts';
+export { checkOptions, CLUSTER_OPTIONS } from './library/options-check.ts';
 export { completeTiming } from './library/options.ts';
-export { checkCall, withTimeout } from './service/call-timeout.ts';
+export { checkCall, withSteps, withTimeout } from './service/call-timeout.ts';
 export { startConsensusAhead } from './service/channel/consensus-child.ts';
 export type { MakeConsensus } from './service/channel/consensus-client.ts';
 export { ConsensusClient } from './service/channel/consensus-client.ts';
@@ -37,7 +37,12 @@ export { failuresTolerated } from './service/formation/redundancy.ts';
 export { lookUpSharedName } from './service/formation/shadowed-name.ts';
 export { hasLeft } from './service/formation/standing.ts';
 export { Catalogue, livesOn, moveCommand, OTHER_NODES } from './service/groups/catalogue.ts';
-export type { CatalogueCommand, GroupPlan, GroupRecord } from './service/groups/catalogue.ts';
+export type {
+  CatalogueCommand,
+  GroupKind,
+  GroupPlan,
+  GroupRecord,
+} from './service/groups/catalogue.ts';
 export { GroupChannels } from './service/groups/group-channels.ts';
 export { GroupKeeper } from './service/groups/group-keeper.ts';
 export * from './service/groups/group-plans.ts';
@@ -68,7 +73,7 @@ export type * from './shared/log-note.ts';
 export * from './shared/membership/group-quorums.ts';
 export { membersInEntry } from './shared/membership/members-codec.ts';
 export type * from './shared/membership/members.ts';
-export { participants } from './shared/membership/members.ts';
+export { allVoters, participants } from './shared/membership/members.ts';
 export { isZone, ZONE_RULE } from './shared/membership/zones.ts';
 export { DEFAULT_SCRUB, REPAIR_LIMITS } from './shared/repair/limits.ts';
 export { missingCopyOf } from './shared/repair/missing-copy.ts';
@@ -93,3 +98,10 @@ export type { PeerHistories } from './shared/transport/transport.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './shared/wire/peer-message.ts';
 export type { ConsensusWork, MeasuredPeer } from './shared/work/consensus-work.ts';
 export { followLinks, PRIVATE_FILE } from '@bellwether/storage';
+export * from './library/app-group.ts';
+export { holdMsOf } from './library/embedding/assembly.ts';
+export * from './library/machine-groups.ts';
+export type { GroupVoters } from './service/formation/copies.ts';
+export { APPLICATION_FILE } from './service/formation/stored-replicas.ts';
+export * from './service/node-consensus.ts';
+export * from './library/event-levels.ts';

@@ -7,7 +7,7 @@ import { migrateCommand } from './sql/commands.ts';
 import { titleOf } from './sql/migrations.ts';
 import type { Migration } from './types.ts';
 
-type MigrateCommand = ReturnType<typeof migrateCommand>;
+export type MigrateCommand = ReturnType<typeof migrateCommand>;
 
 /** @throws SqlError for SQL that is refused */
 export function migrateCommands(migrations: readonly Migration[]): readonly MigrateCommand[] {

@@ -1,7 +1,11 @@
 import { isAsyncFunction, isGeneratorFunction } from 'node:util/types';
 import { kindOf, problemInOptions, type KnownOptions, type OptionRule } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
-import { CLUSTER_OPTIONS, DISCOVERY_OPTIONS } from '@bellwether/cluster/internal';
+import {
+  APP_GROUP_OPTIONS,
+  CLUSTER_OPTIONS,
+  DISCOVERY_OPTIONS,
+} from '@bellwether/cluster/internal';
 import type { SqliteOptions } from './types.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -28,9 +32,8 @@ export function checkDatabaseOptions(given: unknown): Values {
   }
   const entries = Object.entries(given as object).filter(([, value]) => value !== undefined);
   const values: Values = Object.fromEntries(entries);
-  const isGroup = 'clusterHost' in values;
   refuse([
-    ...(isGroup ? problemsInGroup(values) : problemsInNode(values)),
+    ...problemsInPlace(values),
     ...problemsInMigrations(values['migrations'] ?? []),
     ...problemsInTransactions(values['transactions'] ?? {}),
     ...(values['importFrom'] === '' ? ['importFrom: must be a path'] : []),
@@ -52,13 +55,33 @@ function problemsInNames(values: Values, known: Known): readonly string[] {
   return problem === undefined ? [] : [problem];
 }
 
+function problemsInPlace(values: Values): readonly string[] {
+  if ('app' in values) return problemsInApp(values);
+  return 'clusterHost' in values ? problemsInGroup(values) : problemsInNode(values);
+}
+
+function problemsInApp(values: Values): readonly string[] {
+  const { checkSnapshots: _checks, ...own } = APP_GROUP_OPTIONS;
+  const ofApp = Object.keys(values).filter(
+    (name) => Object.hasOwn(NODE_OPTIONS, name) && !Object.hasOwn(own, name),
+  );
+  if (ofApp.length > 0) {
+    return [`${ofApp.join(', ')}: cannot be used with app, whose node the database shares`];
+  }
+  return [
+    ...problemsInNames(values, { ...own, app: true, name: true }),
+    ...('groupHost' in Object(values['app']) ? [] : ['app: must be `await joinCluster()`']),
+    ...(typeof values['name'] === 'string' ? [] : ["name: must name the database, like 'shop'"]),
+  ];
+}
+
 function problemsInNode(values: Values): readonly string[] {
-  if ('name' in values) return ['name: requires clusterHost'];
+  if ('name' in values) return ['name: requires clusterHost or app'];
   if ('id' in values && !('peers' in values) && !('discovery' in values)) {
     return ['id: requires peers'];
   }
   const { stateMachine: _machine, checkSnapshots: _checks, ...node } = NODE_OPTIONS;
-  return problemsInNames(values, { ...node, clusterHost: true });
+  return problemsInNames(values, { ...node, app: true, clusterHost: true });
 }
 
 function problemsInGroup(values: Values): readonly string[] {

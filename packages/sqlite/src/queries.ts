@@ -1,8 +1,14 @@
-import { CALL_OPTIONS, NO_OPTIONS, realTime, type KnownOptions } from '@bellwether/basics';
+import {
+  CALL_OPTIONS,
+  NO_OPTIONS,
+  realTime,
+  rethrowLater,
+  type KnownOptions,
+} from '@bellwether/basics';
 import type { CallOptions, ReadOptions } from '@bellwether/cluster';
-import { checkCall } from '@bellwether/cluster/internal';
-import type { FunctionGate } from './function-gate.ts';
-import { inSteps, valueOf, type Replica } from './replica.ts';
+import { checkCall, isClusterError } from '@bellwether/cluster/internal';
+import type { OpenReplica } from './open-replica.ts';
+import { inSteps, valueOf } from './replica.ts';
 import { classify } from './sql/classify.ts';
 import { batchCommand, scriptCommand, statementCommand } from './sql/commands.ts';
 import { transactionCommand, type Command } from './sql/commands.ts';
@@ -23,53 +29,54 @@ const runResultsOf = (outcome: Outcome) => setsOf(outcome).map((set) => toRunRes
 const rowsOf = (outcome: Outcome) => runResultOf(outcome).rows;
 const firstRowOf = (outcome: Outcome) => rowsOf(outcome)[0];
 
-/** Returns the calls of a database with the given options. They need no `this`. */
+/**
+ * Returns the calls of a database with the given options. They need no `this`.
+ *
+ * @param current throws if the database is closed
+ */
 export function createQueries(
-  replica: Replica,
-  gate: FunctionGate,
+  current: () => OpenReplica,
   options: QueryOptions = NO_OPTIONS,
 ): Queries {
-  const { cluster } = replica;
   const { signal, timeoutMs } = options;
   const writing =
     signal === undefined && timeoutMs === undefined ? NO_OPTIONS : { signal, timeoutMs };
   const reading = options as ReadOptions;
-  const write = (command: Command) => cluster.propose(command, writing);
+  const write = (command: Command) => current().cluster.propose(command, writing);
   const writeOne = (sql: string, args: SqlArguments) =>
     write(statementCommand({ sql, params: parametersOf(args) }));
   const calls = {
     run: rejecting((sql: string, ...args: SqlArguments) => writeOne(sql, args).then(runResultOf)),
     all: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(rowsOf);
-      return cluster.read(({ reader }) => reader.all(sql, parametersOf(args)), reading);
+      return current().cluster.read(({ reader }) => reader.all(sql, parametersOf(args)), reading);
     }),
     get: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(firstRowOf);
-      return cluster.read(({ reader }) => reader.get(sql, parametersOf(args)), reading);
+      return current().cluster.read(({ reader }) => reader.get(sql, parametersOf(args)), reading);
     }),
     execute: rejecting((statement: Statement) => {
       if (!classify(statement?.sql).isQuery) return write(statementCommand(statement)).then(setOf);
       const { sql, params } = statement;
-      return cluster.read(({ reader }) => reader.execute(sql, params), reading);
+      return current().cluster.read(({ reader }) => reader.execute(sql, params), reading);
     }),
     batch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(runResultsOf)),
     executeBatch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(setsOf)),
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
     transaction: rejecting((name: string, ...args: unknown[]) =>
-      proposeTransaction(replica, gate, name, args, writing).then(valueOf),
+      proposeTransaction(current(), name, args, writing).then(valueOf),
     ),
     with(more: QueryOptions): Queries {
       checkCall(more, QUERY_OPTIONS);
       const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      return createQueries(replica, gate, { ...options, ...Object.fromEntries(given) });
+      return createQueries(current, { ...options, ...Object.fromEntries(given) });
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
 }
 
 function proposeTransaction(
-  { cluster }: Replica,
-  gate: FunctionGate,
+  { cluster, gate }: OpenReplica,
   name: string,
   args: unknown[],
   options: CallOptions,
@@ -91,7 +98,9 @@ function rejecting<Args extends readonly unknown[]>(call: (...args: Args) => Pro
     try {
       return call(...args);
     } catch (error) {
-      return Promise.reject(error);
+      // A caller that retries on a closed database must not block the event loop.
+      const rejected = Promise.reject(error);
+      return isClusterError(error, 'STOPPED') ? rejected.catch(rethrowLater) : rejected;
     }
   };
 }

@@ -1,6 +1,6 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
 import type { CallOptions, Cluster } from '@bellwether/cluster';
-import { withTimeout } from '@bellwether/cluster/internal';
+import { warningsOf, withSteps } from '@bellwether/cluster/internal';
 import type { DatabaseCommand } from './machine/commands.ts';
 import type { DatabaseMachine, Query } from './machine/database-machine.ts';
 import type { OpenState } from './machine/open-state.ts';
@@ -67,14 +67,7 @@ export function inSteps<T>(
   options: CallOptions,
   steps: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  return withTimeout<T>({ what, afterwards: 'nothingHappens' }, options, (waiter) => {
-    const controller = new AbortController();
-    steps(controller.signal).then(
-      (value) => waiter.resolve(value),
-      (error: Error) => waiter.reject(error),
-    );
-    return () => controller.abort();
-  });
+  return withSteps({ what, afterwards: 'nothingHappens' }, options, steps);
 }
 
 /** For the steps of `openDatabase`. Catching up can take far longer than `requestTimeoutMs`. */
@@ -82,8 +75,9 @@ export const untimed = (signal?: AbortSignal): CallOptions => ({ signal, timeout
 
 /** Reports something that needs an operator. */
 export function warn(onEvent: ((text: string) => void) | undefined, text: string): void {
-  if (onEvent === undefined) process.emitWarning(text, 'DatabaseWarning');
-  else onEvent(text);
+  const onWarning = warningsOf(onEvent);
+  if (onWarning === undefined) process.emitWarning(text, 'DatabaseWarning');
+  else onWarning(text);
 }
 
 export const ignore = (): void => undefined;

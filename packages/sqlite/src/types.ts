@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type {
+  AppGroupOptions,
   CallOptions,
   Cluster,
   ClusterHost,
@@ -110,7 +111,10 @@ export interface Change {
 
 export interface DatabaseEvents {
   change: [change: Change];
-  /** This replica has stopped. Without a listener or `onFatal`, it is an uncaught exception. */
+  /**
+   * This replica has stopped. Without a listener, `onFatal` or an application, it is an uncaught
+   * exception.
+   */
   error: [error: Error];
 }
 
@@ -123,7 +127,7 @@ export interface Database<T extends Transactions = Transactions>
   readonly cluster: Omit<Cluster<never>, 'propose' | 'read'>;
   /** Writes an ordinary SQLite file that contains every write acknowledged before the call. */
   backup(file: string, options?: CallOptions): Promise<{ index: number; bytes: number }>;
-  /** Stops this replica. Its data is kept. */
+  /** Stops this replica, and keeps its data. In an application, it votes until that closes. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -150,9 +154,18 @@ interface GroupSettings {
   readonly onEvent?: ((text: string) => void) | undefined;
 }
 
-/** Where a replica runs: alone or under discovery, with fixed peers, or as a group of a host. */
+/** The ports, the secret and the directory are the application's. */
+interface AppSettings extends Omit<AppGroupOptions, 'checkSnapshots'> {
+  /** The result of `joinCluster`. */
+  readonly app: { readonly name: string; readonly groupHost: object };
+  /** The database's name in the application. It is created if it does not exist. */
+  readonly name: string;
+}
+
+/** Where a replica runs: in an application, alone, under discovery, with peers, or on a host. */
 export type DatabaseOptions<T extends Transactions = Transactions> = SqliteOptions<T> &
   (
+    | AppSettings
     | (Partial<WithDiscovery<NodeSettings>> & { readonly dataDir: string })
     | NodeSettings
     | GroupSettings

@@ -2,12 +2,19 @@ import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
-import { ClusterError } from '@bellwether/cluster';
+import {
+  type AnyStateMachine,
+  type AppGroupOptions,
+  type CallOptions,
+  type Cluster,
+  ClusterError,
+} from '@bellwether/cluster';
 import { APPS_PATH, encodeName } from '../common/app-znodes.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend, BackupFiles } from './backend.ts';
 import { AppClock } from './clock/app-clock.ts';
 import { openContext, type OpenContext, type ReplicaIdentity } from './context.ts';
+import { type GroupHost, refusingHost } from './groups/group-host.ts';
 import { createHandler, type AppHandler } from './handler/handler.ts';
 import type { DashboardOptions } from './handler/options.ts';
 import type { CronFunction } from './jobs/cron-scheduler.ts';
@@ -80,6 +87,8 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   readonly handler: AppHandler;
   /** @internal The application's time, for adapters. */
   readonly wallMs: () => number;
+  /** @internal For `openDatabase`. */
+  readonly groupHost: GroupHost;
   readonly #backend: Backend;
   readonly #context: OpenContext;
   readonly #options: OpenAppOptions;
@@ -108,6 +117,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       reportError: (error, source) => context.reportError(error, source),
     });
     this.wallMs = context.wallMs;
+    this.groupHost = backend.groups ?? refusingHost(backend);
     this.#backend = backend;
     this.#context = context;
     this.#options = options;
@@ -181,6 +191,34 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
+   * Replicates a state machine of your own among the replicas that open this name, and resolves
+   * when this one has its state. It needs a `dataDir`. `close` stops it.
+   *
+   * @param stateMachine a new instance
+   * @throws ClusterError BAD_OPTIONS, ABORTED, STOPPED; as `Cluster.start`
+   */
+  async group<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
+    name: string,
+    stateMachine: AnyStateMachine<Command, Result, Query, Answer>,
+    options: AppGroupOptions = NO_OPTIONS,
+  ): Promise<Cluster<Command, Result, Query, Answer>> {
+    const attached = await this.groupHost.attach({ name, kind: 'machine', stateMachine, options });
+    attached.onOpened({});
+    return attached.cluster as Cluster<Command, Result, Query, Answer>;
+  }
+
+  /**
+   * Deletes a database or a state machine, with its data on all replicas. Where it is open, its
+   * calls reject from then on.
+   *
+   * @returns true if it existed
+   * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT
+   */
+  removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
+    return this.groupHost.remove(name, options);
+  }
+
+  /**
    * Writes the whole state to a file, with every write that was acknowledged before the call.
    * `restore` reads it, and so does `bellwether restore` for servers.
    *
@@ -215,7 +253,8 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
 
   /**
    * Leaves the cluster. Singletons stop first, and start on other replicas. Running cron jobs, held
-   * locks and taken queue items get 10 seconds to finish. Safe to call more than once.
+   * locks and taken queue items get 10 seconds to finish. Databases close last. Safe to call more
+   * than once.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -270,7 +309,7 @@ export async function openApp<Metadata = unknown>(
     }
     notify(log, app, 'error', [toError(thrown), source]);
   };
-  backend.onError = (error) => reportError(error, 'cluster');
+  backend.onError = (error, source = 'cluster') => reportError(error, source);
   logSessionEvents(client, log);
   const local = openContext({ client, root, replica, reportError, warn: (text) => log.warn(text) });
   try {

@@ -3,6 +3,7 @@ import type { Client } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
 import type { ReplicaIdentity } from './context.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
+import type { GroupHost } from './groups/group-host.ts';
 
 /** The backups of an embedded server. Both methods reject with a ClusterError. */
 export interface BackupFiles {
@@ -27,8 +28,10 @@ export interface Backend {
   readonly routes?: ServerRoutes | undefined;
   /** Its backups, likewise. */
   readonly backups?: BackupFiles | undefined;
+  /** Absent without a `dataDir`. */
+  readonly groups?: GroupHost | undefined;
   /** Receives background failures. The application sets it once. */
-  onError: ((error: Error) => void) | undefined;
+  onError: ((error: Error, source?: string) => void) | undefined;
   /** Absent with external servers. @throws ClusterError BAD_OPTIONS */
   renewCertificates?(material: Given<KeyMaterial>): void;
   /** Closes the client, then leaves the cluster. */

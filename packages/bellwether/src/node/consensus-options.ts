@@ -1,4 +1,3 @@
-/* Apart from node-consensus.ts, which spawns a process and so cannot be in a user's bundle. */
 import { withDefaults } from '@bellwether/basics';
 import { DEFAULT_RETENTION, type PeerTls } from '@bellwether/cluster';
 import {

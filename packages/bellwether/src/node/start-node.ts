@@ -1,25 +1,33 @@
 import type { AddressInfo } from 'node:net';
-import type { ConsensusClient } from '@bellwether/cluster/internal';
+import {
+  type NodeConsensus,
+  nodeConsensus,
+  type OnEvent,
+  type PeerTls,
+  ProcessChannel,
+} from '@bellwether/cluster/internal';
 import { assert } from '../common/assert.ts';
-import type { Logger } from '../common/log/logger.ts';
+import { createLogger, type Logger } from '../common/log/logger.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
 import { AdminServer } from './admin/admin-server.ts';
 import { BackupSchedule } from './backups/backup-schedule.ts';
 import { withDiscovered } from './discovery/discover.ts';
 import { StartupPorts } from './discovery/startup-ports.ts';
-import { NodeGroups } from './groups/node-groups.ts';
+import type { NodeGroups } from './groups/node-groups.ts';
 import type { HttpListener } from './http/http-listener.ts';
 import { listenWithRetry } from './listen-retry.ts';
 import { MetricsServer } from './metrics/metrics-server.ts';
 import type { NodeConfig } from './node-config.ts';
-import { consensusOf } from './node-consensus.ts';
 import { NodeCondition } from './probes/node-condition.ts';
 import { probeListener } from './probes/probe-routes.ts';
 import type { ProtocolService } from './protocol-service.ts';
 import type { NodeExtension, Protocol } from './protocol.ts';
-import { type NodeFacts, Replica } from './replica.ts';
+import type { NodeFacts, Replica } from './replica.ts';
 import type { NodeResources } from './resources/node-resources.ts';
-import { SYSTEM } from './system.ts';
+import { serverIdOf } from '../common/server-id.ts';
+import { AssembledNode } from './assembled-node.ts';
+import { consensusOptionsOf } from './consensus-options.ts';
+import { consensusLines } from './log/consensus-lines.ts';
 
 export interface NodeOptions<S extends ProtocolService> {
   readonly config: NodeConfig;
@@ -74,11 +82,25 @@ export async function startNode<S extends ProtocolService>(
   }
 }
 
+function consensusOf(
+  { config, consensusAs, condition }: Omit<NodeOptions<ProtocolService>, 'protocol'>,
+  tls: PeerTls | undefined,
+): NodeConsensus {
+  const write = consensusLines(createLogger(config.log, 'consensus'), serverIdOf(config.nodeId));
+  const onEvent: OnEvent = (text, note) => {
+    write(text, note);
+    condition?.onEvent(text, note);
+  };
+  const options = consensusOptionsOf(config, tls);
+  const channel = consensusAs === 'process' ? new ProcessChannel(options) : undefined;
+  return nodeConsensus(options, onEvent, channel);
+}
+
 class Node<S extends ProtocolService> implements RunningNode<S> {
   readonly defaultGroup: Replica<S>;
   readonly groups: NodeGroups<S>;
   readonly #condition: NodeCondition;
-  readonly #consensus: ConsensusClient;
+  readonly #node: AssembledNode<S>;
   readonly #extension: NodeExtension<S>;
   readonly #security: NodeSecurity | undefined;
   readonly #health: HttpListener | undefined;
@@ -94,26 +116,24 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     const { config, protocol, log, condition, resources } = options;
     const security =
       config.security &&
-      new NodeSecurity(config.security, log, (keys) => this.#consensus.renewCertificates(keys));
-    const shared = consensusOf(config, options.consensusAs, security?.peers, condition.onEvent);
-    const createService = (replica: Replica): S =>
-      protocol.createService(replica, security?.clients);
-    const onFatal = (error: Error): void => {
-      options.onFatal(error);
-      this.defaultGroup.abandon();
-      this.groups.abandon();
-    };
-    const { consensus } = shared;
-    const node = this.#facts();
+      new NodeSecurity(config.security, log, (keys) =>
+        this.#node.consensus.renewCertificates(keys),
+      );
+    const node = new AssembledNode({
+      ...consensusOf(options, security?.peers),
+      settings: config,
+      log,
+      resources,
+      node: this.#facts(),
+      createService: (replica) => protocol.createService(replica, security?.clients),
+      onFatal: options.onFatal,
+    });
+    this.#node = node;
     this.#condition = condition;
-    this.#consensus = consensus;
     this.#security = security;
     this.#health = health;
-    this.defaultGroup = new Replica(
-      { ...SYSTEM, consensus, settings: config, log, node, resources, onFatal },
-      createService,
-    );
-    this.groups = new NodeGroups({ ...shared, defaultGroup: this.defaultGroup, createService });
+    this.defaultGroup = node.defaultGroup;
+    this.groups = node.groups;
     this.#extension = protocol.extend(this.defaultGroup, this.groups);
     condition.observe(this.defaultGroup, this.groups);
   }
@@ -136,7 +156,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
   }
 
   async start(ports: StartupPorts): Promise<void> {
-    await this.#consensus.start(this.defaultGroup);
+    await this.#node.start();
     try {
       await this.#openHttpPorts();
       await ports.close();
@@ -148,9 +168,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     } catch (error) {
       this.#extension.onStarted?.('failure');
       this.#condition.onStopping();
-      this.defaultGroup.abandon();
-      await this.#closeHelpers();
-      await this.#consensus.stop();
+      await Promise.all([this.#node.halt(), this.#closeHelpers()]);
       throw error;
     }
   }
@@ -159,7 +177,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     // First, so that load balancers send no new clients while the connected ones leave.
     this.#condition.onStopping();
     const saved = this.#schedule?.stop();
-    this.#consensus.announceStop('shutdown');
+    this.#node.consensus.announceStop('shutdown');
     const outcome = await this.defaultGroup.handOver();
     if (outcome !== 'not leading') {
       this.defaultGroup.options.log.event('handedOver', `leadership: ${outcome}`);
@@ -167,7 +185,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     await this.groups.stop();
     await this.#closeHelpers();
     await this.defaultGroup.close();
-    await this.#consensus.stop();
+    await this.#node.consensus.stop();
     await Promise.all([saved, this.#extension.close?.()]);
     await this.#health?.close();
   }
@@ -176,9 +194,6 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     return {
       certificates: () => this.#security?.certificates ?? [],
       adminAddress: () => this.#admin?.reportedAddress,
-      groups: () => this.groups.figures(),
-      groupReports: () => this.groups.report(),
-      peerGroups: () => this.groups.peers.fetch(),
       backups: () => this.#schedule?.status,
     };
   }

@@ -1,5 +1,5 @@
 import type { Leadership } from '@bellwether/cluster';
-import { ConsensusClient } from '@bellwether/cluster/internal';
+import { nodeConsensus } from '@bellwether/cluster/internal';
 import { createLogger } from '../common/log/logger.ts';
 import { completeConfig } from '../config/complete-config.ts';
 import { consensusLines } from '../node/log/consensus-lines.ts';
@@ -7,8 +7,8 @@ import { consensusOptionsOf } from '../node/consensus-options.ts';
 import type { Replica } from '../node/replica.ts';
 import { SYSTEM } from '../node/system.ts';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
-import type { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
-import { zookeeperReplica } from '../zookeeper/zookeeper-server.ts';
+import { ZookeeperServer } from '../zookeeper/zookeeper-server.ts';
+import { AssembledNode } from '../node/assembled-node.ts';
 import type { ClientPort } from './client-port.ts';
 import type { NodePlan, RunningNode } from './ensemble.ts';
 import { LOOPBACK } from './ports.ts';
@@ -26,7 +26,7 @@ export interface ServerNodeOptions {
 export class ServerNode implements RunningNode {
   readonly id: number;
   readonly #port: ClientPort;
-  readonly #consensus: ConsensusClient;
+  readonly #node: AssembledNode<ZookeeperServer>;
   readonly #replica: Replica<ZookeeperServer>;
 
   private constructor(plan: NodePlan, { ports, onLog }: ServerNodeOptions) {
@@ -37,23 +37,23 @@ export class ServerNode implements RunningNode {
     const options = { ...consensusOptionsOf(settings, undefined), partitionTable };
     this.id = id;
     this.#port = ports[id - 1]!;
-    this.#consensus = new ConsensusClient(options, consensusLines(log, id));
-    this.#replica = zookeeperReplica({
-      ...SYSTEM,
-      consensus: this.#consensus,
+    this.#node = new AssembledNode({
+      ...nodeConsensus(options, consensusLines(log, id)),
       settings,
       log,
+      createService: (replica) => new ZookeeperServer({ ...replica.options, settings }, replica),
       onFatal: (error) => {
-        this.#abandon();
+        this.#port.accept = undefined;
         plan.onFailed(error);
       },
     });
+    this.#replica = this.#node.defaultGroup;
   }
 
   static async start(plan: NodePlan, options: ServerNodeOptions): Promise<ServerNode> {
     const node = new ServerNode(plan, options);
     try {
-      await node.#consensus.start(node.#replica);
+      await node.#node.start();
       await node.#replica.listen();
     } catch (error) {
       await node.stop();
@@ -95,13 +95,8 @@ export class ServerNode implements RunningNode {
   }
 
   stop(): Promise<void> {
-    this.#abandon();
-    return this.#consensus.stop();
-  }
-
-  #abandon(): void {
     this.#port.accept = undefined;
-    this.#replica.abandon();
+    return this.#node.halt();
   }
 }
 

@@ -1,17 +1,14 @@
 import { assert } from '../shared/assert.ts';
-import { ConsensusClient } from '../service/channel/consensus-client.ts';
-import { WorkerChannel } from '../service/channel/worker-channel.ts';
 import { Cluster } from './cluster.ts';
 import type { ClusterOptions } from './options.ts';
 import { Catalogue, type CatalogueCommand, type GroupRecord } from '../service/groups/catalogue.ts';
-import { GroupChannels } from '../service/groups/group-channels.ts';
+import { type NodeConsensus, nodeConsensus } from '../service/node-consensus.ts';
 
 /** A host's default group. Its members are the hosts, and its state is the catalogue. */
 export interface CatalogueCluster {
   readonly cluster: Cluster<CatalogueCommand, GroupRecord | undefined>;
   readonly catalogue: Catalogue;
-  readonly channels: GroupChannels;
-  readonly defaultGroup: ConsensusClient;
+  readonly node: NodeConsensus;
 }
 
 /** Throws as `Cluster.start` does. */
@@ -19,7 +16,7 @@ export async function startCatalogue(
   node: Omit<ClusterOptions, 'stateMachine'>,
 ): Promise<CatalogueCluster> {
   const catalogue = new Catalogue();
-  let ends: Pick<CatalogueCluster, 'channels' | 'defaultGroup'> | undefined;
+  let ends: NodeConsensus | undefined;
   const options: ClusterOptions<CatalogueCommand, GroupRecord | undefined> = {
     ...node,
     // A different default, so that the directory of a plain Cluster is refused.
@@ -34,10 +31,9 @@ export async function startCatalogue(
     limits: {},
   };
   const cluster = await Cluster.startWithConsensus(options, (settings, onEvent) => {
-    const channels = new GroupChannels(new WorkerChannel(settings));
-    ends = { channels, defaultGroup: new ConsensusClient(settings, onEvent, channels) };
-    return ends.defaultGroup;
+    ends = nodeConsensus(settings, onEvent);
+    return ends.consensus;
   });
   assert(ends !== undefined, 'a started cluster has a consensus');
-  return { cluster, catalogue, ...ends };
+  return { cluster, catalogue, node: ends };
 }

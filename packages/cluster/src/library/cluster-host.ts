@@ -1,13 +1,10 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, realTime, sleep, type Given, type KeyMaterial } from '@bellwether/basics';
+import { NO_OPTIONS, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { BackupInfo, HostBackupOptions } from './backup/backup-options.ts';
 import { HostBackups } from './backup/running-node.ts';
-import { Cluster } from './cluster.ts';
 import type { ConsensusMember } from '../shared/consensus-options.ts';
-import { eraseGroupStates } from '../service/state-directory.ts';
-import type { MakeConsensus } from '../service/channel/consensus-client.ts';
-import { checkCall, withTimeout, type CallOptions } from '../service/call-timeout.ts';
+import { checkCall, withSteps, type CallOptions } from '../service/call-timeout.ts';
 import type { ReportedMembers } from './embedding/server-names.ts';
 import { ClusterError, isClusterError } from '../shared/errors.ts';
 import type { DiscoveredNode } from '../service/formation/discovered-node.ts';
@@ -19,7 +16,6 @@ import {
   usesDiscovery,
   type WithDiscovery,
 } from './library-start.ts';
-import { LIMITS } from '../shared/limits.ts';
 import {
   type GroupRefusal,
   nodesUp,
@@ -45,9 +41,10 @@ import { startCatalogue, type CatalogueCluster } from './catalogue-cluster.ts';
 import { Catalogue, livesOn, moveCommand, type GroupRecord } from '../service/groups/catalogue.ts';
 import { GroupKeeper } from '../service/groups/group-keeper.ts';
 import { checkGroupName, checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
+import type { Cluster } from './cluster.ts';
+import { type AnyGroup, MachineGroups } from './machine-groups.ts';
 
 type AnyMachine = AnyStateMachine<unknown, unknown, unknown>;
-type AnyGroup = Cluster<unknown, unknown, unknown>;
 type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
 
 /**
@@ -60,9 +57,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #node: NodeSettings;
   readonly #cluster: CatalogueCluster['cluster'];
   readonly #catalogue: Catalogue;
-  readonly #keeper: GroupKeeper<AnyGroup>;
-  readonly #open = new Map<string, AnyGroup>();
-  readonly #machines = new WeakMap<AnyGroup, AnyMachine>();
+  readonly #keeper: GroupKeeper;
+  readonly #groups: MachineGroups;
+  /** The state machine with which `group` has last opened each name. */
+  readonly #machines = new Map<string, WeakRef<AnyMachine>>();
   readonly #backups: HostBackups;
   #discovered: DiscoveredNode | undefined;
   #stopped: Promise<void> | undefined;
@@ -78,9 +76,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       membersOf: membersOfGroup,
       propose: (command) => void this.#cluster.propose(command).catch(ignore),
       onChange: (before, after) => this.#onChange(before, after),
-      // After a failure, the next start or removal tries again.
-      onErase: (kept, newest) => void eraseGroupStates(node.dataDir, kept, newest).catch(ignore),
     });
+    this.#groups = new MachineGroups(this.#keeper, parts.cluster);
     this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
     this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
     this.#cluster.readBarrier().then(() => this.#keeper.begin(), ignore);
@@ -109,8 +106,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
         host.#discovered = discovered;
         return [
           host,
-          managedNodeOf(parts.defaultGroup, {
-            votesElsewhere: () => host.#votesInGroup(),
+          managedNodeOf(parts.node.consensus, {
+            isMovingVotes: () => host.#keeper.isMovingVotes,
             missingCopy: () => host.missingCopy,
           }),
         ];
@@ -170,12 +167,12 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const replica = await this.#change(name, options, async (signal) => {
       if (this.find(name) === undefined) {
         // A replica that has failed may still be closing.
-        await this.#open.get(name)?.stop();
-        await this.#create(name, options, signal);
+        await this.#groups.find(name)?.stop();
+        await this.#groups.create({ name, nodes: options.nodes }, signal);
       }
       return this.#replicaOf(name, stateMachine);
     });
-    if (stateMachine !== undefined && this.#machines.get(replica) !== stateMachine) {
+    if (stateMachine !== undefined && this.#machines.get(name)?.deref() !== stateMachine) {
       const message = `group ${name} is open here with another state machine: use find()`;
       throw new ClusterError('BAD_OPTIONS', message);
     }
@@ -186,7 +183,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   find<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     name: string,
   ): Cluster<Command, Result, Query, Answer> | undefined {
-    const replica = this.#open.get(name) as Cluster<Command, Result, Query, Answer> | undefined;
+    const replica = this.#groups.find(name) as Cluster<Command, Result, Query, Answer> | undefined;
     return replica?.failure === undefined ? replica : undefined;
   }
 
@@ -198,8 +195,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    */
   createGroup(name: string, options: GroupOptions = NO_OPTIONS): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
-      await this.#create(name, options, signal);
-      return this.#infoOf(this.#recordOf(name));
+      await this.#groups.create({ name, nodes: options.nodes }, signal);
+      return this.#infoOf(this.#groups.recordOf(name));
     });
   }
 
@@ -212,15 +209,15 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    */
   moveGroup(name: string, options: GroupOptions): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
-      const members = await this.#currentMembers(signal);
+      const members = await this.#groups.currentMembers(signal);
       const { nodes } = options;
       checkGroupNodes(nodes, members);
-      const group = { ...this.#recordOf(name), up: nodesUp(this.status) };
+      const group = { ...this.#groups.recordOf(name), up: nodesUp(this.status) };
       throwIfRefused(refusalOfMove(group, members, nodes));
       await this.#cluster.propose(moveCommand(name, nodes, members), { signal });
-      await this.#until(() => this.#recordOf(name).leaving === undefined, signal);
+      await this.#groups.until(() => this.#groups.recordOf(name).leaving === undefined, signal);
       await this.#keeper.catchUp();
-      return this.#infoOf(this.#recordOf(name));
+      return this.#infoOf(this.#groups.recordOf(name));
     });
   }
 
@@ -269,7 +266,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       checkManualMembers(this.#discovered, 'removeNode');
       await this.#checkGroups(signal, (members) => members.filter((it) => it.id !== id));
       const members = await this.#cluster.removeNode(id, { signal });
-      await this.#until(() => id === this.id || ![...this.#open.values()].some(isIn), signal);
+      await this.#groups.until(
+        () => id === this.id || !(this.#keeper.replicas as AnyGroup[]).some(isIn),
+        signal,
+      );
       return members;
     });
   }
@@ -320,82 +320,28 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   #inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
     const { requestTimeoutMs: timeoutMs } = this.#options;
     const kind = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
-    return withTimeout(kind, options, (waiter) => {
-      const controller = new AbortController();
-      steps(controller.signal).then(
-        (value) => waiter.resolve(value),
-        (error: Error) => waiter.reject(error),
-      );
-      return () => controller.abort();
-    });
-  }
-
-  /** The catalogue is up to date afterwards, too. */
-  async #currentMembers(signal: AbortSignal): Promise<readonly Member[]> {
-    await this.#cluster.readBarrier({ signal });
-    this.#keeper.begin();
-    await this.#until(() => this.members !== undefined, signal);
-    return this.members?.members ?? [];
+    return withSteps(kind, options, steps);
   }
 
   async #checkGroups(
     signal: AbortSignal,
     change: (members: readonly Member[]) => readonly Member[],
   ): Promise<void> {
-    const members = await this.#currentMembers(signal);
+    const members = await this.#groups.currentMembers(signal);
     const up = nodesUp(this.status);
     const groups = pinnedGroups(this.#catalogue.groups.values()).map((it) => ({ ...it, up }));
     throwIfRefused(refusalOfMembers(groups, members, change(members)));
   }
 
-  async #create(name: string, { nodes }: GroupOptions, signal: AbortSignal): Promise<void> {
-    const members = await this.#currentMembers(signal);
-    await this.#until(() => this.#catalogue.groups.get(name)?.founders.length !== 0, signal);
-    if (this.#catalogue.groups.has(name)) return;
-    checkGroupNodes(nodes, members);
-    const plan = { name, nodes, founders: membersOfGroup({ name, nodes }, members) };
-    await this.#cluster.propose({ type: 'create', plan }, { signal });
-  }
-
   #replicaOf(name: string, given: AnyMachine | undefined): Promise<AnyGroup> {
-    const group = this.#recordOf(name);
-    if (!livesOn(group, this.id)) {
-      const where = `is placed on nodes ${group.nodes?.join(', ')}, not on node ${this.id}`;
-      throw new ClusterError('NO_GROUP', `group ${name} ${where}`);
-    }
-    const start = async (consensusOf: MakeConsensus): Promise<AnyGroup> => {
+    return this.#groups.open(name, () => {
       const stateMachine = given ?? this.#options.stateMachineFor!(name);
       const { onEvent: log } = this.#node;
       const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
       const onFatal = (error: ClusterError): void => this.#onFatal(error, name);
-      const options = {
-        ...this.#node,
-        tls: undefined,
-        secret: undefined,
-        stateMachine,
-        onEvent,
-        onFatal,
-      };
-      const replica = await Cluster.startWithConsensus(options, consensusOf, group.id);
-      this.#machines.set(replica, stateMachine);
-      if (this.#catalogue.groups.get(name)?.id === group.id) this.#open.set(name, replica);
-      return replica;
-    };
-    return this.#keeper.replicaOf(group) ?? this.#keeper.open(group, start);
-  }
-
-  #votesInGroup(): boolean {
-    return [...this.#open.values()].some(({ status, failure }) => {
-      const { voters, votersOutgoing } = status.raft.membership;
-      const votes = [...voters, ...votersOutgoing].includes(this.id);
-      return failure === undefined && (votes || status.raft.role === 'leader');
+      if (given !== undefined) this.#machines.set(name, new WeakRef(given));
+      return { ...this.#node, stateMachine, onEvent, onFatal };
     });
-  }
-
-  #recordOf(name: string): GroupRecord {
-    const group = this.#catalogue.groups.get(name);
-    if (group === undefined) throw new ClusterError('NO_GROUP', `there is no group ${name}`);
-    return group;
   }
 
   #infoOf({ name, nodes, leaving }: GroupRecord): GroupInfo {
@@ -407,7 +353,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   #onChange(before: GroupRecord | undefined, after: GroupRecord | undefined): void {
     const { name } = (after ?? before) as GroupRecord;
     const [wasHere, isHere] = [before, after].map((it) => it !== undefined && livesOn(it, this.id));
-    if (!isHere) this.#open.delete(name);
+    if (!isHere) this.#machines.delete(name);
     if (after === undefined) return void this.emit('groupRemoved', name);
     if (isHere && !wasHere && this.#options.stateMachineFor !== undefined) {
       this.#replicaOf(name, undefined).catch((cause: unknown) => this.#onNotOpened(name, cause));
@@ -431,19 +377,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const { onFatal } = this.#options;
     onFatal?.(error, name);
     if (this.listenerCount('error') > 0) return void this.emit('error', error, name);
-    if (onFatal !== undefined || this.#open.get(name ?? '')?.listenerCount('error')) return;
+    if (onFatal !== undefined || this.#groups.find(name ?? '')?.listenerCount('error')) return;
     realTime.setImmediate(() => {
       throw error;
     });
-  }
-
-  /** Polls for a condition that shows in status reports. */
-  async #until(condition: () => boolean, signal: AbortSignal): Promise<void> {
-    while (!condition()) {
-      if (this.#cluster.failure !== undefined) throw this.#cluster.failure;
-      await sleep(LIMITS.reportDelayMs);
-      signal.throwIfAborted();
-    }
   }
 }
 

@@ -3,6 +3,7 @@ import type { NodeId } from '@bellwether/raft';
 import type { ClusterError } from '../shared/errors.ts';
 import type { ClusterOptions } from './options.ts';
 import type { AnyStateMachine } from '../shared/state-machine.ts';
+import { CLUSTER_OPTIONS } from './options-check.ts';
 
 type OfOneGroup = 'stateMachine' | 'leaseReads' | 'onLeadership' | 'onDivergence' | 'onFatal';
 
@@ -54,33 +55,11 @@ export interface HostEvents {
 
 export const GROUP_OPTIONS: KnownOptions<GroupOptions> = { ...CALL_OPTIONS, nodes: true };
 
-/** Values of the options shared with Cluster are validated there. */
-export const HOST_OPTIONS: KnownOptions<HostOptions> = {
-  id: true,
-  peers: true,
-  start: true,
-  dataDir: true,
-  dataLogDir: true,
-  clusterId: true,
-  tls: true,
-  secret: true,
-  timing: true,
-  leaseReads: true,
-  compareReplicas: true,
-  checkSnapshots: true,
-  requestTimeoutMs: true,
-  eventLoopBlockMsMax: true,
-  skipEntries: true,
-  limits: true,
-  removeDeadAfterMs: true,
-  replaceDeadAfterMs: true,
-  zone: true,
-  firstElection: true,
-  selfRepair: true,
-  scrub: true,
-  retention: true,
-  onEvent: true,
-  onFatal: true,
-  stateMachineFor: true,
-  placement: ['spread', 'manual'],
-};
+const {
+  stateMachine: _machine,
+  onLeadership: _onLeadership,
+  onDivergence: _onDivergence,
+  ...NODE_OPTIONS
+} = CLUSTER_OPTIONS;
+
+export const HOST_OPTIONS: KnownOptions<HostOptions> = { ...NODE_OPTIONS, stateMachineFor: true };

@@ -52,9 +52,7 @@ export function usesDiscovery<Options>(given: unknown): given is WithDiscovery<O
 /** More elections than another cluster can have had in the seconds since it was last heard. */
 const UNSEEN_TERMS = 100;
 
-interface NodeHooks extends Partial<
-  Pick<RunningNode, 'votesElsewhere' | 'tokens' | 'missingCopy'>
-> {
+interface NodeHooks extends Partial<Pick<RunningNode, 'isMovingVotes' | 'tokens' | 'missingCopy'>> {
   readonly promotionChecks?: number;
   readonly onStatus?: () => void;
 }

@@ -49,6 +49,22 @@ export function withTimeout<T>(
   });
 }
 
+/** Runs several steps under the caller's signal and timeout. */
+export function withSteps<T>(
+  kind: CallKind,
+  options: CallOptions,
+  steps: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return withTimeout<T>(kind, options, (waiter) => {
+    const controller = new AbortController();
+    steps(controller.signal).then(
+      (value) => waiter.resolve(value),
+      (error: Error) => waiter.reject(error),
+    );
+    return () => controller.abort();
+  });
+}
+
 class PendingCall<T> implements Waiter<T> {
   readonly #kind: CallKind;
   readonly #options: CallOptions;

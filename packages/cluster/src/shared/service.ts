@@ -272,6 +272,8 @@ export interface NodeStatus {
   readonly repair?: RepairStatus | undefined;
   /** For a named group: true until this node has its data, and its vote if it is to have one. */
   readonly lacksCopy?: boolean;
+  /** For a named group: the version of the cluster's members that its voters have followed. */
+  readonly followedVersion?: number | undefined;
   /** Repairs started since the node started. */
   readonly repairs?: RepairCounts;
   /** Covers the files of all groups. Absent from the status of a named group. */

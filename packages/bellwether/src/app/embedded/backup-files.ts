@@ -10,9 +10,11 @@ import type { Backups } from '../../zookeeper/backups/backups.ts';
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { BackupFiles } from '../backend.ts';
 import { zxidByClock } from './first-state.ts';
+import type { ServerParts } from './server-parts.ts';
 
 /** Backs up and restores an embedded server's tree, in the format of `bellwether backup`. */
-export function backupFilesOf(backups: Backups, dataDir: string | undefined): BackupFiles {
+export function backupFilesOf({ node, settings: { dataDir } }: ServerParts): BackupFiles {
+  const { backups } = node.defaultGroup.service;
   return {
     write: (file) =>
       backups

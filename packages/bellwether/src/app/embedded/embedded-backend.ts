@@ -2,6 +2,7 @@ import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, type Transport, type TransportHandlers } from '@bellwether/client';
 import {
   failuresTolerated,
+  type GroupVoters,
   managedNodeOf,
   MaterialWatch,
   type NodeSetup,
@@ -12,10 +13,11 @@ import { NODE_LIMITS } from '../../node/limits.ts';
 import { connectInProcess, innerRuntime } from '../../zookeeper/dashboard/inner-client.ts';
 import type { Backend, BackupFiles } from '../backend.ts';
 import type { ReplicaIdentity } from '../context.ts';
+import { AppGroups } from '../groups/app-groups.ts';
+import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS } from '../limits.ts';
 import type { AppSettings } from '../options.ts';
-import { backupFilesOf } from './backup-files.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
 import { SessionLease } from './session-lease.ts';
@@ -25,7 +27,8 @@ const LOCAL_USER = { address: '127.0.0.1', identities: [] };
 /** A server inside this process, a member of the replicas' cluster, and a client of that server. */
 export class EmbeddedBackend implements Backend {
   readonly replica: ReplicaIdentity;
-  onError: ((error: Error) => void) | undefined;
+  readonly groups: AppGroups | undefined;
+  onError: ((error: Error, source?: string) => void) | undefined;
   /** Has the latest certificates. */
   #settings: AppSettings;
   readonly #expiry: MaterialWatch | undefined;
@@ -56,6 +59,10 @@ export class EmbeddedBackend implements Backend {
     this.#settings = settings;
     this.#log = log;
     this.#platform = platform;
+    this.groups =
+      dataDir === undefined
+        ? undefined
+        : new AppGroups(log, (error, source) => this.#report(error, source));
     this.#leaseMs = settings.leaseMs ?? LEASE_MS;
     this.#lease = new SessionLease(this.#leaseMs, platform.processNowMs);
     this.#node = platform.createNode({
@@ -65,7 +72,7 @@ export class EmbeddedBackend implements Backend {
       product: 'app',
       recoverAfterMs,
       holdMs: { connected: sessionTimeoutMs, cutOff: Math.min(this.#leaseMs, sessionTimeoutMs) },
-      startNode: (setup) => this.#startServer(setup),
+      startNode: (setup, voters) => this.#startServer(setup, voters),
       stopNode: () => this.#discardServer(),
       onEvent: (text, level) => log[level](text),
       onError: (error) => this.#report(error),
@@ -99,11 +106,13 @@ export class EmbeddedBackend implements Backend {
 
   get problem(): string | undefined {
     const isConnected = this.#client?.state === 'connected';
-    return this.#node.problem ?? (isConnected ? undefined : 'this replica has no session');
+    return (
+      this.#node.problem ?? (isConnected ? this.groups?.problem : 'this replica has no session')
+    );
   }
 
   get failure(): Error | undefined {
-    return this.#node.failure;
+    return this.#node.failure ?? this.groups?.failure;
   }
 
   get failuresTolerated(): number | undefined {
@@ -116,8 +125,7 @@ export class EmbeddedBackend implements Backend {
   }
 
   get backups(): BackupFiles | undefined {
-    const server = this.#isAccepting ? this.#server : undefined;
-    return server && backupFilesOf(server.replica.service.backups, this.#settings.dataDir);
+    return this.#isAccepting ? this.#server?.backups : undefined;
   }
 
   renewCertificates(material: Given<KeyMaterial>): void {
@@ -131,7 +139,15 @@ export class EmbeddedBackend implements Backend {
     this.#expiry?.close();
     await this.#client?.close();
     await this.#node.leave();
+    await this.groups?.leave();
     await this.#stopLastServer();
+  }
+
+  /** Stops the server for good, without leaving the cluster. */
+  halt(error: Error): Promise<void> {
+    this.#lease.fail();
+    this.#node.fail(error);
+    return this.#stopLastServer();
   }
 
   #connect(): Client {
@@ -147,18 +163,17 @@ export class EmbeddedBackend implements Backend {
   }
 
   async #stopLastServer(): Promise<void> {
+    this.groups?.close();
     await this.#stopServer();
     this.#node.releaseDirectory();
   }
 
-  async #startServer(setup: NodeSetup): Promise<RunningNode> {
+  async #startServer(setup: NodeSetup, voters: GroupVoters | undefined): Promise<RunningNode> {
     const predecessor = this.#isDiscarded ? undefined : this.#server;
     this.#isDiscarded = false;
     await this.#stopServer();
     const onFatal = (error: Error): void => {
-      this.#lease.fail();
-      this.#node.fail(error);
-      void this.#stopLastServer();
+      void this.halt(error);
       this.#report(error);
     };
     const server = new EmbeddedServer({
@@ -166,6 +181,8 @@ export class EmbeddedBackend implements Backend {
       settings: this.#settings,
       log: this.#log,
       platform: this.#platform,
+      votersKept: voters?.kept,
+      groups: this.groups,
       onFatal,
     });
     this.#server = server;
@@ -173,16 +190,19 @@ export class EmbeddedBackend implements Backend {
     if (setup.start === 'founds') await server.seed(predecessor);
     await server.listen();
     this.#isAccepting = true;
+    if (voters !== undefined) this.groups?.onServerStarted(new GroupNode(server.node, voters));
     const onStatus = (): void => this.#replaceOutdatedSession(server);
     return managedNodeOf(server.consensus, {
       tokens: server.tokens,
       promotionChecks: PROMOTION_CHECKS,
+      isMovingVotes: () => server.node.groups.keeper.isMovingVotes,
       onStatus,
     });
   }
 
   #discardServer(): Promise<void> {
     this.#isDiscarded = true;
+    this.groups?.onServerDiscarded();
     return this.#stopServer();
   }
 
@@ -192,9 +212,9 @@ export class EmbeddedBackend implements Backend {
     await this.#server?.stop();
   }
 
-  #report(error: Error): void {
+  #report(error: Error, source?: string): void {
     if (this.onError === undefined) this.#log.error(error.message);
-    else this.onError(error);
+    else this.onError(error, source);
   }
 
   /** After a split, a fenced resource may refuse the tokens of this replica's holds for good. */

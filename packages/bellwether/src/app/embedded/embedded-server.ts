@@ -1,6 +1,7 @@
 import { ClusterError } from '@bellwether/cluster';
 import {
   type ConsensusClient,
+  holdMsOf,
   type NodeSetup,
   replicaTlsOf,
   secretsOf,
@@ -11,6 +12,7 @@ import type { Term } from '@bellwether/raft';
 import type { LogEvent } from '../../common/log/log-events.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { completeConfig } from '../../config/complete-config.ts';
+import { AssembledNode } from '../../node/assembled-node.ts';
 import { consensusOptionsOf } from '../../node/consensus-options.ts';
 import type { Replica } from '../../node/replica.ts';
 import { replicaBudgets } from '../../node/resources/budgets.ts';
@@ -18,9 +20,12 @@ import { NodeResources } from '../../node/resources/node-resources.ts';
 import { SYSTEM } from '../../node/system.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { encodeExpiry } from '../../zookeeper/sessions/expiry-command.ts';
-import { zookeeperReplica, type ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import type { BackupFiles } from '../backend.ts';
+import type { AppGroups } from '../groups/app-groups.ts';
 import { ServerRoutes } from '../handler/server-routes.ts';
 import type { AppSettings } from '../options.ts';
+import { backupFilesOf } from './backup-files.ts';
 import { firstStateOf } from './first-state.ts';
 import type { Platform } from './platform.ts';
 import { TokenFloor } from './token-floor.ts';
@@ -66,57 +71,38 @@ export interface EmbeddedServerOptions {
   readonly settings: AppSettings;
   readonly log: Logger;
   readonly platform: Platform;
+  readonly groups: AppGroups | undefined;
+  readonly votersKept: number | undefined;
   readonly onFatal: (error: Error) => void;
 }
 
 /** The server inside one replica: its tree on this thread, and its consensus in a worker. */
 export class EmbeddedServer {
+  readonly node: AssembledNode<ZookeeperServer>;
   readonly consensus: ConsensusClient;
   readonly replica: Replica<ZookeeperServer>;
   readonly routes: ServerRoutes;
+  readonly backups: BackupFiles;
   readonly tokens: TokenFloor;
   readonly #clientPort: number | undefined;
 
-  constructor({ setup, settings, platform, onFatal, log: given }: EmbeddedServerOptions) {
-    const log = forReplica(given);
-    const config = configOf(setup, settings);
-    const options = consensusOptionsOf(config, replicaTlsOf(settings.tls));
+  constructor(options: EmbeddedServerOptions) {
+    const { settings, groups } = options;
     this.#clientPort = settings.clientPort;
-    this.consensus = platform.createConsensus(
-      {
-        ...options,
-        secrets: secretsOf(settings.secret),
-        storage: setup.dataDir === undefined ? 'memory' : 'disk',
-        history: undefined,
-        promotionChecks: PROMOTION_CHECKS,
-        // The leader's event loop renews all sessions, so it must not stay blocked for long.
-        timing: { ...options.timing, blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2) },
-      },
-      (text, { event, peer }) => log.event(event, text, { peer }),
-    );
-    const limits = platform.processLimits?.();
-    const budgets = limits && replicaBudgets(limits, settings.memoryQuotaBytes);
-    this.replica = zookeeperReplica({
-      ...SYSTEM,
-      consensus: this.consensus,
-      settings: config,
-      resources: budgets && new NodeResources(budgets, log, SYSTEM.nowMs),
-      isOnlyServer: true,
-      // A client that connects to the port may have any timeout.
-      contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
-      log,
-      onFatal,
-    });
-    const allowChanges = settings.dashboard?.allowChanges === true;
-    this.routes = new ServerRoutes(this.replica, { allowChanges });
+    this.node = assemble(options);
+    this.consensus = this.node.consensus;
+    this.replica = this.node.defaultGroup;
+    const parts = { node: this.node, groups, settings };
+    this.routes = new ServerRoutes(parts);
+    this.backups = backupFilesOf(parts);
     this.tokens = new TokenFloor(this.replica);
     this.consensus.onLeaseExpired = (sessionId, term) => this.#expire(sessionId, term);
   }
 
   /** @throws ClusterError as `Cluster.start` */
   async start(): Promise<void> {
-    await this.consensus.start(this.replica);
-    this.replica.onConsensusStarted();
+    await this.node.start();
+    this.node.groups.start();
   }
 
   /** Opens the client port, if there is one. @throws ClusterError LISTEN_FAILED */
@@ -160,9 +146,51 @@ export class EmbeddedServer {
 
   stop(): Promise<void> {
     this.routes.close();
-    this.replica.abandon();
-    return this.consensus.stop();
+    return this.node.halt();
   }
+}
+
+function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> {
+  const { setup, settings, platform, votersKept, onFatal } = given;
+  const log = forReplica(given.log);
+  const config = configOf(setup, settings);
+  const options = consensusOptionsOf(config, replicaTlsOf(settings.tls));
+  const timing = {
+    ...options.timing,
+    // The leader's event loop renews all sessions, so it must not stay blocked for long.
+    blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2),
+    // The `lead` of a group relies on it.
+    ...(setup.dataDir !== undefined && { doubtMsMin: holdMsOf(options) }),
+  };
+  const consensus = platform.createConsensus(
+    {
+      ...options,
+      secrets: secretsOf(settings.secret),
+      storage: setup.dataDir === undefined ? 'memory' : 'disk',
+      history: undefined,
+      promotionChecks: PROMOTION_CHECKS,
+      timing,
+    },
+    (text, { event, peer }) => log.event(event, text, { peer }),
+  );
+  const limits = platform.processLimits?.();
+  const budgets = limits && replicaBudgets(limits, settings.memoryQuotaBytes);
+  const ofService = {
+    settings: config,
+    isOnlyServer: true,
+    // A client that connects to the port may have any timeout.
+    contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
+  };
+  return new AssembledNode({
+    ...consensus,
+    settings: config,
+    system: platform.system,
+    resources: budgets && new NodeResources(budgets, log, SYSTEM.nowMs),
+    createService: (replica) => new ZookeeperServer({ ...replica.options, ...ofService }, replica),
+    votersKept,
+    log,
+    onFatal,
+  });
 }
 
 function configOf(setup: NodeSetup, { clientPort, zone }: AppSettings): ServerConfig {

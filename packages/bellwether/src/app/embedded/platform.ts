@@ -1,12 +1,14 @@
 import {
-  ConsensusClient,
   type ConsensusOptions,
   DiscoveredNode,
   type DiscoveredNodeOptions,
+  type NodeConsensus,
+  nodeConsensus,
   type OnEvent,
   processNowMs,
 } from '@bellwether/cluster/internal';
 import { type ProcessLimits, processLimits } from '../../node/resources/budgets.ts';
+import type { System } from '../../node/system.ts';
 
 export type ReplicaNode = Pick<
   DiscoveredNode,
@@ -16,7 +18,8 @@ export type ReplicaNode = Pick<
 /** The parts of a replica that use the network, the disk or threads. The simulator has its own. */
 export interface Platform {
   createNode(options: DiscoveredNodeOptions): ReplicaNode;
-  createConsensus(options: ConsensusOptions, onEvent: OnEvent): ConsensusClient;
+  createConsensus(options: ConsensusOptions, onEvent: OnEvent): NodeConsensus;
+  readonly system?: Partial<System>;
   /** The clock that the program's thread shares with the consensus. */
   readonly processNowMs: () => number;
   /** Without it, the replica has no quotas. */
@@ -25,7 +28,7 @@ export interface Platform {
 
 export const REAL_PLATFORM: Platform = {
   createNode: (options) => new DiscoveredNode(options),
-  createConsensus: (options, onEvent) => new ConsensusClient(options, onEvent),
+  createConsensus: nodeConsensus,
   processNowMs,
   processLimits,
 };

@@ -10,6 +10,7 @@ import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import type { Predict } from '../../zookeeper/dashboard/outlook.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import type { ServerParts } from '../embedded/server-parts.ts';
 
 const NO_PAGES =
   "the dashboard's pages are files of the package bellwether, which this program cannot find: " +
@@ -24,10 +25,10 @@ export class ServerRoutes {
   #dashboard: Promise<Dashboard> | undefined;
   #isClosed = false;
 
-  constructor(replica: Replica<ZookeeperServer>, options: { readonly allowChanges: boolean }) {
+  constructor({ node: { defaultGroup: replica }, settings }: ServerParts) {
     this.#replica = replica;
     this.#views = peerViews(replica);
-    this.#allowChanges = options.allowChanges;
+    this.#allowChanges = settings.dashboard?.allowChanges === true;
   }
 
   /** A server's own metrics and ZooKeeper's gauges, whose bare names could be the application's. */

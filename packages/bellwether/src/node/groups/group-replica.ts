@@ -1,12 +1,11 @@
 import { isClusterError } from '@bellwether/cluster';
-import type { ConsensusClient } from '@bellwether/cluster/internal';
+import type { ConsensusClient, NodeConsensus } from '@bellwether/cluster/internal';
 import { type GroupRecord, type MakeConsensus } from '@bellwether/cluster/internal';
 import { serverIdOf } from '../../common/server-id.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import { consensusLines } from '../log/consensus-lines.ts';
 import { memberConfigOf } from '../members/member-note.ts';
 import type { NodeConfig } from '../node-config.ts';
-import type { NodeConsensus } from '../node-consensus.ts';
 import type { ProtocolService } from '../protocol-service.ts';
 import { Replica } from '../replica.ts';
 import { listenerOfGroup } from './group-ports.ts';
@@ -15,6 +14,7 @@ import { listenerOfGroup } from './group-ports.ts';
 export interface NodeParts<S extends ProtocolService> extends NodeConsensus {
   readonly defaultGroup: Replica<S>;
   readonly createService: (replica: Replica) => S;
+  readonly votersKept?: number | undefined;
 }
 
 /** One named group on this node: a replica with its own consensus and client port. */

@@ -1,6 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import { GroupKeeper } from '@bellwether/cluster/internal';
-import { type GroupRecord, livesOn } from '@bellwether/cluster/internal';
+import { type GroupRecord, livesOn, membersOfGroup } from '@bellwether/cluster/internal';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { FeatureCheck } from '../feature-check.ts';
 import { MessageKind } from '../peer-messages.ts';
@@ -18,10 +18,9 @@ import { RemovalRights } from './removal-rights.ts';
 export class NodeGroups<S extends ProtocolService = ProtocolService> {
   readonly defaultGroup: Replica<S>;
   readonly removalRights: RemovalRights;
+  readonly keeper: GroupKeeper;
   readonly peers: PeerGroups;
   readonly #parts: NodeParts<S>;
-  readonly #keeper: GroupKeeper<GroupReplica<S>>;
-  readonly #open = new Map<string, GroupReplica<S>>();
   readonly #featureCheck: FeatureCheck;
   #changes: GroupChanges | undefined;
   #clientPort = 0;
@@ -38,11 +37,11 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
       question: MessageKind.groupsQuestion,
       answer: MessageKind.groupsAnswer,
     });
-    this.#keeper = new GroupKeeper({
+    this.keeper = new GroupKeeper({
       catalogue: catalogue.state,
-      channels: parts.channels,
-      defaultGroup: parts.consensus,
-      membersOf: serversOfGroup,
+      node: parts,
+      votersKept: parts.votersKept,
+      membersOf: (group, members) => (group.kind ? membersOfGroup : serversOfGroup)(group, members),
       propose: (command) => void catalogue.propose(command),
       onChange: (before, after) => this.#onChange(before, after),
     });
@@ -55,31 +54,31 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
 
   /** Undefined if the node has the copies of its groups. The default group must have caught up. */
   get missingCopy(): string | undefined {
-    return this.records.size === 0 ? undefined : this.#keeper.missingCopy;
+    return this.records.size === 0 ? undefined : this.keeper.missingCopy;
   }
 
-  /** Undefined until `start`. */
+  /** Undefined until a server has started. */
   get changes(): GroupChanges | undefined {
     return this.#changes;
   }
 
-  /** Opens the groups once the node has caught up. @param address the node's client address */
-  start(address: AddressInfo): void {
+  /** Opens the groups once the node has caught up. @param address a server's client address */
+  start(address?: AddressInfo): void {
     const { defaultGroup } = this;
-    const changes = new GroupChanges(defaultGroup, this.#featureCheck, address);
+    const changes = address && new GroupChanges(defaultGroup, this.#featureCheck, address);
     const isCurrent = defaultGroup.readBarrier('quorum');
     this.#changes = changes;
-    this.#clientPort = address.port;
+    this.#clientPort = address?.port ?? 0;
     void defaultGroup.waits.until(isCurrent, Infinity).then((hasCaughtUp) => {
       if (!hasCaughtUp || this.#isStopping) return;
-      this.#keeper.begin();
-      return changes.addConfigured(() => this.#isStopping);
+      this.keeper.begin();
+      return changes?.addConfigured(() => this.#isStopping);
     });
   }
 
   /** Undefined unless the group is open on this node. */
   replicaOf(name: string): Replica<S> | undefined {
-    return this.#open.get(name)?.replica;
+    return this.#find(name)?.replica;
   }
 
   /** All groups of the cluster, as this node sees them. */
@@ -88,7 +87,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     const { settings } = this.defaultGroup.options;
     const node = { id: nodeId, endpoints: endpointsOf(status, settings, this.#clientPort) };
     return [...this.records.values()].map((group) => {
-      return reportOf(group, node, this.#open.get(group.name));
+      return reportOf(group, node, this.#find(group.name));
     });
   }
 
@@ -96,26 +95,35 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   figures(): readonly GroupFigures[] {
     return [...this.records.values()]
       .filter((group) => livesOn(group, this.defaultGroup.settings.nodeId))
-      .map(({ name }) => figuresOf(name, this.#open.get(name)));
+      .map(({ name }) => figuresOf(name, this.#find(name)));
   }
 
   /** Transfers the leadership of each group, then closes them. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.#keeper.leave();
-    await this.#keeper.stop();
+    await this.keeper.leave();
+    await this.keeper.stop();
   }
 
   /** Disconnects all clients at once, because the consensus is gone. */
   abandon(): void {
-    for (const { replica } of this.#open.values()) replica.abandon();
+    this.#isStopping = true;
+    for (const open of this.keeper.replicas)
+      if (open instanceof GroupReplica) open.replica.abandon();
+  }
+
+  #find(name: string): GroupReplica<S> | undefined {
+    const open = this.keeper.find(name);
+    return open instanceof GroupReplica ? open : undefined;
   }
 
   #onChange(before: GroupRecord | undefined, after: GroupRecord | undefined): void {
     const { log, settings } = this.defaultGroup.options;
     if (after !== undefined && livesOn(after, settings.nodeId)) {
-      if (this.#keeper.replicaOf(after) === undefined) this.#openGroup(after);
-    } else if (before !== undefined && this.#open.delete(before.name)) {
+      // An application opens its groups itself.
+      if (after.kind === undefined && this.keeper.replicaOf(after) === undefined)
+        this.#openGroup(after);
+    } else if (before !== undefined && livesOn(before, settings.nodeId)) {
       const why = after === undefined ? 'was removed' : 'has moved to other nodes';
       log.event('groupClosed', `group ${before.name} ${why}`);
     }
@@ -123,10 +131,9 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
 
   #openGroup(group: GroupRecord): void {
     const port = this.#clientPort + (group.portOffset ?? 0);
-    const opened = this.#keeper.open(group, async (consensusOf) => {
+    const opened = this.keeper.open(group, async (consensusOf) => {
       const replica = new GroupReplica(group, port, this.#parts, consensusOf);
       await replica.start();
-      if (this.records.get(group.name)?.id === group.id) this.#open.set(group.name, replica);
       return replica;
     });
     opened.catch((cause: Error) => {

@@ -4,6 +4,7 @@ import { participants, type Member, type Members } from '../../shared/membership
 import { isReached, nextStep } from '../../shared/membership/next-step.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
 import type { Place } from '../../shared/groups/control-messages.ts';
+import { awaitsSuccessor, type GroupView, openedMembers } from './opened-members.ts';
 
 /** A service numbers its requests from 1, and ignores the answers to ids in this range. */
 const FIRST_REQUEST = 2 ** 52;
@@ -15,6 +16,7 @@ const textOf = (members: readonly Member[]): string =>
 export class GroupMembers {
   readonly #driver: ConsensusDriver;
   readonly #onPlaced: (version: number) => void;
+  readonly #stateOf: GroupView['stateOf'];
   #place: Place | undefined;
   /** The membership that needed no work at the last check. */
   #settled: Membership | undefined;
@@ -22,16 +24,34 @@ export class GroupMembers {
   #isInPlace = false;
   #reportedVersion = 0;
   #ticksToAsk = 0;
+  /** Only a request that was refused has to wait before the next one. */
+  #askedVersion: number | undefined;
   #requestId = FIRST_REQUEST;
 
   /** @param onPlaced called when this node leads and the members have reached that version */
-  constructor(driver: ConsensusDriver, onPlaced: (version: number) => void) {
+  constructor(
+    driver: ConsensusDriver,
+    stateOf: GroupView['stateOf'],
+    onPlaced: (version: number) => void,
+  ) {
     this.#driver = driver;
+    this.#stateOf = stateOf;
     this.#onPlaced = onPlaced;
   }
 
   get isSettled(): boolean {
     return this.#settled === this.#driver.core.membership;
+  }
+
+  /** The version of the cluster's members, once this group's votes have moved accordingly. */
+  get followedVersion(): number | undefined {
+    const { membership, membershipIndex, commitIndex } = this.#driver.core;
+    const [place, view] = [this.#place, this.#view()];
+    if (place === undefined || membershipIndex > commitIndex) return undefined;
+    if (view !== undefined && awaitsSuccessor(place.members, view)) return undefined;
+    const voters = this.#target()?.flatMap(({ id, role }) => (role === 'voter' ? id : []));
+    const haveMoved = (voters ?? membership.voters).join() === membership.voters.join();
+    return haveMoved && membership.votersOutgoing.length === 0 ? place.membersVersion : undefined;
   }
 
   moveTo(place: Place): void {
@@ -41,7 +61,7 @@ export class GroupMembers {
 
   /** The leader or the connectivity has changed. */
   onChange(): void {
-    if (!this.#isInPlace) this.#settled = undefined;
+    if (!this.#isInPlace || this.#place?.votersKept !== undefined) this.#settled = undefined;
   }
 
   /** Called once per tick. Returns true if there is work that needs ticks. */
@@ -63,9 +83,23 @@ export class GroupMembers {
     return false;
   }
 
+  #target(): readonly Member[] | undefined {
+    const [members, view] = [this.#place?.members, this.#view()];
+    return members && view ? openedMembers(members, view) : members;
+  }
+
+  /** Undefined for a group that is on its nodes whether they open it or not. */
+  #view(): GroupView | undefined {
+    const votersKept = this.#place?.votersKept;
+    if (votersKept === undefined) return undefined;
+    const { membership } = this.#driver.core;
+    const members = [...participants(membership)];
+    return { stateOf: this.#stateOf, voters: membership.voters, members, votersKept };
+  }
+
   /** Returns undefined if the current members already match. */
   #wanted(current: Members): readonly Member[] | undefined {
-    const members = this.#place?.members;
+    const members = this.#target();
     return members && textOf(members) !== textOf(current.members) ? members : undefined;
   }
 
@@ -75,8 +109,11 @@ export class GroupMembers {
     const members = this.#wanted(current);
     if (members === undefined) return false;
     // A leader that was removed from the cluster may never learn of it.
-    if (core.role !== 'leader' && members.some(({ id }) => id === core.leaderId)) return false;
-    if (this.#driver.membership.isWaiting || --this.#ticksToAsk > 0) return true;
+    const isLeaderListed = this.#place?.members.some(({ id }) => id === core.leaderId) === true;
+    if (core.role !== 'leader' && isLeaderListed) return false;
+    if (this.#driver.membership.isWaiting) return true;
+    if (--this.#ticksToAsk > 0 && current.version === this.#askedVersion) return true;
+    this.#askedVersion = current.version;
     this.#ticksToAsk = GROUP_LIMITS.placeRetryTicks;
     const change = { ifVersion: current.version, members };
     const requestId = this.#requestId++;

@@ -8,13 +8,15 @@ import type { GroupHost } from './group-host.ts';
 import type { HostedGroup } from './hosted-group.ts';
 
 /** A quiescent leader gets no ticks, so the node's verdict decides which peers are active. */
-export function groupStatus({ driver, transport, lacksCopy }: HostedGroup): ToService {
+export function groupStatus(group: HostedGroup): ToService {
+  const { driver, transport, lacksCopy, followedVersion } = group;
   const status = statusOf(driver);
   const progress = status.raft.progress.map((peer) => ({
     ...peer,
     recentlyActive: transport.isConnected(peer.nodeId),
   }));
-  return { type: 'status', status: { ...status, lacksCopy, raft: { ...status.raft, progress } } };
+  const raft = { ...status.raft, progress };
+  return { type: 'status', status: { ...status, lacksCopy, followedVersion, raft } };
 }
 
 /**

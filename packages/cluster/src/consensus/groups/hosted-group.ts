@@ -30,6 +30,7 @@ export interface HostedGroupOptions extends Pick<
   | 'damagedFiles'
   | 'stateMachineVersion'
   | 'isDurable'
+  | 'promotionChecks'
   | 'onEvent'
 > {
   readonly group: GroupId;
@@ -117,7 +118,11 @@ export class HostedGroup {
         (this.#health = new GroupHealth(owner, node, this.transport, options.onEvent)),
       connect: () => options.observe?.(this.transport) ?? this.transport,
     });
-    this.#members = new GroupMembers(this.driver, (version) => options.onPlaced?.(version));
+    this.#members = new GroupMembers(
+      this.driver,
+      (id) => this.#stateOf(id),
+      (version) => options.onPlaced?.(version),
+    );
   }
 
   /** True if this node leads, and every member is connected and replicating. */
@@ -140,6 +145,10 @@ export class HostedGroup {
     return membership.members?.members.find((it) => it.id === id)?.role !== 'learner';
   }
 
+  get followedVersion(): number | undefined {
+    return this.#members.followedVersion;
+  }
+
   /** Hands over if this node leads and another would lead clearly better. Returns true if so. */
   relocate(): boolean {
     return this.#health?.placement.check() === true;
@@ -156,7 +165,7 @@ export class HostedGroup {
 
   moveTo(place: Place): void {
     this.#members.moveTo(place);
-    this.#awake.add(this);
+    this.onChange();
   }
 
   /** The state of a peer or of this node has changed. */
@@ -216,6 +225,11 @@ export class HostedGroup {
       this.driver.tick();
       this.#onStatusChanged?.();
     } else if (!isBusy && !this.driver.isWorking) this.#awake.delete(this);
+  }
+
+  #stateOf(id: NodeId): 'open' | 'without' | 'down' {
+    if (id === this.#node.id || this.transport.isConnected(id)) return 'open';
+    return this.#node.peers.get(id)?.groups.has(this.id) === false ? 'without' : 'down';
   }
 
   #noteProgress(): void {

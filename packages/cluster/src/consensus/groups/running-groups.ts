@@ -167,6 +167,7 @@ export class RunningGroups {
         stateMachineVersion,
         isDurable: settings.isDurable,
         leaseReads: settings.leaseReads,
+        promotionChecks: settings.promotionChecks,
         age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {
           deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),

@@ -21,6 +21,7 @@ import { MemberChanges } from './member-changes.ts';
 import { ReplicaComparison } from './replica-comparison.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import { LoggedOnce } from '../../shared/transport/logged-once.ts';
+import { warningsOf } from '../event-levels.ts';
 
 /** The components of an embedded node. */
 export interface ClusterParts<Command, Result, Query, Answer> {
@@ -56,13 +57,14 @@ const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
 
 /** Suppresses repeated messages, such as those about a peer that stays unreachable. */
 function withoutRepeats(onEvent: ClusterOptions['onEvent']): OnEvent {
+  const onWarning = warningsOf(onEvent);
   const logged = new LoggedOnce();
   return (text, { event, peer }) => {
-    if (NEEDS_OPERATOR.has(event)) return (onEvent ?? warnOfData)(text);
+    if (NEEDS_OPERATOR.has(event)) return (onWarning ?? warnOfData)(text);
     const name = String(peer);
     // A peer with a full disk refuses its snapshot at every heartbeat.
     if (event === 'snapshotFailed' && peer !== undefined && !logged.isNew(name, text)) return;
-    if (event === 'snapshotFailed') return (onEvent ?? warn)(text);
+    if (event === 'snapshotFailed') return (onWarning ?? warn)(text);
     if (event === 'peerConnected') logged.forget(name);
     if (event !== 'peerUnreachable' || logged.isNew(name, text)) onEvent?.(text);
   };
@@ -152,7 +154,7 @@ function consensusOptions<Command, Result, Query, Answer>(
 }
 
 /** No follower helps to elect another leader within this time of confirming the current one. */
-function holdMsOf({ timing }: Pick<ClusterOptions, 'timing'>): number {
+export function holdMsOf({ timing }: Pick<ClusterOptions, 'timing'>): number {
   const { silenceMsMin, electionTicksMin, tickMs } = completeTiming(timing);
   return Math.min(silenceMsMin, (electionTicksMin - 1) * tickMs);
 }

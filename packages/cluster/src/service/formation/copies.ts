@@ -19,6 +19,19 @@ export function votersKept(sizes: Sizes): number {
   return fewest > 1 && sizes.expectedReplicas > fewest ? fewest + 1 : fewest;
 }
 
+/** The numbers of voters that give a named group the cluster's minimum of copies. */
+export interface GroupVoters {
+  readonly kept: number;
+  readonly wanted: number;
+  /** A new group starts on one replica, and waits for others only if `minCopies` is set. */
+  readonly required: number;
+}
+
+export function groupVotersOf(sizes: Sizes): GroupVoters {
+  const required = sizes.minCopies === undefined ? 1 : votersForCopies(sizes);
+  return { kept: votersKept(sizes), wanted: votersToServe(sizes), required };
+}
+
 /** The voters that a replica waits for. By default, a majority of the declared size can start. */
 export function votersToServe(sizes: Sizes): number {
   const limit = sizes.minCopies === undefined ? majorityOf(sizes.expectedReplicas) : Infinity;

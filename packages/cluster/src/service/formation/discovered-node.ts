@@ -25,6 +25,7 @@ import { LocalApplication } from './local-application.ts';
 import { listenOnOwnAddress } from './own-address.ts';
 import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories.ts';
 import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
+import { type GroupVoters, groupVotersOf } from './copies.ts';
 
 /** The settings that discovery has chosen for a node. */
 export interface NodeSetup {
@@ -55,12 +56,14 @@ export interface DiscoveredNodeOptions extends Pick<
   readonly dataDir: string | undefined;
   readonly product: DataOwner['product'];
   /** See `FormationEnvironment.startNode`. The caller stops the last node that it has started. */
-  readonly startNode: (setup: NodeSetup) => Promise<RunningNode>;
+  readonly startNode: (setup: NodeSetup, groupVoters?: GroupVoters) => Promise<RunningNode>;
   /** Stops the node and discards its state. Only a product that can start another node has it. */
   readonly stopNode?: () => Promise<void>;
   readonly onEvent: FormationEnvironment['onEvent'];
   /** Receives the problems that arise after the start. */
   readonly onError: (error: ClusterError) => void;
+  /** Lets `bellwether/testing` choose the ids and lose probes. */
+  readonly adapt?: (real: FormationEnvironment) => FormationEnvironment;
 }
 
 const RESTORED_IDS_END = 2 ** 27;
@@ -220,7 +223,9 @@ export class DiscoveredNode {
       recoverAfterMs,
       storedCluster: this.#directory ? undefined : this.#directories?.storedCluster,
     };
-    const formation = new Formation(settings, this.#environment(address), this.#directory?.record);
+    const real = this.#environment(address);
+    const environment = this.#options.adapt?.(real) ?? real;
+    const formation = new Formation(settings, environment, this.#directory?.record);
     this.#formation = formation;
     this.#port.onProbe = (request) => {
       this.#planTick();
@@ -318,11 +323,13 @@ export class DiscoveredNode {
   }
 
   async #startNode(plan: NodePlan, address: Address): Promise<ManagedNode> {
-    const { name, startNode } = this.#options;
+    const { name, options, startNode } = this.#options;
     const { id, cluster, members: peers, start } = plan;
     const dataDir = await this.#store(plan, address.port);
     const clusterId = `${name}.${cluster.id}`;
-    const node = await startNode({ id, clusterId, peers, start, dataDir });
+    const sizes = formationSettingsOf(options, this.#discovery, address);
+    const groupVoters = groupVotersOf({ ...sizes, isDurable: dataDir !== undefined });
+    const node = await startNode({ id, clusterId, peers, start, dataDir }, groupVoters);
     this.#node = node;
     if (this.#discovery === undefined) this.#checkIsOnlyVoter(node);
     const watch =

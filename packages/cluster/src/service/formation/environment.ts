@@ -60,8 +60,8 @@ export interface ManagedNode {
   /** Requests a change. Its outcome shows in `status`. */
   changeMembers(change: MembersChange): void;
   setAddresses(addresses: readonly PeerAddress[]): void;
-  /** True while the node votes in a group other than the one that `status` describes. */
-  votesElsewhere?(): boolean;
+  /** True while a named group needs this node to follow the members; undefined if it has none. */
+  isMovingVotes?(): boolean | undefined;
 }
 
 /** Everything that a formation needs from outside. The simulator supplies its own. */

@@ -351,7 +351,10 @@ export class Formation {
     const { leaveMsMax, leaderlessMs } = FORMATION_LIMITS;
     const leader = [this.#announce(this.#id), ...fellows].find((it) => it.leader?.id === it.id);
     const isUnknown = leader?.peers.every(({ id }) => id !== this.#id) === true;
-    const isFree = isReleased(status) && run.node.votesElsewhere?.() !== true;
+    const isMovingVotes = run.node.isMovingVotes?.();
+    const isBehind = (status.members?.version ?? 0) < (leader?.membersVersion ?? 0);
+    const isFree = isReleased(status) && isMovingVotes !== true;
+    const mayKeepVote = isMovingVotes === undefined || !(isMovingVotes || isBehind);
     const isLeaderless = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
     // The others have stopped with their votes.
     const isLast = this.#settings.isDurable && status.isMember && !reachesMajority(status);
@@ -359,7 +362,7 @@ export class Formation {
     if (isLate) this.#environment.onEvent('stopping before another replica took over', 'warn');
     this.#hasLeft =
       run.released.isMet(isFree, status) ||
-      leader?.isClosing === true ||
+      (leader?.isClosing === true && mayKeepVote) ||
       (isUnknown && !status.isMember) ||
       isLeaderless ||
       isLast ||

@@ -7,13 +7,8 @@ import { consensusAddress, discoveryAddress, type Announcement } from './announc
 import { votersForCopies, votersKept } from './copies.ts';
 import type { FormationSettings, ManagedNode } from './environment.ts';
 import { FORMATION_LIMITS } from './limits.ts';
-import {
-  isSamePlan,
-  LEAVING_NOTE,
-  planMembers,
-  type Candidate,
-  type VoteRules,
-} from './member-plan.ts';
+import { isSamePlan, planMembers, type Candidate, type VoteRules } from './member-plan.ts';
+import { LEAVING_NOTE } from '../../shared/membership/members.ts';
 import { isRefusal, type PeerTable } from './peer-table.ts';
 import { CommittedCondition } from './standing.ts';
 import type { Uptimes } from './uptimes.ts';

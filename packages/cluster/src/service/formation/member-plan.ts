@@ -1,11 +1,8 @@
 import type { NodeId } from '@bellwether/raft';
 import { memberOf } from '../../shared/membership/initial-membership.ts';
-import type { Member } from '../../shared/membership/members.ts';
+import { LEAVING_NOTE, type Member } from '../../shared/membership/members.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import { addressText } from './announcement.ts';
-
-/** The note of a member that has asked to leave. It must not become a voter again. */
-export const LEAVING_NOTE = 'leaving';
 
 /** A replica that is, or wants to be, a member. */
 export interface Candidate extends PeerAddress {

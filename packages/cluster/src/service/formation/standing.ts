@@ -9,7 +9,7 @@ import {
   type Located,
 } from './announcement.ts';
 import { FORMATION_LIMITS } from './limits.ts';
-import { LEAVING_NOTE } from './member-plan.ts';
+import { LEAVING_NOTE } from '../../shared/membership/members.ts';
 
 /* Questions about a node's own place in its cluster, answered from its status. */
 

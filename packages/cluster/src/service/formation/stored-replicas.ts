@@ -13,7 +13,7 @@ import { logPlaceOf } from '../backup/stopped-node.ts';
 import { STATE_FOLDER } from '../state-directory.ts';
 import { decodeMembers } from '../../shared/membership/members-codec.ts';
 import { allVoters } from '../../shared/membership/members.ts';
-import { LEAVING_NOTE } from './member-plan.ts';
+import { LEAVING_NOTE } from '../../shared/membership/members.ts';
 import { NODE_FILE, readNamedRecord, REPLICA_FILE, type NamedRecord } from './replica-file.ts';
 
 /** A directory that holds one node's data. */
@@ -28,12 +28,15 @@ export interface StoredReplica {
   readonly identity: Identity | undefined;
   /** True for the output of a restore or a recovery, until a node has started on it. */
   readonly isRestored: boolean;
-  /** True if it has a durable state or named groups, which `joinCluster` never writes. */
+  /** True if it has a durable state or named groups, and is not an application's. */
   readonly hasStateFolders: boolean;
   /** True while its node runs, and after a crash. */
   readonly hasLockFile: boolean;
   readonly writtenMs: number;
 }
+
+/** An empty file, which an application creates before it opens a group. */
+export const APPLICATION_FILE = 'application';
 
 const FOLDER = /^[1-9]\d{0,4}$/;
 
@@ -86,7 +89,9 @@ function inspect(path: string, number?: number): StoredReplica | undefined {
       : ifReadable(() => findDirectoryOwner(fileSystem, path)?.clusterId),
     identity: readIdentity(fileSystem, path),
     isRestored: names.includes(NEW_LOG),
-    hasStateFolders: names.includes(STATE_FOLDER) || names.includes(GROUPS_FOLDER),
+    hasStateFolders:
+      !names.includes(APPLICATION_FILE) &&
+      (names.includes(STATE_FOLDER) || names.includes(GROUPS_FOLDER)),
     hasLockFile: names.includes('lock'),
     writtenMs: Math.max(...times),
   };

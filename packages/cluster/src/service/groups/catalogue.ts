@@ -14,6 +14,9 @@ import { withFormat, withoutFormat } from './catalogue-version.ts';
  */
 export const OTHER_NODES = NO_NODE;
 
+/** A database, or a state machine of the user. */
+export type GroupKind = 'sqlite' | 'machine';
+
 /** The parameters with which a group is created. */
 export interface GroupPlan {
   readonly name: string;
@@ -25,6 +28,11 @@ export interface GroupPlan {
   readonly founders: readonly Member[];
   /** For a server: the offset of the group's client port from that of each node. */
   readonly portOffset?: number | undefined;
+  /**
+   * For an application: what the group holds. Only the replicas that open it are its members. Older
+   * releases keep the field, and open no groups.
+   */
+  readonly kind?: GroupKind | undefined;
 }
 
 /** A group's entry in the catalogue. */

@@ -21,6 +21,8 @@ export interface ReconcilerOptions {
   };
   /** Computes a group's target members from those of the cluster. */
   readonly membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[];
+  /** The voters of an application's group that keep their votes when they stop. Default: 1. */
+  readonly votersKept?: number | undefined;
   readonly propose: (command: CatalogueCommand) => void;
   /** Called when a group is found at startup, created, moved or removed. */
   readonly onChange: (before: GroupRecord | undefined, after: GroupRecord | undefined) => void;
@@ -172,12 +174,18 @@ export class GroupReconciler {
   }
 
   #place(group: GroupRecord): void {
-    const { defaultGroup, channels, membersOf } = this.#options;
+    const { defaultGroup, channels, membersOf, votersKept = 1 } = this.#options;
     if (!this.#replicas.has(group.id)) return;
     const members = membersOf(group, defaultGroup.status.members?.members ?? []);
     // All its voters were removed from the cluster: the group stays unchanged until it is moved.
     if (problemsInMembers(members).length > 0) return;
-    channels.order({ type: 'place', group: group.id, place: { members, version: group.version } });
+    const place = {
+      members,
+      version: group.version,
+      membersVersion: defaultGroup.status.members?.version,
+      votersKept: group.kind === undefined ? undefined : votersKept,
+    };
+    channels.order({ type: 'place', group: group.id, place });
   }
 
   #closeRemoved(ids: readonly GroupId[]): void {

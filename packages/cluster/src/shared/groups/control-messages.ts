@@ -16,6 +16,7 @@ export type GroupSettings = Pick<
   | 'stateMachineVersion'
   | 'isDurable'
   | 'leaseReads'
+  | 'promotionChecks'
 > & {
   /**
    * Decides what an empty log means. 'created': the group is younger than this process, so this
@@ -28,6 +29,13 @@ export type GroupSettings = Pick<
 export interface Place {
   readonly members: readonly Member[];
   readonly version: number;
+  /** The version of the cluster's members from which `members` is derived. */
+  readonly membersVersion?: number | undefined;
+  /**
+   * If present, only those of `members` that open the group take part in it, and up to this many
+   * keep their votes when they stop.
+   */
+  readonly votersKept?: number | undefined;
 }
 
 /** From the service. A group is closed by its own `stop` message. */

@@ -96,3 +96,6 @@ export function isQuorum(alive: readonly NodeId[], voters: readonly NodeId[]): b
     voters.length === 0 || voters.filter((id) => alive.includes(id)).length > voters.length / 2
   );
 }
+
+/** The note of a member that has asked to leave. It must not become a voter again. */
+export const LEAVING_NOTE = 'leaving';

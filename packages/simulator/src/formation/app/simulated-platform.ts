@@ -7,12 +7,21 @@ import type {
 import type { Platform, Replica, ReplicaNode, ZookeeperServer } from 'bellwether/internal';
 import type { SimulatedService } from '../../application.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
+import { GroupChannels } from '@bellwether/cluster/internal';
+import type { ConsensusChannel } from '@bellwether/cluster/testing';
 
 /** Gives the production backend of `joinCluster` a simulated formation and consensus. */
 export function simulatedPlatform(replica: SimulatedReplica): Platform {
   return {
     createNode: (options) => nodeOf(replica, options),
-    createConsensus: (options) => consensusOf(replica, options),
+    createConsensus: (consensusOptions) => ({
+      consensus: consensusOf(replica, consensusOptions),
+      consensusOptions,
+      // These replicas open no groups, so nothing is ever sent.
+      channels: new GroupChannels({} as ConsensusChannel),
+    }),
+    // Session passwords are part of the log, and so of its checksums.
+    system: { randomBytes: (count) => new Uint8Array(count).fill(1) },
     processNowMs: () => replica.clock.nowMs(),
   };
 }

@@ -1,0 +1,106 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type AnyGroup,
+  type AnyGroupOptions,
+  APPLICATION_FILE,
+  type CatalogueLog,
+  ClusterError,
+  completeTiming,
+  type GroupKeeper,
+  type GroupKind,
+  type GroupVoters,
+  MachineGroups,
+} from '@bellwether/cluster/internal';
+import type { AssembledNode } from '../../node/assembled-node.ts';
+import { SERVER_GROUP_LIMITS } from '../../node/limits.ts';
+import type { ProtocolService } from '../../node/protocol-service.ts';
+import type { Replica } from '../../node/replica.ts';
+
+/** A group's name in messages. */
+export const titleOf = (kind: GroupKind | undefined, name: string): string =>
+  `${kind === 'sqlite' ? 'database' : 'group'} ${JSON.stringify(name)}`;
+
+/** Runs the groups of an application on one embedded server. */
+export class GroupNode {
+  readonly keeper: GroupKeeper;
+  readonly machines: MachineGroups;
+  readonly voters: GroupVoters;
+  readonly #log: CatalogueLog;
+
+  constructor({ groups, defaultGroup }: AssembledNode<ProtocolService>, voters: GroupVoters) {
+    this.keeper = groups.keeper;
+    this.voters = voters;
+    this.#log = catalogueLogOf(defaultGroup);
+    this.machines = new MachineGroups(groups.keeper, this.#log);
+  }
+
+  get isAlone(): boolean {
+    return this.keeper.node.consensusOptions.listenOn === undefined;
+  }
+
+  /** The options that every group takes from the node. */
+  get options(): Omit<AnyGroupOptions, 'stateMachine'> {
+    const { id, members, clusterId, dataDirectory, timing } = this.keeper.node.consensusOptions;
+    const peers = members.filter((it) => it.id === id);
+    return { id, peers, clusterId, dataDir: dataDirectory, timing: completeTiming(timing) };
+  }
+
+  /** Creates the group if needed, and starts a replica in place of any that runs here. */
+  async start(
+    { name, kind }: { readonly name: string; readonly kind: GroupKind },
+    options: AnyGroupOptions,
+    signal: AbortSignal,
+  ): Promise<AnyGroup> {
+    // It only improves a message, so a full disk must not make it an obstacle.
+    await writeFile(join(options.dataDir, APPLICATION_FILE), '', { mode: 0o600 }).catch(ignore);
+    await this.machines.create({ name, kind }, signal);
+    const record = this.machines.recordOf(name);
+    if (record.kind !== kind) {
+      const owner = record.kind === 'sqlite' ? 'a database' : 'another kind of group';
+      const message = `the name "${name}" belongs to ${owner}: choose another`;
+      throw new ClusterError('BAD_OPTIONS', message);
+    }
+    await this.keeper.replicaOf(record)?.then((earlier) => earlier.stop(), ignore);
+    signal.throwIfAborted();
+    return this.machines.open(name, () => options);
+  }
+
+  /** @returns whether the group existed */
+  async remove(name: string, signal: AbortSignal): Promise<boolean> {
+    await this.machines.currentMembers(signal);
+    if (!this.keeper.catalogue.groups.has(name)) return false;
+    await this.#log.propose({ type: 'remove', name }, { signal });
+    await this.keeper.catchUp();
+    return true;
+  }
+}
+
+function catalogueLogOf(replica: Replica): CatalogueLog {
+  const { waits, catalogue } = replica;
+  const stopped = (): Error => new ClusterError('STOPPED', 'this replica has stopped');
+  const until = async (isDone: () => boolean, signal: AbortSignal, timeoutMs: number) => {
+    await waits.until(() => isDone() || signal.aborted, timeoutMs);
+    signal.throwIfAborted();
+    if (waits.isClosed) throw stopped();
+    return isDone();
+  };
+  return {
+    get failure() {
+      return waits.isClosed ? stopped() : undefined;
+    },
+    async readBarrier({ signal }) {
+      await until(replica.readBarrier('quorum'), signal, Infinity);
+    },
+    async propose(command, { signal }) {
+      // A replica that catches up from a snapshot does not learn the outcome.
+      while (!(await until(catalogue.propose(command), signal, SERVER_GROUP_LIMITS.changeMsMax))) {
+        if (command.type === 'create') continue;
+        const message = 'the change was not committed in time: it may still happen';
+        throw new ClusterError('TIMED_OUT', message, { indeterminate: true });
+      }
+    },
+  };
+}
+
+const ignore = (): void => undefined;

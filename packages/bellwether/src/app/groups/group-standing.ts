@@ -1,0 +1,84 @@
+/* Whether this replica can serve one of the application's groups, and what to do if it cannot. */
+import { realTime } from '@bellwether/basics';
+import {
+  allVoters,
+  type AnyGroup,
+  FORMATION_LIMITS,
+  missingCopyOf,
+  type NodeStatus,
+} from '@bellwether/cluster/internal';
+import { NO_NODE } from '@bellwether/raft';
+import type { GroupNode } from './group-node.ts';
+
+/** A group with too few copies gives the replicas that start with this one this long to open it. */
+const FELLOWS_MS = 3_000;
+
+/** Watches this replica of one group. */
+export class GroupStanding {
+  readonly #node: GroupNode;
+  readonly #name: string;
+  readonly #cluster: AnyGroup;
+  readonly #startedMs = realTime.nowMs();
+  #leaderlessSinceMs: number | undefined;
+
+  constructor(node: GroupNode, name: string, cluster: AnyGroup) {
+    this.#node = node;
+    this.#name = name;
+    this.#cluster = cluster;
+    cluster.on('leadership', ({ isServing }) => {
+      if (isServing) this.#leaderlessSinceMs = undefined;
+      else this.#leaderlessSinceMs ??= realTime.nowMs();
+    });
+  }
+
+  /** True if fewer replicas hold its writes than those of the application. */
+  get lacksCopies(): boolean {
+    return this.#cluster.status.raft.membership.voters.length < this.#node.voters.wanted;
+  }
+
+  /** Why the group cannot be opened yet. It completes a sentence about the group. */
+  get obstacle(): string | undefined {
+    const { status, leadership } = this.#cluster;
+    const { voters, votersOutgoing } = status.raft.membership;
+    const { required } = this.#node.voters;
+    if (leadership.leaderId === NO_NODE) return this.#leaderlessText(status);
+    if (!leadership.isServing || status.lacksCopy === true || votersOutgoing.length > 0) {
+      return 'is being copied to this replica';
+    }
+    if (voters.length < required) {
+      return (
+        `must be opened by ${required} replicas, because \`minCopies\` is set. Start that many ` +
+        'with this release, or leave the option out for this deploy'
+      );
+    }
+    const isEarly = realTime.nowMs() - this.#startedMs < FELLOWS_MS;
+    return this.lacksCopies && isEarly ? 'is waiting for other replicas' : undefined;
+  }
+
+  /** Why the open group cannot serve. A failover is too short to count. */
+  get problem(): string | undefined {
+    const { status, leadership } = this.#cluster;
+    const repair = missingCopyOf(status);
+    if (repair !== undefined) return `is being repaired: ${repair}`;
+    if (leadership.isServing) return undefined;
+    const leaderlessMs = realTime.nowMs() - (this.#leaderlessSinceMs ??= realTime.nowMs());
+    return leaderlessMs < FORMATION_LIMITS.leaderlessMs ? undefined : this.#leaderlessText(status);
+  }
+
+  #leaderlessText({ raft, peers }: NodeStatus): string {
+    const known = allVoters(raft.membership);
+    const running = this.#node.keeper.node.consensus.status.peers.filter((it) => it.connected);
+    const missing = peers
+      .filter(({ nodeId, connected }) => !connected && known.includes(nodeId))
+      .map(({ nodeId, address }) => {
+        const peer = running.find((it) => it.nodeId === nodeId);
+        return peer ? `${peer.address} runs without opening it` : `${address} is down`;
+      });
+    const found = missing.length === 0 ? '' : ` (${missing.join(', ')})`;
+    return (
+      `has no leader${found}. Start the replicas that last had it, with their data directories ` +
+      'and a release that opens it. If their data is gone for good, ' +
+      `app.removeGroup('${this.#name}') discards what is left of it`
+    );
+  }
+}

@@ -1,0 +1,70 @@
+/* The interface through which a database or a state machine joins the node of an application. */
+import type { Duplex } from 'node:stream';
+import type { KnownOptions } from '@bellwether/basics';
+import type { GroupKind } from '../service/groups/catalogue.ts';
+import type { AnyGroup, AnyGroupOptions } from './machine-groups.ts';
+import { CLUSTER_OPTIONS } from './options-check.ts';
+import type { ClusterOptions } from './options.ts';
+
+const OF_ONE_GROUP = [
+  'leaseReads',
+  'compareReplicas',
+  'checkSnapshots',
+  'requestTimeoutMs',
+  'skipEntries',
+  'limits',
+  'retention',
+  'onLeadership',
+  'onDivergence',
+  'onEvent',
+  'onFatal',
+] as const;
+
+/** The options of one group of an application. All others are those of `joinCluster`. */
+export interface AppGroupOptions extends Pick<ClusterOptions, (typeof OF_ONE_GROUP)[number]> {
+  /** Cancels the wait for this replica's copy, which has no timeout. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const APP_GROUP_OPTIONS = {
+  ...Object.fromEntries(OF_ONE_GROUP.map((name) => [name, CLUSTER_OPTIONS[name]])),
+  signal: 'signal',
+} as KnownOptions<AppGroupOptions>;
+
+export interface AttachRequest {
+  readonly name: string;
+  readonly kind: GroupKind;
+  readonly stateMachine: AnyGroupOptions['stateMachine'];
+  readonly options: AppGroupOptions;
+}
+
+/** What the application can ask of an open group, besides its `Cluster`. */
+export interface GroupFeatures {
+  /** Serves the calls of one script, until either side closes the stream. */
+  readonly serve?: (stream: Duplex) => void;
+  /** Attaches the group again, because the replica has moved to another directory. */
+  readonly reopen?: () => Promise<void>;
+}
+
+/** This replica of a group. The application is not ready until one of the callbacks is called. */
+export interface AttachedGroup {
+  readonly cluster: AnyGroup;
+  /** True if the application has no network. */
+  readonly isAlone: boolean;
+  /** Writes to the `onEvent` option, or else to the application's log. */
+  readonly log: (text: string, level: 'info' | 'warn') => void;
+  onOpened(features: GroupFeatures): void;
+  /** The program has closed the group, or failed to open it. It votes until the application closes. */
+  onReleased(): void;
+}
+
+/** The value of an application's property `groupHost`. */
+export interface AppGroupHost {
+  /**
+   * Creates the group if needed, and resolves when this replica has its data and its role.
+   *
+   * @throws ClusterError BAD_OPTIONS, ABORTED, STOPPED; NO_MAJORITY if the replica moves to another
+   *   directory meanwhile, so that the caller should try again; as `Cluster.start`
+   */
+  attach(request: AttachRequest): Promise<AttachedGroup>;
+}

@@ -1,0 +1,100 @@
+import { sleep } from '@bellwether/basics';
+import type { CatalogueCommand, GroupPlan, GroupRecord } from '../service/groups/catalogue.ts';
+import { livesOn } from '../service/groups/catalogue.ts';
+import type { GroupKeeper } from '../service/groups/group-keeper.ts';
+import { checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
+import { ClusterError } from '../shared/errors.ts';
+import { LIMITS } from '../shared/limits.ts';
+import type { Member } from '../shared/membership/members.ts';
+import { Cluster } from './cluster.ts';
+import type { ClusterOptions } from './options.ts';
+
+export type AnyGroup = Cluster<unknown, unknown, unknown>;
+export type AnyGroupOptions = ClusterOptions<unknown, unknown, unknown>;
+
+/** The default group, as far as it holds the catalogue. */
+export interface CatalogueLog {
+  /** Set once the node has stopped. */
+  readonly failure: Error | undefined;
+  readBarrier(options: { readonly signal: AbortSignal }): Promise<void>;
+  /** Resolves when the command is applied here. */
+  propose(command: CatalogueCommand, options: { readonly signal: AbortSignal }): Promise<unknown>;
+}
+
+/** Creates and opens the groups that run state machines, for a ClusterHost or an application. */
+export class MachineGroups {
+  readonly #keeper: GroupKeeper;
+  readonly #log: CatalogueLog;
+
+  constructor(keeper: GroupKeeper, log: CatalogueLog) {
+    this.#keeper = keeper;
+    this.#log = log;
+  }
+
+  /** The replica may have failed, and still be closing. */
+  find(name: string): AnyGroup | undefined {
+    const replica = this.#keeper.find(name);
+    return replica instanceof Cluster ? replica : undefined;
+  }
+
+  /** @throws ClusterError NO_GROUP */
+  recordOf(name: string): GroupRecord {
+    const group = this.#keeper.catalogue.groups.get(name);
+    if (group === undefined) throw new ClusterError('NO_GROUP', `there is no group ${name}`);
+    return group;
+  }
+
+  /** The catalogue is up to date afterwards, too. */
+  async currentMembers(signal: AbortSignal): Promise<readonly Member[]> {
+    const { consensus } = this.#keeper.node;
+    await this.#log.readBarrier({ signal });
+    this.#keeper.begin();
+    await this.until(() => consensus.status.members !== undefined, signal);
+    return consensus.status.members?.members ?? [];
+  }
+
+  /** Leaves an existing group unchanged. One with a `kind` starts on this node alone. */
+  async create(
+    plan: Pick<GroupPlan, 'name' | 'nodes' | 'kind'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { catalogue, node } = this.#keeper;
+    const members = await this.currentMembers(signal);
+    await this.until(() => catalogue.groups.get(plan.name)?.founders.length !== 0, signal);
+    if (catalogue.groups.has(plan.name)) return;
+    checkGroupNodes(plan.nodes, members);
+    const all = membersOfGroup(plan, members);
+    const own = all.find(({ id }) => id === node.consensus.nodeId);
+    if (plan.kind !== undefined && own === undefined) {
+      throw new ClusterError('MEMBERS_REFUSED', 'this replica is not a member of the cluster');
+    }
+    const founders = plan.kind && own ? [{ ...own, role: 'voter' as const }] : all;
+    await this.#log.propose({ type: 'create', plan: { ...plan, founders } }, { signal });
+  }
+
+  /** Returns this node's replica, and starts it if there is none. @throws ClusterError NO_GROUP */
+  open(name: string, optionsOf: () => AnyGroupOptions): Promise<AnyGroup> {
+    const group = this.recordOf(name);
+    const { nodeId } = this.#keeper.node.consensus;
+    if (!livesOn(group, nodeId)) {
+      const where = `is placed on nodes ${group.nodes?.join(', ')}, not on node ${nodeId}`;
+      throw new ClusterError('NO_GROUP', `group ${name} ${where}`);
+    }
+    return (
+      (this.#keeper.replicaOf(group) as Promise<AnyGroup> | undefined) ??
+      this.#keeper.open(group, async (consensusOf) => {
+        const options = { ...optionsOf(), tls: undefined, secret: undefined };
+        return Cluster.startWithConsensus(options, consensusOf, group.id);
+      })
+    );
+  }
+
+  /** Polls for a condition that shows in status reports. */
+  async until(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!condition()) {
+      if (this.#log.failure !== undefined) throw this.#log.failure;
+      await sleep(LIMITS.reportDelayMs);
+      signal.throwIfAborted();
+    }
+  }
+}

@@ -1,0 +1,119 @@
+/* Starts this process's replica of a database, wherever it is placed, and brings it up to date. */
+import { clearTimer, setTimer } from '@bellwether/basics';
+import { Cluster, isClusterError } from '@bellwether/cluster';
+import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
+import { type AppGroupHost, type AttachedGroup, withLevels } from '@bellwether/cluster/internal';
+import { startChecks } from './checks.ts';
+import { FunctionGate } from './function-gate.ts';
+import { NODE_LIMITS } from './limits.ts';
+import type { DatabaseCommand } from './machine/commands.ts';
+import { DatabaseMachine, type Query } from './machine/database-machine.ts';
+import { bringUpToDate, type MigrateCommand } from './migrations.ts';
+import { type DatabaseCluster, ignore, untimed, warn, type Replica } from './replica.ts';
+import type { Outcome } from './sql/writer.ts';
+import type { Transactions } from './types.ts';
+
+type NodeOptions = ClusterOptions<DatabaseCommand, Outcome, Query>;
+
+/** The options of a node, or of a group. */
+export interface Placement extends Partial<NodeOptions> {
+  readonly discovery?: unknown;
+  readonly app?: { readonly groupHost: AppGroupHost };
+  readonly clusterHost?: ClusterHost;
+  readonly name?: string;
+}
+
+/** The checked options of `openDatabase`. */
+export interface ReplicaPlan {
+  readonly placement: Placement;
+  readonly transactions: Transactions;
+  readonly migrations: readonly MigrateCommand[];
+  readonly importFrom: string | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+interface StartedReplica extends Replica {
+  /** Present in an application. */
+  readonly attached?: AttachedGroup;
+}
+
+export interface OpenReplica extends StartedReplica {
+  readonly gate: FunctionGate;
+}
+
+const NO_MAJORITY =
+  'openDatabase is waiting for a majority of the replicas, which it needs for an import, a new ' +
+  'migration or changed transactions: start the others';
+
+/** @throws as `openDatabase` */
+export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
+  const { placement, transactions, migrations, importFrom, signal } = plan;
+  const replica = await startOnUsableDirectory(plan);
+  const { cluster, attached } = replica;
+  const gate = new FunctionGate(replica, Object.keys(transactions));
+  // Until the caller can listen, a failure rejects this call.
+  cluster.on('error', ignore);
+  const onEvent = attached ? withLevels(attached.log) : placement.onEvent;
+  const timer = setTimer(() => {
+    if (cluster.leadership.leaderId === 0) warn(onEvent, NO_MAJORITY);
+  }, NODE_LIMITS.leaderlessWarningMs);
+  try {
+    await bringUpToDate(replica, migrations, { importFrom, signal, onEvent });
+    await gate.announce(signal);
+    if (cluster.failure !== undefined) throw cluster.failure;
+  } catch (error) {
+    await closeReplica(replica);
+    throw error;
+  } finally {
+    clearTimer(timer);
+  }
+  cluster.off('error', ignore);
+  startChecks(replica);
+  return { ...replica, gate };
+}
+
+/** An application stops its groups itself, after it has handed over their votes. */
+export async function closeReplica({ cluster, attached }: StartedReplica): Promise<void> {
+  if (attached === undefined) await cluster.stop();
+  else attached.onReleased();
+}
+
+/** Starts again if the voter in a shared `dataDir` stops meanwhile, to take over its directory. */
+async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica> {
+  const { transactions, placement, signal } = plan;
+  for (;;) {
+    try {
+      return await startReplica(new DatabaseMachine(transactions), placement, signal);
+    } catch (error) {
+      if (!isClusterError(error, 'NO_MAJORITY')) throw error;
+      if (placement.app === undefined) warn(placement.onEvent, error.message);
+    }
+  }
+}
+
+async function startReplica(
+  machine: DatabaseMachine,
+  { app, clusterHost, name = '', ...given }: Placement,
+  signal: AbortSignal | undefined,
+): Promise<StartedReplica> {
+  if (clusterHost !== undefined) {
+    const cluster = await clusterHost.group(name, machine, untimed(signal));
+    return { cluster, machine, isAlone: false };
+  }
+  const retention = { entriesKept: NODE_LIMITS.entriesKept, ...given.retention };
+  const node = { compareReplicas: 'results' as const, ...given, retention };
+  if (app !== undefined) {
+    const request = { name, kind: 'sqlite', stateMachine: machine } as const;
+    const attached = await app.groupHost.attach({ ...request, options: { ...node, signal } });
+    const cluster = attached.cluster as DatabaseCluster;
+    return { cluster, machine, isAlone: attached.isAlone, attached };
+  }
+  const hasPeers = node.peers !== undefined;
+  const cluster = await Cluster.start({
+    clusterId: 'bellwether-sqlite',
+    ...(hasPeers ? {} : { discovery: undefined, signal }),
+    ...node,
+    stateMachine: machine,
+  } as NodeOptions);
+  return { cluster, machine, isAlone: !hasPeers && node.discovery === undefined };
+}
