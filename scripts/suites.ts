@@ -35,7 +35,7 @@ const INTEGRATION = [
   ...tests('availability', 'cluster-chain'),
   ...tests(
     'bellwether',
-    `app/clocks app/cron app/data-directory app/handler app/map app/shutdown
+    `app/clocks app/cron app/data-directory app/handler app/map app/node/* app/shutdown
      app/singleton cli/user-paths deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup

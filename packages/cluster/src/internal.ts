@@ -5,9 +5,11 @@
  * @internal
  */
 export * from './index.ts';
+export * from './library/app-group.ts';
 export * from './library/backup/index.ts';
-export { checkPath } from './library/backup/offline.ts';
+export * from './library/index.ts';
 export { managedNodeOf } from './library/library-start.ts';
+export * from './library/machine-groups.ts';
 export { checkOptions, CLUSTER_OPTIONS } from './library/options-check.ts';
 export { completeTiming } from './library/options.ts';
 export { checkCall, withSteps, withTimeout } from './service/call-timeout.ts';
@@ -16,26 +18,13 @@ export type { MakeConsensus } from './service/channel/consensus-client.ts';
 export { ConsensusClient } from './service/channel/consensus-client.ts';
 export { ProcessChannel } from './service/channel/process-channel.ts';
 export { WorkerChannel } from './service/channel/worker-channel.ts';
-export type { Address, Announcement, ProbeResult } from './service/formation/announcement.ts';
-export {
-  DiscoveredNode,
-  type DiscoveredNodeOptions,
-  type NodeSetup,
-  type RunningNode,
-} from './service/formation/discovered-node.ts';
 export {
   DISCOVERY_OPTIONS,
   problemsInDiscovery,
   replicaTlsOf,
   secretsOf,
 } from './service/formation/discovery-options.ts';
-export { isOneOfSeveral } from './service/formation/discovery.ts';
-export type * from './service/formation/environment.ts';
-export { Formation } from './service/formation/formation.ts';
-export { FORMATION_LIMITS } from './service/formation/limits.ts';
-export { failuresTolerated } from './service/formation/redundancy.ts';
-export { lookUpSharedName } from './service/formation/shadowed-name.ts';
-export { hasLeft } from './service/formation/standing.ts';
+export * from './service/formation/index.ts';
 export { Catalogue, livesOn, moveCommand, OTHER_NODES } from './service/groups/catalogue.ts';
 export type {
   CatalogueCommand,
@@ -46,6 +35,7 @@ export type {
 export { GroupChannels } from './service/groups/group-channels.ts';
 export { GroupKeeper } from './service/groups/group-keeper.ts';
 export * from './service/groups/group-plans.ts';
+export * from './service/node-consensus.ts';
 export { flushDirectory } from './service/state-directory.ts';
 export { packEntries, PackedBatch } from './shared/channel/committed-batch.ts';
 export { exitWithoutTerminal } from './shared/channel/lost-terminal.ts';
@@ -98,10 +88,3 @@ export type { PeerHistories } from './shared/transport/transport.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './shared/wire/peer-message.ts';
 export type { ConsensusWork, MeasuredPeer } from './shared/work/consensus-work.ts';
 export { followLinks, PRIVATE_FILE } from '@bellwether/storage';
-export * from './library/app-group.ts';
-export { holdMsOf } from './library/embedding/assembly.ts';
-export * from './library/machine-groups.ts';
-export type { GroupVoters } from './service/formation/copies.ts';
-export { APPLICATION_FILE } from './service/formation/stored-replicas.ts';
-export * from './service/node-consensus.ts';
-export * from './library/event-levels.ts';

@@ -1,0 +1,17 @@
+/** Discovery and automatic membership, for the other packages. */
+export type { Address, Announcement, ProbeResult } from './announcement.ts';
+export {
+  DiscoveredNode,
+  type DiscoveredNodeOptions,
+  type NodeSetup,
+  type RunningNode,
+} from './discovered-node.ts';
+export { isOneOfSeveral } from './discovery.ts';
+export type * from './environment.ts';
+export { Formation } from './formation.ts';
+export { FORMATION_LIMITS } from './limits.ts';
+export { failuresTolerated } from './redundancy.ts';
+export { lookUpSharedName } from './shadowed-name.ts';
+export { hasLeft } from './standing.ts';
+export type { GroupVoters } from './copies.ts';
+export { APPLICATION_FILE } from './stored-replicas.ts';
