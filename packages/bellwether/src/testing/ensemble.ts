@@ -9,12 +9,12 @@ import { NO_NODE, type NodeId } from '@bellwether/raft';
 import { findFreePorts, LOOPBACK } from './ports.ts';
 
 /** A backstop; test runners usually time out first. */
-const WAIT_MS_MAX = 30_000;
+export const WAIT_MS_MAX = 30_000;
 const POLL_MS = 2;
 /** Another process can take a port between the search and the start of its node. */
 const START_ATTEMPTS = 3;
 
-/** The interface that both a server and a `Cluster` offer to the ensemble. */
+/** The interface that a server, a `Cluster` and a replica offer to the ensemble. */
 export interface RunningNode {
   readonly id: NodeId;
   readonly leadership: Leadership;
@@ -32,14 +32,21 @@ export interface NodePlan {
   readonly clusterId: string;
   readonly dataDir: string;
   readonly partitionTable: PartitionTable;
+  /** Aborts if another node has failed to start, so that this one need not wait for it. */
+  readonly signal: AbortSignal | undefined;
   /** Reports an error that has stopped the node and that the test does not handle. */
   readonly onFailed: (error: Error) => void;
 }
+
+/** A single node has no peers, and so no port for them. */
+const findPeerPorts = async (count: number): Promise<readonly number[]> =>
+  count === 1 ? [0] : findFreePorts(count);
 
 /** The nodes of one test: their ports and directories, which of them run, and their network. */
 export class Ensemble<Node extends RunningNode> {
   readonly ids: readonly NodeId[];
   readonly #startNode: (plan: NodePlan) => Promise<Node>;
+  readonly #findPorts: typeof findPeerPorts;
   readonly #directory = mkdtempSync(join(tmpdir(), 'bellwether-test-'));
   readonly #sides: PartitionTable;
   /** The nodes that were started and not killed; some may have stopped by themselves. */
@@ -50,7 +57,12 @@ export class Ensemble<Node extends RunningNode> {
   #isStopped = false;
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(nodeCount: number, startNode: (plan: NodePlan) => Promise<Node>) {
+  constructor(
+    nodeCount: number,
+    startNode: (plan: NodePlan) => Promise<Node>,
+    findPorts = findPeerPorts,
+  ) {
+    this.#findPorts = findPorts;
     this.ids = Array.from({ length: nodeCount }, (_, index) => index + 1);
     this.#startNode = startNode;
     this.#sides = createPartitionTable(nodeCount);
@@ -58,17 +70,37 @@ export class Ensemble<Node extends RunningNode> {
 
   /** Resolves when all nodes serve. After a failure, the caller still has to call `stop`. */
   async start(attemptsLeft = START_ATTEMPTS): Promise<void> {
-    // A single node has no peers, and so no port for them.
-    const ports = this.ids.length === 1 ? [0] : await findFreePorts(this.ids.length);
+    const ports = await this.#findPorts(this.ids.length);
     this.#peers = ports.map((port, index) => ({ id: index + 1, host: LOOPBACK, port }));
-    const outcomes = await Promise.allSettled(this.ids.map((id) => this.startNode(id)));
-    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-    if (failure === undefined) return this.settle();
-    if (attemptsLeft === 1 || !isClusterError(failure.reason, 'LISTEN_FAILED')) {
-      throw failure.reason;
+    try {
+      await this.startAll();
+    } catch (error) {
+      if (attemptsLeft === 1 || !isClusterError(error, 'LISTEN_FAILED')) throw error;
+      await this.#discardNodes();
+      return this.start(attemptsLeft - 1);
     }
-    await this.#discardNodes();
-    return this.start(attemptsLeft - 1);
+    return this.settle();
+  }
+
+  /** Starts the nodes together. Rejects with the first failure, once no node is still starting. */
+  async startAll(): Promise<void> {
+    const failed = new AbortController();
+    const start = (id: NodeId) =>
+      this.startNode(id, failed.signal).catch((error: unknown) => failed.abort(error));
+    await Promise.all(this.ids.map(start));
+    failed.signal.throwIfAborted();
+  }
+
+  get peers(): NodePlan['peers'] {
+    return this.#peers;
+  }
+
+  /** True if this node would be connected to a majority if it ran. */
+  wouldHaveQuorum(id: NodeId): boolean {
+    const others = this.running.filter(
+      (it) => it.id !== id && this.#sides[it.id] === this.#sides[id],
+    );
+    return others.length + 1 > this.ids.length / 2;
   }
 
   /** In the order of their IDs. */
@@ -100,9 +132,10 @@ export class Ensemble<Node extends RunningNode> {
     return node?.failure === undefined ? node : undefined;
   }
 
-  async startNode(id: NodeId): Promise<Node> {
+  async startNode(id: NodeId, signal?: AbortSignal): Promise<Node> {
     const node = await this.#startNode({
       id,
+      signal,
       peers: this.#peers,
       // Unique, so that a node of another test that gets one of these ports is refused.
       clusterId: basename(this.#directory),

@@ -1,4 +1,6 @@
 /** The public names of `bellwether/testing`. */
+export { startTestApp } from './test-app.ts';
+export type { TestApp, TestAppOptions, TestReplica } from './test-app.ts';
 export { startTestCluster } from './test-cluster.ts';
 export type { TestCluster, TestClusterOptions } from './test-cluster.ts';
 export type { NodeCount, NodeRef, TestNodes } from './test-nodes.ts';

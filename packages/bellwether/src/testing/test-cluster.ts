@@ -74,7 +74,7 @@ function checkOptions(options: { readonly stateMachine: unknown } | undefined): 
 }
 
 function startNode<Command, Result, Query, Answer>(
-  { partitionTable, onFailed, ...place }: NodePlan,
+  { partitionTable, onFailed, signal: _signal, ...place }: NodePlan,
   given: Omit<ClusterOptions<Command, Result, Query, Answer>, 'id' | 'peers' | 'dataDir'>,
 ): Promise<Cluster<Command, Result, Query, Answer>> {
   const options: ClusterOptions<Command, Result, Query, Answer> = {

@@ -8,7 +8,7 @@ export type NodeCount = (typeof NODE_COUNTS)[number];
 export type NodeRef = number | { readonly id: number };
 
 /**
- * The nodes of a test, and the faults that servers and clusters have in common.
+ * The nodes of a test, and the faults that servers, clusters and applications have in common.
  *
  * Each operation resolves when the nodes have settled: a majority, if there is one, follows one
  * leader and has caught up with it, and the other nodes know that they have no leader.
@@ -46,6 +46,7 @@ export function checkNodeCount(helper: string, nodes: unknown): void {
 /** @typeParam View what the test sees of a node */
 export abstract class BaseTestNodes<Node extends RunningNode, View> implements TestNodes<View> {
   protected readonly ensemble: Ensemble<Node>;
+  protected readonly sizeOption: string = 'nodes';
   #stopping: Promise<void> | undefined;
 
   constructor(ensemble: Ensemble<Node>) {
@@ -53,6 +54,8 @@ export abstract class BaseTestNodes<Node extends RunningNode, View> implements T
   }
 
   protected abstract viewOf(node: Node): View;
+
+  protected checkRestart?(id: number): void;
 
   /** Leaves nothing behind if it fails. */
   async start(): Promise<void> {
@@ -91,6 +94,7 @@ export abstract class BaseTestNodes<Node extends RunningNode, View> implements T
   restart(node: NodeRef): Promise<View> {
     return this.change(async () => {
       const id = this.#idOf(node);
+      this.checkRestart?.(id);
       await this.crash(id);
       return this.viewOf(await this.ensemble.startNode(id));
     });
@@ -101,7 +105,8 @@ export abstract class BaseTestNodes<Node extends RunningNode, View> implements T
       const given = nodes === undefined ? [await this.findLeader()] : [nodes].flat();
       const ids = new Set(given.map((node) => this.#idOf(node)));
       const { length } = this.ensemble.ids;
-      if (length === 1) throw new Error('a partition between nodes needs the option `nodes: 3`');
+      if (length === 1)
+        throw new Error(`a partition between nodes needs the option \`${this.sizeOption}: 3\``);
       if (ids.size === 0 || ids.size === length) {
         throw new Error('partition() takes the nodes of one side: at least one, and not all');
       }

@@ -1,0 +1,166 @@
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { findFreePortBlock } from '@bellwether/testbed';
+import { type App, joinCluster, type JoinOptions, jsonRestore, jsonSnapshot } from 'bellwether';
+import { type Database, openDatabase } from 'bellwether/sqlite';
+import { describe, expect, it, type TestContext, vi } from 'vitest';
+
+const SLOW = { timeout: 60_000, interval: 50 };
+const LOCAL_PORTS = 64;
+
+function setUp({ onTestFinished }: TestContext) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'bellwether-node-'));
+  const apps: App[] = [];
+  onTestFinished(async () => {
+    await Promise.all(apps.map((app) => app.close()));
+    rmSync(dataDir, { recursive: true, force: true });
+  }, SLOW.timeout);
+  const warnings: string[] = [];
+  const keep = (line: string): void => void warnings.push(line);
+  const log = { info: () => undefined, warn: keep, error: keep };
+  const start = async (options: JoinOptions = {}): Promise<App> => {
+    const app = await joinCluster({ dataDir, log, closeOnSignals: false, ...options });
+    apps.push(app);
+    return app;
+  };
+  /** Returns a function that starts one of three replicas, each with its own address and disk. */
+  const three = async (options: JoinOptions = {}) => {
+    const first = await findFreePortBlock(6);
+    const discovery = [0, 2, 4].map((offset) => `127.0.0.1:${first + offset}`);
+    return (at: number) =>
+      start({ ...options, discovery, port: first + 2 * at, dataDir: join(dataDir, `r${at}`) });
+  };
+  return { dataDir, start, three, warnings };
+}
+
+const open = (app: App, options: object = {}): Promise<Database> =>
+  openDatabase({ app, name: 'shop', migrations: ['CREATE TABLE rows (n)'], ...options });
+const addRow = async (db: Database): Promise<unknown> =>
+  (await db.run('INSERT INTO rows VALUES (1)')).lastInsertRowid;
+const votersOf = (db: Database): number => db.cluster.status.raft.membership.voters.length;
+
+async function probe(app: App, path: string): Promise<string> {
+  const server = createServer(app.handler).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`);
+  const text = await response.text();
+  server.close().closeAllConnections();
+  return `${response.status} ${text}`;
+}
+
+const machineOf = (apply: () => void) => ({
+  apply,
+  snapshot: () => jsonSnapshot(0),
+  restore: () => jsonRestore(() => undefined),
+});
+
+describe.concurrent('a database of an application', { timeout: 180_000 }, () => {
+  it('is added by a rolling deploy, and keeps its copies in a rollback', async (test) => {
+    const { three, warnings } = setUp(test);
+    const startAt = await three();
+    const apps = await Promise.all([0, 1, 2].map(startAt));
+    const redeploy = async (at: number): Promise<App> => {
+      await apps[at]!.close();
+      return (apps[at] = await startAt(at));
+    };
+    let db: Database | undefined;
+    for (const at of [2, 1, 0]) {
+      db = await open(await redeploy(at));
+      expect([await addRow(db), votersOf(db)]).toEqual([3 - at, 3 - at]);
+    }
+    expect(warnings.filter((line) => line.includes('fewer copies'))).toHaveLength(1);
+
+    await redeploy(2);
+    expect(await addRow(db!)).toBe(4);
+    await redeploy(1);
+    const unready = /^503 .*"shop" has no leader .* runs without opening it/;
+    await vi.waitFor(async () => expect(await probe(apps[0]!, '/ready')).toMatch(unready), SLOW);
+    expect(await probe(apps[1]!, '/ready')).toMatch(/^200/);
+    expect(await addRow(await open(apps[2]!))).toBe(5);
+  });
+
+  it('waits for the copies that minCopies demands', async (test) => {
+    const startAt = await setUp(test).three({ minCopies: 2 });
+    const [one, two] = await Promise.all([startAt(0), startAt(1), startAt(2)]);
+    const first = open(one);
+    const waits = 'must be opened by 2 replicas';
+    await vi.waitFor(async () => expect(await probe(one, '/ready')).toContain(waits), SLOW);
+    await open(two);
+    expect(votersOf(await first)).toBe(2);
+  });
+
+  it('follows a reload, and the last voter of a shared directory', async (test) => {
+    const { start } = setUp(test);
+    const port = await findFreePortBlock(LOCAL_PORTS);
+    const local = { discovery: 'local', port, probationMs: 0 };
+    const old = await start(local);
+    expect(await addRow(await open(old))).toBe(1);
+    const next = await start(local);
+    // The successor opens the database only after the old replica has been told to stop.
+    const closed = old.close();
+    await vi.waitFor(() => expect(next.members.size).toBe(1), SLOW);
+    const db = await open(next);
+    await closed;
+    expect(await addRow(db)).toBe(2);
+
+    const more = await Promise.all([start(local), start(local)]);
+    const all = [db, ...(await Promise.all(more.map((app) => open(app))))];
+    await vi.waitFor(() => expect(votersOf(db)).toBe(3), SLOW);
+    await Promise.all(all.map((it) => it.close()));
+    await Promise.all([next, ...more].map((app) => app.close()));
+    expect(await addRow(await open(await start()))).toBe(3);
+  });
+
+  it('shows in the probes, and can be closed, reopened and removed', async (test) => {
+    const { start, dataDir } = setUp(test);
+    const app = await start();
+    await expect(open(app, { migrations: ['DROP TABLE none'] })).rejects.toThrow('no such table');
+    expect(await probe(app, '/ready')).toMatch(/^200/);
+    const db = await open(app);
+    await expect(open(app)).rejects.toThrow('already open');
+    await addRow(db);
+    await db.close();
+    expect(await probe(app, '/ready')).toBe('503 no: database "shop" is closed\n');
+    await expect(addRow(db)).rejects.toMatchObject({ code: 'STOPPED' });
+    const idle = machineOf(() => undefined);
+    await expect(app.group('shop', idle)).rejects.toThrow('belongs to a database');
+    expect(await addRow(await open(app))).toBe(2);
+
+    const folder = join(dataDir, 'durable-state', '1');
+    expect(existsSync(folder)).toBe(true);
+    expect([await app.removeGroup('shop'), await app.removeGroup('shop')]).toEqual([true, false]);
+    await vi.waitFor(() => expect(existsSync(folder)).toBe(false), SLOW);
+    expect(await probe(app, '/ready')).toMatch(/^200/);
+    const last = addRow(await open(app));
+    await app.close();
+    expect(await last).toBe(1);
+    await expect(open(app)).rejects.toMatchObject({ code: 'STOPPED' });
+    await expect(start({ name: 'renamed' })).rejects.toThrow('Set `name` to "app"');
+  });
+
+  it('outlasts a state machine that fails, which ends only the liveness', async (test) => {
+    const app = await setUp(test).start();
+    const db = await open(app);
+    const failing = machineOf(() => {
+      throw new Error('a bug');
+    });
+    const group = await app.group('buggy', failing);
+    const reported = once(app, 'error');
+    await expect(group.propose(Uint8Array.of(1))).rejects.toThrow('a bug');
+    expect((await reported)[1]).toBe('group "buggy"');
+    expect(await probe(app, '/live')).toMatch(/^503 no: group "buggy" has failed/);
+    expect([await addRow(db), await app.counter('calls').add()]).toEqual([1, 1]);
+  });
+
+  it('needs a disk, and takes no options of the node', async (test) => {
+    const app = await setUp(test).start({ dataDir: undefined });
+    await expect(open(app)).rejects.toThrow('set `dataDir` of joinCluster');
+    await expect(open(app, { port: 1 })).rejects.toThrow('port: cannot be used with app');
+    await expect(open(app, { app: Promise.resolve(app) })).rejects.toThrow('await joinCluster()');
+    await expect(open(app, { name: undefined })).rejects.toThrow('must name the database');
+  });
+});
