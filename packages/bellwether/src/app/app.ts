@@ -9,6 +9,7 @@ import {
   type Cluster,
   ClusterError,
 } from '@bellwether/cluster';
+import { checkCall } from '@bellwether/cluster/internal';
 import { APPS_PATH, encodeName } from '../common/app-znodes.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend, BackupFiles } from './backend.ts';
@@ -219,8 +220,9 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
-   * Writes the whole state to a file, with every write that was acknowledged before the call.
-   * `restore` reads it, and so does `bellwether restore` for servers.
+   * Writes the whole state to a file, including all databases and groups, with every write that was
+   * acknowledged before the call. If a group is down, it saves the rest to `<file>.partial`, and
+   * rejects.
    *
    * @throws ClusterError BACKUP_FAILED; an existing file is then unchanged
    */
@@ -232,10 +234,19 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
    * Replaces the whole state, on all replicas, with that of a backup. Every replica loses its
    * singletons and locks and competes again. Fencing tokens keep rising, and no cron tick repeats.
    *
+   * Only `bellwether restore FILE --to DIR` restores databases and groups. If the backup or the
+   * application has any, this call needs `keepGroups`, which leaves them as they are.
+   *
    * @throws ClusterError BAD_BACKUP or BACKUP_FAILED; nothing has changed unless `indeterminate`
    */
-  async restore(file: string): Promise<void> {
-    await this.#backupsFor(file).restore(file, await markerForRestore(this.client, this.root));
+  async restore(
+    file: string,
+    options: { readonly keepGroups?: boolean | undefined } = NO_OPTIONS,
+  ): Promise<void> {
+    checkCall(options, { keepGroups: 'flag' });
+    const backups = this.#backupsFor(file);
+    const adapt = await markerForRestore(this.client, this.root);
+    await backups.restore(file, { adapt, keepGroups: options.keepGroups === true });
     await this.#maps.reload();
   }
 

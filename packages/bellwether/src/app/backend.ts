@@ -5,11 +5,19 @@ import type { ReplicaIdentity } from './context.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
 import type { GroupHost } from './groups/group-host.ts';
 
-/** The backups of an embedded server. Both methods reject with a ClusterError. */
+export interface TreeRestore {
+  /** Returns the znode to restore in place of the backup's. */
+  readonly adapt: (znode: StoredZnode) => StoredZnode;
+  /** The caller accepts that databases and state machines are not restored. */
+  readonly keepGroups: boolean;
+}
+
+/** The backups of an embedded server. All methods reject with a ClusterError. */
 export interface BackupFiles {
   write(file: string): Promise<void>;
-  /** @param adapt returns the znode to restore in place of the backup's */
-  restore(file: string, adapt: (znode: StoredZnode) => StoredZnode): Promise<void>;
+  /** Calls `use` with the bytes that `write` would save. They can be read until it settles. */
+  read<T>(use: (chunks: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T>;
+  restore(file: string, options: TreeRestore): Promise<void>;
 }
 
 /** Connects an application to its cluster: an embedded server, or external servers. */

@@ -1,6 +1,6 @@
 /** Receives the progress of a long operation. */
 export interface Progress {
-  /** Starts a new phase that processes `bytes` bytes. */
+  /** Starts a new phase that processes `bytes` bytes; 0 if that is unknown. */
   begin(what: string, bytes: number): void;
   add(bytes: number): void;
 }
@@ -45,8 +45,8 @@ export class ProgressLine implements Progress {
 
   #show(): void {
     const percent = Math.min(100, Math.floor((100 * this.#bytes) / Math.max(1, this.#total)));
-    const size = Math.ceil(this.#total / MEBIBYTE).toLocaleString('en-US');
-    const text = `${this.#what}: ${percent} % of ${size} MiB`;
+    const size = Math.ceil((this.#total || this.#bytes) / MEBIBYTE).toLocaleString('en-US');
+    const text = `${this.#what}: ${this.#total === 0 ? '' : `${percent} % of `}${size} MiB`;
     this.#out.write(this.#out.isTTY ? `\r${text}\u001B[K` : `${text}\n`);
     this.#isShown = true;
   }

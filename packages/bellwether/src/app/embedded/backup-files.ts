@@ -1,52 +1,103 @@
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { ClusterError, isClusterError } from '@bellwether/cluster';
-import { writeOutput } from '@bellwether/cluster/internal';
-import type { StoredZnode } from '@bellwether/coordination';
+import {
+  checkKind,
+  encodeArchive,
+  GroupBackups,
+  type Image,
+  isArchive,
+  openArchive,
+  readManifest,
+  saveRunning,
+  writeOutput,
+} from '@bellwether/cluster/internal';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
-import { readTreeTag } from '../../zookeeper/backup-format/tree-tag.ts';
-import type { Backups } from '../../zookeeper/backups/backups.ts';
+import { MessageKind } from '../../node/peer-messages.ts';
+import type { Replica } from '../../node/replica.ts';
+import type { BackupContent } from '../../zookeeper/backup-format/backup-content.ts';
+import { readTreeTag, tagOfReplica } from '../../zookeeper/backup-format/tree-tag.ts';
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
-import type { BackupFiles } from '../backend.ts';
+import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
+import type { BackupFiles, TreeRestore } from '../backend.ts';
 import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
 
-/** Backs up and restores an embedded server's tree, in the format of `bellwether backup`. */
+/** Backs up an embedded server in the formats of `bellwether backup`, and restores its tree. */
 export function backupFilesOf({ node, settings: { dataDir } }: ServerParts): BackupFiles {
-  const { backups } = node.defaultGroup.service;
+  const { defaultGroup, consensus } = node;
+  const catalogue = defaultGroup.catalogue.state;
+  const groups = new GroupBackups({ consensus, catalogue }, (it) => node.groups.keeper.find(it));
+  defaultGroup.messages.on(MessageKind.backupStream, (from, bytes) => {
+    groups.onMessage(from, bytes);
+  });
+  const take = <T>(use: (backup: BackupContent | Image) => Promise<T>): Promise<T> =>
+    defaultGroup.service.backups.backUp([], async (tree) =>
+      use(catalogue.groups.size === 0 ? tree : await imageOf(defaultGroup, tree, groups)),
+    );
   return {
     write: (file) =>
-      backups
-        .backUp([], async ({ chunks }) => {
-          await writeOutput(file, chunks, { readTag: readTreeTag, dataDir });
-        })
-        .catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
-    restore: (file, adapt) =>
-      restore(backups, file, adapt).catch((cause: unknown) =>
+      take(async (backup) => {
+        if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });
+        else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir });
+      }).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
+    read: (use) =>
+      take((backup) => {
+        if (!('parts' in backup)) return use(backup.chunks);
+        const chunks = encodeArchive(backup);
+        // A reader that gives up must not leave a database pinned.
+        return use(chunks).finally(() => chunks.return(undefined));
+      }).catch((cause: unknown) => fail('cannot take a backup', cause)),
+    restore: (file, options) =>
+      restore(defaultGroup, file, options).catch((cause: unknown) =>
         fail(`cannot restore ${file}`, cause),
       ),
   };
 }
 
+function imageOf(replica: Replica, tree: BackupContent, groups: GroupBackups): Promise<Image> {
+  const { consensus, settings, wallMs } = replica.options;
+  const { members, timeMs = wallMs() } = consensus.status;
+  const manifest = {
+    kind: 'app',
+    clusterId: settings.clusterId,
+    createdMs: Math.round(wallMs()),
+    members: members?.members.map(({ id }) => id) ?? [],
+    history: tagOfReplica(replica),
+  } as const;
+  const { zxid: index, ...content } = tree;
+  const { term } = replica.leadership;
+  return groups.image(manifest, { group: null, index, term, timeMs, ...content });
+}
+
 async function restore(
-  backups: Backups,
+  { service: { backups }, catalogue }: Replica<ZookeeperServer>,
   file: string,
-  adapt: (znode: StoredZnode) => StoredZnode,
+  { adapt, keepGroups }: TreeRestore,
 ): Promise<void> {
-  const handle = await open(file);
-  try {
-    const chunks = handle.createReadStream({ autoClose: false });
-    await backups.restore(chunks, {
-      caller: [],
-      aboveZxid: 0,
-      absent: [],
-      zxidAfter: zxidByClock,
-      adapt,
-    });
-  } finally {
-    await handle.close();
+  const hasGroups = await isArchive(file);
+  if (hasGroups) checkKind(file, (await readManifest(file)).kind, 'app');
+  // This is first read when the catalogue is up to date.
+  async function* tree(): AsyncGenerator<Uint8Array> {
+    if (!keepGroups && hasGroups) throw partialRestore(file, 'it holds');
+    if (!keepGroups && catalogue.state.groups.size > 0) {
+      throw partialRestore(file, 'the application has');
+    }
+    if (!hasGroups) return yield* createReadStream(file);
+    for await (const { chunks } of (await openArchive(file)).parts) return yield* chunks;
   }
+  const wishes = { caller: [], aboveZxid: 0, absent: [], zxidAfter: zxidByClock, adapt };
+  await backups.restore(tree(), wishes);
+}
+
+function partialRestore(file: string, subject: string): ClusterError {
+  return new ClusterError(
+    'BACKUP_FAILED',
+    `cannot restore ${file}: ${subject} databases or groups, which running replicas cannot ` +
+      'restore. Stop the replicas and use "bellwether restore FILE --to DIR", or pass ' +
+      '{ keepGroups: true } to restore everything else',
+  );
 }
 
 function fail(what: string, cause: unknown): never {

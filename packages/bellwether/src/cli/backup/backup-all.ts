@@ -44,16 +44,24 @@ export async function backUpAll(
   const file = clusterBackupPath(wanted);
   if (options.from === undefined) {
     const link = new AdminLink(await findAdmin(options), options).ofGroup(null);
-    const saved = await link.cluster(undefined, (image) =>
-      saveAll(image, pathFor(image.manifest, file), progress),
-    );
-    if (saved.missing === undefined) return reportOf(saved, link.name, []);
-    return { ...reportOf(saved, link.name, [missingText(saved.missing)]), isPartial: true };
+    return await link.cluster(undefined, (image) => saveOnline(image, file, link.name, progress));
   }
   const survivors = survivingServers(options.from);
   const saved = await saveAll(survivors.image('omitted'), file, progress);
   const from = new Set(survivors.report.groups.flatMap((group) => group.from));
   return reportOf(saved, [...from].join(', '), survivorNotes(survivors.report));
+}
+
+/** Saves the image of a running cluster, under another name if it lacks groups. */
+export async function saveOnline(
+  image: Image,
+  file: string,
+  from: string,
+  progress: Progress,
+): Promise<Report> {
+  const saved = await saveAll(image, pathFor(image.manifest, file), progress);
+  if (saved.missing === undefined) return reportOf(saved, from, []);
+  return { ...reportOf(saved, from, [missingText(saved.missing)]), isPartial: true };
 }
 
 /** Removes the unfinished file on Ctrl-C. */

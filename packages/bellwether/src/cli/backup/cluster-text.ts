@@ -13,7 +13,7 @@ const timeText = (ms: number): string => (ms === 0 ? '-' : new Date(ms).toISOStr
 
 /** Describes a whole-cluster backup. The rows of `head` come first, in the same columns. */
 export function clusterText(
-  { clusterId, createdMs, groups, missing }: ClusterSummary,
+  { clusterId, createdMs, groups, states, missing }: ClusterSummary,
   head: readonly (readonly string[])[] = [],
 ): string {
   const facts = [
@@ -22,6 +22,17 @@ export function clusterText(
     ['taken', timeText(createdMs)],
     ...missingRows(missing),
   ];
+  if (states !== undefined) {
+    const held = states.map(({ name, kind, bytes }) => [
+      kind === 'sqlite' ? 'database' : 'group',
+      `${name}, ${counted(bytes, 'byte')}`,
+    ]);
+    const trees = groups.map((it) => [
+      'znodes',
+      `${digits(it.znodes)}, at zxid ${zxidText(it.zxid)}`,
+    ]);
+    return textTable([...facts, ...held, ...trees]).join('\n');
+  }
   const rows = [['group', 'zxid', 'znodes', 'sessions', 'nodes', 'port'], ...groups.map(groupRow)];
   return [...textTable(facts), '', ...textTable(rows)].join('\n');
 }

@@ -56,7 +56,7 @@ export function streamPath(wanted: string): string | undefined {
  * @throws DataError; ZookeeperFileError
  */
 export async function saveBackup(
-  content: BackupContent,
+  content: Omit<BackupContent, 'zxid'>,
   file: string,
   progress?: Progress,
 ): Promise<SavedBackup> {

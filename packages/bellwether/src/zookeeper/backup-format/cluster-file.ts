@@ -1,16 +1,18 @@
-/* A whole-cluster backup of a server: an archive whose parts are snapshots in ZooKeeper's format. */
+/* The archive of a server or an application. Its trees are snapshots in ZooKeeper's format. */
 import { statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import {
-  ARCHIVE_MAGIC,
   checkKind,
   decodeArchive,
   groupLabel,
+  type GroupKind,
   type Image,
+  kindOfGroup,
   type Manifest,
   type MissingGroup,
   type Part,
   saveArchive,
+  startsArchive,
   type Written,
 } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
@@ -32,11 +34,23 @@ export interface GroupSummary extends BackupSummary {
   readonly portOffset: number;
 }
 
+/** A database or a state machine in an application's backup. */
+interface StateSummary {
+  readonly name: string;
+  readonly kind: GroupKind;
+  readonly index: number;
+  readonly bytes: number;
+}
+
+type PartSummary = GroupSummary | StateSummary;
+
 export interface ClusterSummary {
   readonly clusterId: string;
   readonly createdMs: number;
   /** The default group first. */
   readonly groups: readonly GroupSummary[];
+  /** Present for an application. */
+  readonly states?: readonly StateSummary[];
   /** Absent unless groups could not be read. */
   readonly missing?: readonly MissingGroup[];
 }
@@ -71,7 +85,7 @@ export async function saveClusterBackup(
   file: string,
   progress?: Progress,
 ): Promise<SavedCluster> {
-  const groups: GroupSummary[] = [];
+  const groups: PartSummary[] = [];
   try {
     const { bytes, kept } = await saveArchive(checked(image, groups, progress), file);
     return { file, bytes, ...clusterSummaryOf(image.manifest, groups), ...(kept && { kept }) };
@@ -84,23 +98,25 @@ export async function saveClusterBackup(
 
 /** Reads the whole backup. @throws DataError; ClusterError; ZookeeperFileError */
 export async function verifyClusterBackup(image: Image): Promise<ClusterSummary> {
-  const groups: GroupSummary[] = [];
+  const groups: PartSummary[] = [];
   for await (const { chunks } of checked(image, groups).parts) {
     for await (const chunk of chunks) void chunk;
   }
   return clusterSummaryOf(image.manifest, groups);
 }
 
-function clusterSummaryOf(manifest: Manifest, groups: readonly GroupSummary[]): ClusterSummary {
+function clusterSummaryOf(manifest: Manifest, parts: readonly PartSummary[]): ClusterSummary {
   const { clusterId, createdMs, missing } = manifest;
-  return { clusterId, createdMs, groups, ...(missing && { missing }) };
+  const groups = parts.filter((it) => 'zxid' in it);
+  const states = manifest.kind === 'app' && { states: parts.filter((it) => 'kind' in it) };
+  return { clusterId, createdMs, groups, ...states, ...(missing && { missing }) };
 }
 
 /** Whether a file is a whole-cluster backup, compressed or not. */
 export async function isClusterBackup(file: InputFile): Promise<boolean> {
   if (kindOfInput(file) !== 'gzip') return kindOfInput(file) === 'cluster';
   for await (const chunk of unpacked(file, () => undefined)) {
-    return Buffer.from(chunk.subarray(0, ARCHIVE_MAGIC.length)).toString() === ARCHIVE_MAGIC;
+    return startsArchive(chunk);
   }
   return false;
 }
@@ -133,11 +149,7 @@ function groupSummaryOf(
 }
 
 /** The same image. Each tree is added to `summaries` once its checksums are verified. */
-function checked(
-  { manifest, parts }: Image,
-  summaries: GroupSummary[],
-  progress?: Progress,
-): Image {
+function checked({ manifest, parts }: Image, summaries: PartSummary[], progress?: Progress): Image {
   async function* chunksOf({ group, bytes, chunks }: Part): AsyncGenerator<Uint8Array> {
     progress?.begin(`writing ${groupLabel(group)}`, bytes ?? 0);
     const reader = new BackupReader(`the tree of ${groupLabel(group)}`);
@@ -148,8 +160,21 @@ function checked(
     }
     summaries.push(groupSummaryOf(manifest, group, reader.end()));
   }
+  async function* stateOf({ group, index, chunks }: Part, kind: GroupKind) {
+    progress?.begin(`writing ${groupLabel(group)}`, 0);
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      progress?.add(chunk.length);
+      yield chunk;
+    }
+    summaries.push({ name: group!, kind, index, bytes });
+  }
   async function* each(): AsyncGenerator<Part> {
-    for await (const part of parts) yield { ...part, chunks: chunksOf(part) };
+    for await (const part of parts) {
+      const kind = kindOfGroup(manifest, part.group);
+      yield { ...part, chunks: kind === undefined ? chunksOf(part) : stateOf(part, kind) };
+    }
   }
   return { manifest, parts: each() };
 }

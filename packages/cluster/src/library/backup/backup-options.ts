@@ -4,8 +4,8 @@ import type { SurvivorReport } from './survivors.ts';
 
 /** The contents of a backup. */
 export interface BackupInfo {
-  /** The source: a server, a `Cluster` or a `ClusterHost`. */
-  readonly kind: 'server' | 'cluster' | 'host';
+  /** The source: a server, a `Cluster`, a `ClusterHost`, or an application that has groups. */
+  readonly kind: 'server' | 'cluster' | 'host' | 'app';
   readonly clusterId: string;
   /** In ms since 1970. */
   readonly createdMs: number;
@@ -23,6 +23,8 @@ export interface BackupInfo {
 export interface BackedUpGroup {
   /** Null for the default group. */
   readonly name: string | null;
+  /** In an application: a database, or a state machine of `app.group`. */
+  readonly kind?: 'sqlite' | 'machine';
   /** The nodes that held its replicas; undefined for all nodes. */
   readonly nodes: readonly number[] | undefined;
   /** The last log entry in its state. */

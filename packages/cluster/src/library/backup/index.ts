@@ -6,10 +6,13 @@ export {
   failureFrame,
 } from '../../service/backup/archive.ts';
 export {
+  isArchive,
   isPacked,
+  openArchive,
   pathFor,
   readManifest,
   saveArchive,
+  startsArchive,
   summaryOf,
 } from '../../service/backup/archive-file.ts';
 export type * from './backup-options.ts';
@@ -27,6 +30,7 @@ export {
   type Written,
 } from '../../service/backup/output.ts';
 export { PeerStreamError, PeerStreams } from '../../service/backup/peer-streams.ts';
+export { GroupBackups, saveRunning } from './running-node.ts';
 export { writeRecovered } from './recovery.ts';
 export { checkIsNotInnerFolder, checkIsNotJournal } from '../../service/backup/stopped-node.ts';
 export { Survivors } from './survivors.ts';

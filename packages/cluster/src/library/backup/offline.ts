@@ -131,7 +131,8 @@ export function recoverCluster(options: RecoverOptions): Promise<RecoveryResult>
 export function infoOf({ manifest, parts, kept }: ArchiveSummary & Written): BackupInfo {
   const { kind, clusterId, createdMs, missing } = manifest;
   const groups = parts.map(({ group: name, index, bytes }, at) => {
-    return { name, nodes: manifest.groups[at - 1]?.nodes, index, bytes };
+    const saved = manifest.groups[at - 1];
+    return { name, ...(saved?.kind && { kind: saved.kind }), nodes: saved?.nodes, index, bytes };
   });
   return { kind, clusterId, createdMs, groups, ...(missing && { missing }), ...(kept && { kept }) };
 }

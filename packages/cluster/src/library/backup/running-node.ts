@@ -1,4 +1,4 @@
-/* Backups of a running `Cluster` or `ClusterHost`. */
+/* Backups of a running `Cluster`, and of the groups of a `ClusterHost` or an application. */
 import { CALL_OPTIONS, realTime, type CallOptions, type KnownOptions } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { ClusterParts } from '../embedding/assembly.ts';
@@ -138,47 +138,55 @@ export class ReplicaBackups {
   }
 }
 
-/** Takes backups of all groups of a host, and sends its peers the groups that they lack. */
-export class HostBackups {
-  readonly #defaultGroup: ReplicaBackups;
+/** The default group of a host or an application. */
+interface DefaultGroupSource {
+  readonly consensus: Parts['consensus'];
+  readonly catalogue: Catalogue;
+}
+
+/** Takes backups of a node's state machines, and sends its peers the groups that they lack. */
+export class GroupBackups {
+  readonly #consensus: Parts['consensus'];
   readonly #catalogue: Catalogue;
   readonly #find: (name: string) => object | undefined;
   readonly #streams: PeerStreams<Request>;
 
   /** @param find returns the `Cluster` of a group that is open on this node */
   constructor(
-    defaultGroup: object,
-    catalogue: Catalogue,
+    { consensus, catalogue }: DefaultGroupSource,
     find: (name: string) => object | undefined,
   ) {
-    this.#defaultGroup = registry.get(defaultGroup) as ReplicaBackups;
+    this.#consensus = consensus;
     this.#catalogue = catalogue;
     this.#find = find;
-    const { consensus, service } = this.#defaultGroup.parts;
     this.#streams = new PeerStreams(
       (to, bytes) => consensus.sendTo(to, bytes),
       (group) => this.#ownStream(group),
     );
-    service.onOtherMessage = (from, bytes) => this.#streams.onMessage(from, bytes);
   }
 
-  write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
-    const { dataDir } = this.#defaultGroup;
-    return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, async (signal) => {
-      const manifest = await this.#defaultGroup.manifest('host', signal);
-      const { status } = this.#defaultGroup.parts.consensus;
-      const { readable, missing } = await surveyGroups(
-        this.#select(options.groups),
-        status,
-        ({ id, name }, node) => firstReply(this.#read(node, { id, name, isProbe: true }, signal)),
-      );
-      const listed = {
-        newestGroup: this.#catalogue.newest,
-        groups: readable.map(({ group }) => savedGroupOf(group)),
-        ...(missing.length > 0 && { missing }),
-      };
-      return { manifest: { ...manifest, ...listed }, parts: this.#parts(readable, signal) };
-    });
+  /** Returns false if the message is of another kind. */
+  onMessage(from: NodeId, bytes: Uint8Array): boolean {
+    return this.#streams.onMessage(from, bytes);
+  }
+
+  /** Adds the named groups to the state of the default group, which must be up to date. */
+  async image(
+    manifest: Omit<Manifest, 'newestGroup' | 'groups'>,
+    first: Part,
+    { groups, signal }: Pick<HostBackupOptions, 'groups' | 'signal'> = {},
+  ): Promise<Image> {
+    const { readable, missing } = await surveyGroups(
+      this.#select(groups),
+      this.#consensus.status,
+      ({ id, name }, node) => firstReply(this.#read(node, { id, name, isProbe: true }, signal)),
+    );
+    const listed = {
+      newestGroup: this.#catalogue.newest,
+      groups: readable.map(({ group }) => savedGroupOf(group)),
+      ...(missing.length > 0 && { missing }),
+    };
+    return { manifest: { ...manifest, ...listed }, parts: this.#parts(first, readable, signal) };
   }
 
   #select(names: readonly string[] | undefined): readonly GroupRecord[] {
@@ -193,8 +201,12 @@ export class HostBackups {
     });
   }
 
-  async *#parts(groups: readonly ReadableGroup[], signal: AbortSignal): AsyncGenerator<Part> {
-    yield { group: null, ...this.#defaultGroup.head(), chunks: [] };
+  async *#parts(
+    first: Part,
+    groups: readonly ReadableGroup[],
+    signal?: AbortSignal,
+  ): AsyncGenerator<Part> {
+    yield first;
     for (const { group, nodes } of groups) {
       const { id, name } = group;
       const read = (node: NodeId) => this.#read(node, { id, name }, signal);
@@ -202,8 +214,8 @@ export class HostBackups {
     }
   }
 
-  #read(node: NodeId, request: Request, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    return node === this.#defaultGroup.parts.consensus.nodeId
+  #read(node: NodeId, request: Request, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+    return node === this.#consensus.nodeId
       ? this.#ownStream(request, signal)
       : this.#streams.request(node, request);
   }
@@ -217,6 +229,32 @@ export class HostBackups {
     const backups = registry.get(replica) as ReplicaBackups;
     if (isProbe) await backups.catchUp(signal);
     else yield* backups.stream(signal);
+  }
+}
+
+/** Takes backups of all groups of a host. */
+export class HostBackups {
+  readonly #defaultGroup: ReplicaBackups;
+  readonly #groups: GroupBackups;
+
+  constructor(
+    defaultGroup: object,
+    catalogue: Catalogue,
+    find: (name: string) => object | undefined,
+  ) {
+    this.#defaultGroup = registry.get(defaultGroup) as ReplicaBackups;
+    const { consensus, service } = this.#defaultGroup.parts;
+    this.#groups = new GroupBackups({ consensus, catalogue }, find);
+    service.onOtherMessage = (from, bytes) => this.#groups.onMessage(from, bytes);
+  }
+
+  write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
+    const { dataDir } = this.#defaultGroup;
+    return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, async (signal) => {
+      const manifest = await this.#defaultGroup.manifest('host', signal);
+      const first = { group: null, ...this.#defaultGroup.head(), chunks: [] };
+      return this.#groups.image(manifest, first, { groups: options.groups, signal });
+    });
   }
 }
 
@@ -244,12 +282,7 @@ function writeBackup(
     const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
-      const image = await imageOf(signal);
-      const path = pathFor(image.manifest, file);
-      const info = infoOf(await saveArchive(image, path, { signal, dataDir }));
-      if (info.missing === undefined) return info;
-      const message = `${missingText(info.missing)}. The other groups were saved to ${path}`;
-      throw new ClusterError('BACKUP_FAILED', message);
+      return saveRunning(await imageOf(signal), file, { signal, dataDir });
     };
     withClusterErrors('BACKUP_FAILED', work).then(
       (info) => waiter.resolve(info),
@@ -257,4 +290,17 @@ function writeBackup(
     );
     return () => controller.abort();
   });
+}
+
+/** @throws as `saveArchive`; ClusterError BACKUP_FAILED after saving an image that lacks groups */
+export async function saveRunning(
+  image: Image,
+  file: string,
+  options: { readonly signal?: AbortSignal; readonly dataDir: string },
+): Promise<BackupInfo> {
+  const path = pathFor(image.manifest, file);
+  const info = infoOf(await saveArchive(image, path, options));
+  if (info.missing === undefined) return info;
+  const message = `${missingText(info.missing)}. The other groups were saved to ${path}`;
+  throw new ClusterError('BACKUP_FAILED', message);
 }

@@ -21,6 +21,7 @@ export interface PartSummary extends PartHead {
   readonly bytes: number;
 }
 
+const TREE_MAGIC = 'ZKSN';
 const GZIP_MAGIC = '\u001F\u008B';
 
 /** True if a backup with this name is compressed. */
@@ -38,7 +39,7 @@ export async function saveArchive(
   file: string,
   { signal, dataDir }: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
 ): Promise<ArchiveSummary & Written & { readonly bytes: number }> {
-  if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file);
+  if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file, image.manifest);
   const parts: PartSummary[] = [];
   let bytes = 0;
   async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -91,6 +92,16 @@ function tagAgainst(saved: Manifest, replacement: Manifest): string | undefined 
   return isRecreated ? tagOf(`${tag}/${gone.map(({ id }) => id).join()}`) : REMOVED_GROUPS_TAG;
 }
 
+/** Whether a file begins like a whole-cluster backup, compressed or not. @throws as `openArchive` */
+export async function isArchive(file: string): Promise<boolean> {
+  if (!statSync(file).isFile()) return false;
+  for await (const chunk of unpackedFile(file)) return startsArchive(chunk);
+  return false;
+}
+
+export const startsArchive = (bytes: Uint8Array): boolean =>
+  Buffer.from(bytes.subarray(0, ARCHIVE_MAGIC.length)).toString() === ARCHIVE_MAGIC;
+
 /** Opens a backup file, compressed or not. @throws as `decodeArchive`; system errors */
 export async function openArchive(file: string): Promise<Image> {
   return await decodeArchive(file, unpackedFile(file));
@@ -136,10 +147,12 @@ async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function checkIsReplaceable(file: string): Promise<void> {
+async function checkIsReplaceable(file: string, { kind }: Manifest): Promise<void> {
   if (!existsSync(file)) return;
   if (statSync(file).isFile()) {
     const start = await beginningOf(file);
+    // The application wrote that format until it had its first group.
+    if (kind === 'app' && start.startsWith(TREE_MAGIC)) return;
     if (/^\0*$/.test(start) || start.startsWith(isPacked(file) ? GZIP_MAGIC : ARCHIVE_MAGIC))
       return;
   }

@@ -1,7 +1,7 @@
 /**
  * # The file of a whole-cluster backup
  *
- * Numbers are little-endian. After "BWBACKUP" and a u32 format version (1) come frames:
+ * Numbers are little-endian. After "BWBACKUP" and a u32 format version come frames:
  *
  *     u32 CRC-32 of the rest of the frame | u32 length of the body | u8 type | body
  *
@@ -15,6 +15,9 @@
  *
  * A server's chunks add up to a snapshot in ZooKeeper's format. Those of the library are the pieces
  * of embedding/snapshot-frames.ts. The default group of a host has none: the manifest has its state.
+ *
+ * Version 2 adds the kind 'app': a tree as the default group, and state machines as the groups that
+ * have a `kind`. All other backups are written in version 1.
  */
 import { createHash } from 'node:crypto';
 import { crcOfRange } from '@bellwether/storage';
@@ -25,7 +28,7 @@ import { groupLabel, type Image, type Manifest, type Part, type PartHead } from 
 import { ARCHIVE_LIMITS } from './limits.ts';
 
 export const ARCHIVE_MAGIC = 'BWBACKUP';
-const VERSION = 1;
+const VERSION_MAX = 2;
 const PREFIX_BYTES = 12;
 const FRAME_HEADER_BYTES = 9;
 const FRAME = { manifest: 1, part: 2, chunk: 3, end: 4, failure: 5 } as const;
@@ -43,7 +46,8 @@ export async function* encodeArchive({ manifest, parts }: Image): AsyncGenerator
     return bytes;
   };
   const prefix = Buffer.alloc(PREFIX_BYTES);
-  prefix.writeUInt32LE(VERSION, prefix.write(ARCHIVE_MAGIC, 'latin1'));
+  const version = manifest.kind === 'app' ? 2 : 1;
+  prefix.writeUInt32LE(version, prefix.write(ARCHIVE_MAGIC, 'latin1'));
   yield hashed(Buffer.concat([prefix, frameOf(FRAME.manifest, writeJson(manifest))]));
   const { frameBytesMax } = ARCHIVE_LIMITS;
   for await (const { group, index, term, timeMs, bytes, chunks } of parts) {
@@ -136,8 +140,8 @@ class FrameReader {
     }
     const version = prefix.readUInt32LE(ARCHIVE_MAGIC.length);
     this.#hash.update(prefix);
-    if (version === VERSION) return;
-    const reason = `has format version ${version}, and this release reads version ${VERSION}`;
+    if (version >= 1 && version <= VERSION_MAX) return;
+    const reason = `has format version ${version}, and this release reads up to ${VERSION_MAX}`;
     throw new ClusterError('BAD_BACKUP', `${this.#name} ${reason}: use a newer release`);
   }
 
@@ -231,12 +235,14 @@ function isManifest(value: unknown): value is Manifest {
   const { kind, clusterId, createdMs, members, newestGroup, groups, history, missing = [] } = value;
   if (history !== undefined && !isTag(history)) return false;
   if (!Array.isArray(missing) || !missing.every(isMissingGroup)) return false;
-  if (kind !== 'server' && kind !== 'cluster' && kind !== 'host') return false;
+  if (kind !== 'server' && kind !== 'cluster' && kind !== 'host' && kind !== 'app') return false;
   if (typeof clusterId !== 'string' || !isCount(createdMs) || !isIds(members)) return false;
   if (!isCount(newestGroup) || !Array.isArray(groups)) return false;
   return groups.every((group: unknown) => {
     if (!isRecord(group)) return false;
     const { id, name, nodes = [], portOffset = 0 } = group;
+    const kinds: unknown[] = kind === 'app' ? ['sqlite', 'machine'] : [undefined];
+    if (!kinds.includes(group['kind'])) return false;
     const isId = isCount(id) && id > 0 && id <= newestGroup;
     return isId && isGroupName(name) && isIds(nodes) && Number.isInteger(portOffset);
   });

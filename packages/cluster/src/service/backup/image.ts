@@ -5,11 +5,11 @@
 import type { LogIndex, NodeId, Term } from '@bellwether/raft';
 import type { GroupRecord } from '../groups/catalogue.ts';
 
-/** The source of the state: a server, a `Cluster` or a `ClusterHost`. */
-export type BackupKind = 'server' | 'cluster' | 'host';
+/** The source of the state: a server, a `Cluster`, a `ClusterHost`, or an application's groups. */
+export type BackupKind = 'server' | 'cluster' | 'host' | 'app';
 
 /** A named group, without anything that ties it to the addresses of its members. */
-export type SavedGroup = Pick<GroupRecord, 'id' | 'name' | 'nodes' | 'portOffset'>;
+export type SavedGroup = Pick<GroupRecord, 'id' | 'name' | 'nodes' | 'portOffset' | 'kind'>;
 
 export interface Manifest {
   readonly kind: BackupKind;
@@ -59,12 +59,17 @@ export interface Image {
   readonly parts: AsyncIterable<Part>;
 }
 
-export const savedGroupOf = ({ id, name, nodes, portOffset }: SavedGroup): SavedGroup => ({
+export const savedGroupOf = ({ id, name, nodes, portOffset, kind }: SavedGroup): SavedGroup => ({
   id,
   name,
   nodes,
   portOffset,
+  ...(kind && { kind }),
 });
+
+/** Undefined for the default group, and for the groups of a server or a host. */
+export const kindOfGroup = ({ groups }: Manifest, group: string | null): SavedGroup['kind'] =>
+  groups.find(({ name }) => name === group)?.kind;
 
 /** A group's name in messages. */
 export const groupLabel = (group: string | null): string =>

@@ -55,7 +55,8 @@ async function survey(
     return { group, nodes: [best, ...nodes.filter((node) => node !== best)] };
   } catch (error) {
     const reasons = ((error as AggregateError).errors as Error[]).map(({ message }) => message);
-    return { name, reason: [...new Set(reasons)].join('; ') };
+    const remedy = `open it on a majority of its replicas, or discard it with app.removeGroup('${name}')`;
+    return { name, reason: [...new Set(reasons), ...(group.kind ? [remedy] : [])].join('; ') };
   }
 }
 
