@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { ClusterError, isClusterError } from '@bellwether/cluster';
 import {
   checkKind,
@@ -9,6 +9,7 @@ import {
   openArchive,
   readManifest,
   saveRunning,
+  unpackedFile,
   writeOutput,
 } from '@bellwether/cluster/internal';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
@@ -84,7 +85,8 @@ async function restore(
     if (!keepGroups && catalogue.state.groups.size > 0) {
       throw partialRestore(file, 'the application has');
     }
-    if (!hasGroups) return yield* createReadStream(file);
+    if (!hasGroups)
+      return yield* statSync(file).isFile() ? unpackedFile(file) : createReadStream(file);
     for await (const { chunks } of (await openArchive(file)).parts) return yield* chunks;
   }
   const wishes = { caller: [], aboveZxid: 0, absent: [], zxidAfter: zxidByClock, adapt };

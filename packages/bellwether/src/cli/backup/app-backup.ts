@@ -1,10 +1,6 @@
 import { statSync } from 'node:fs';
-import {
-  ARCHIVE_MAGIC,
-  decodeArchive,
-  startsArchive,
-  unfinishedPath,
-} from '@bellwether/cluster/internal';
+import { unfinishedPath } from '@bellwether/cluster/internal';
+import { openReceived } from '../../app/backups/save-received.ts';
 import type { Progress } from '../../common/progress.ts';
 import {
   backupPath,
@@ -28,29 +24,11 @@ export async function saveAppBackup(
   progress: Progress,
 ): Promise<Report | SavedBackup> {
   const file = clusterBackupPath(wanted);
-  const { start, chunks } = await peek(source[Symbol.asyncIterator]());
-  if (startsArchive(start)) {
-    return await saveOnline(await decodeArchive('the backup', chunks), file, from, progress);
-  }
+  const received = await openReceived(source);
+  if ('parts' in received) return await saveOnline(received, file, from, progress);
   // The application's last group may have been removed. A copy of that backup is then kept.
   const hadGroups =
     statSync(file, { throwIfNoEntry: false })?.isFile() && kindOfFile(file) === 'cluster';
   const path = hadGroups ? file : backupPath(file, 0);
-  return await removingOnSignal(unfinishedPath(path), () =>
-    saveBackup({ bytes: 0, chunks }, path, progress),
-  );
-}
-
-async function peek(source: AsyncIterator<Uint8Array>) {
-  let start = Buffer.alloc(0);
-  while (start.length < ARCHIVE_MAGIC.length) {
-    const next = await source.next();
-    if (next.done === true) break;
-    start = Buffer.concat([start, next.value]);
-  }
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield start;
-    yield* { [Symbol.asyncIterator]: () => source };
-  }
-  return { start, chunks: chunks() };
+  return await removingOnSignal(unfinishedPath(path), () => saveBackup(received, path, progress));
 }

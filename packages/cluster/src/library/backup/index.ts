@@ -14,6 +14,7 @@ export {
   saveArchive,
   startsArchive,
   summaryOf,
+  unpackedFile,
 } from '../../service/backup/archive-file.ts';
 export type * from './backup-options.ts';
 export { isEmbeddedCommand, isEmbeddedSnapshot } from './embedded-state.ts';

@@ -296,7 +296,7 @@ function writeBackup(
 export async function saveRunning(
   image: Image,
   file: string,
-  options: { readonly signal?: AbortSignal; readonly dataDir: string },
+  options: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
 ): Promise<BackupInfo> {
   const path = pathFor(image.manifest, file);
   const info = infoOf(await saveArchive(image, path, options));

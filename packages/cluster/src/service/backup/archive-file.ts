@@ -134,7 +134,8 @@ function measured({ manifest, parts }: Image, summaries: PartSummary[]): Image {
   return { manifest, parts: each() };
 }
 
-async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
+/** The bytes of a regular file, without any gzip compression. */
+export async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
   const isGzip = (await beginningOf(file)).startsWith(GZIP_MAGIC);
   const stream = createReadStream(file);
   try {
