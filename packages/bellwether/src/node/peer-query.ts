@@ -1,6 +1,21 @@
+import type { Consensus, NodeStatus } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
-import { jsonInMessage, jsonMessage, KIND_BYTES, type MessageKind } from './peer-messages.ts';
-import type { Replica } from './replica.ts';
+import {
+  jsonInMessage,
+  jsonMessage,
+  KIND_BYTES,
+  type MessageKind,
+  type PeerMessages,
+} from './peer-messages.ts';
+import type { Waits } from './waits.ts';
+
+/** The part of a replica that exchanges messages with its peers. */
+export interface PeerLinks {
+  readonly options: { readonly consensus: Pick<Consensus, 'nodeId' | 'sendTo'> };
+  readonly status: NodeStatus | undefined;
+  readonly messages: PeerMessages;
+  readonly waits: Pick<Waits, 'until'>;
+}
 
 /** Matches an answer to its question. Older releases send their views without it. */
 interface Numbered {
@@ -9,7 +24,7 @@ interface Numbered {
 
 /** A question that the replicas of a group answer for each other, as JSON over the peer links. */
 export class PeerQuery<Question extends object, Answer extends object> {
-  readonly #replica: Replica;
+  readonly #replica: PeerLinks;
   readonly #questionKind: MessageKind;
   readonly #answer: (question: Question) => Answer;
   readonly #waiting = new Set<(from: NodeId, answer: Answer & Numbered) => void>();
@@ -17,7 +32,7 @@ export class PeerQuery<Question extends object, Answer extends object> {
 
   /** Starts answering the other replicas. */
   constructor(
-    replica: Replica,
+    replica: PeerLinks,
     kinds: { readonly question: MessageKind; readonly answer: MessageKind },
     answer: (question: Question) => Answer,
   ) {

@@ -4,6 +4,7 @@ import type { Failover, Leadership, NodeStatus } from '@bellwether/cluster';
 import {
   type CommittedBatch,
   type Consensus,
+  LeadershipTimes,
   membersInEntry,
   type MembersOutcome,
   type Outage,
@@ -93,11 +94,9 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   readonly #reads = new Map<RequestId, (index: LogIndex) => void>();
   readonly #leadershipListeners: (() => void)[] = [];
   readonly #stopTicking: () => void;
-  readonly #startedMs: number;
+  readonly #times: LeadershipTimes;
   #leadership: Leadership = { role: 'follower', term: 0, leaderId: NO_NODE, isServing: false };
   #leaderUnknownSinceMs: number | undefined;
-  #notServingSinceMs: number | undefined;
-  #leadingSince: { readonly ms: number; readonly wallMs: number } | undefined;
   #clientAddress: Server | undefined;
   #outage: Outage | undefined;
   /**
@@ -123,9 +122,8 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     }
     this.#handOvers = new HandOvers(consensus);
     this.#leaderless = new LeaderlessWatch(log, nowMs, () => this.status);
-    this.#startedMs = nowMs();
-    this.#leaderUnknownSinceMs = this.#startedMs;
-    this.#notServingSinceMs = this.#startedMs;
+    this.#times = new LeadershipTimes(options);
+    this.#leaderUnknownSinceMs = nowMs();
     this.service = createService(this);
     this.#stopTicking = options.every(NODE_LIMITS.tickMs, () => this.#tick());
   }
@@ -236,7 +234,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     return true;
   }
 
-  report(): NodeReport {
+  report(): NodeReport<NodeConfig> {
     const { settings, status, service, members } = this;
     const { consensus, node = {}, wallMs } = this.options;
     const admin = node.adminAddress?.();
@@ -254,10 +252,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
       appliedIndex: service.appliedIndex,
       load: service.load(),
       resources: this.resources,
-      uptimeMs: this.options.nowMs() - this.#startedMs,
-      leadingSinceMs: this.#leadingSince?.wallMs,
-      leaderUptimeMs: this.#elapsedMs(this.#leadingSince?.ms) ?? 0,
-      leaderlessMs: this.#elapsedMs(this.#notServingSinceMs),
+      ...this.#times.report(),
       loopDelayMs: this.loopDelay.ms,
       certificates: (node.certificates?.() ?? []).map((one) => {
         return { ...one, days: daysLeft(one, nowMs) };
@@ -292,10 +287,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
       this.#hasCaughtUp ??= role === 'leader' ? () => true : this.readBarrier('quorum');
     if (leaderId === NO_NODE && !isServing) this.#leaderUnknownSinceMs ??= nowMs;
     else this.#leaderUnknownSinceMs = undefined;
-    if (isServing) this.#notServingSinceMs = undefined;
-    else this.#notServingSinceMs ??= nowMs;
-    if (role !== 'leader' || !isServing) this.#leadingSince = undefined;
-    else this.#leadingSince ??= { ms: nowMs, wallMs: this.options.wallMs() };
+    this.#times.onLeadership(leadership);
     this.#leaderless.onLeadership(leadership);
     this.service.onLeadership?.(leadership);
     for (const listener of this.#leadershipListeners) listener();

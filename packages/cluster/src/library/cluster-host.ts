@@ -42,6 +42,7 @@ import { Catalogue, livesOn, moveCommand, type GroupRecord } from '../service/gr
 import { GroupKeeper } from '../service/groups/group-keeper.ts';
 import { checkGroupName, checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
 import type { Cluster } from './cluster.ts';
+import type { Inspection } from './inspection.ts';
 import { type AnyGroup, MachineGroups } from './machine-groups.ts';
 
 type AnyMachine = AnyStateMachine<unknown, unknown, unknown>;
@@ -141,6 +142,16 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   /** All groups of the cluster that this node knows of. */
   get groups(): readonly GroupInfo[] {
     return [...this.#catalogue.groups.values()].map((group) => this.#infoOf(group));
+  }
+
+  /** @internal */
+  get inspection(): Inspection {
+    return {
+      ...this.#cluster.inspection,
+      isStopping: this.#stopped !== undefined,
+      discovered: this.#discovered,
+      host: { defaultGroup: this.#cluster, keeper: this.#keeper },
+    };
   }
 
   /**

@@ -37,6 +37,7 @@ import {
   usesDiscovery,
   type WithDiscovery,
 } from './library-start.ts';
+import { type DatabaseFacts, type Inspection, LeadershipTimes } from './inspection.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import type { Member } from '../shared/membership/members.ts';
 import type { ClusterOptions } from './options.ts';
@@ -71,7 +72,9 @@ export class Cluster<
   readonly #expiry: MaterialWatch | undefined;
   readonly #notifier: Notifier;
   readonly #backups: ReplicaBackups;
+  readonly #facts: Pick<Inspection, 'options' | 'times' | 'database' | 'isNamedGroup'>;
   #discovered: DiscoveredNode | undefined;
+  #isStopping = false;
 
   private constructor(
     options: ClusterOptions<Command, Result, Query, Answer>,
@@ -80,6 +83,13 @@ export class Cluster<
   ) {
     super();
     this.setMaxListeners(0);
+    const { tls, onEvent } = options;
+    this.#facts = {
+      options,
+      times: new LeadershipTimes(),
+      database: (options.stateMachine as { databaseFacts?: DatabaseFacts }).databaseFacts,
+      isNamedGroup: group !== undefined,
+    };
     this.#notifier = new Notifier(this, options);
     const hooks: Hooks = {
       onLeadership: (leadership) => this.#onLeadership(leadership),
@@ -89,7 +99,6 @@ export class Cluster<
     this.#parts = assemble(options, makeConsensus, hooks, group);
     this.#backups = new ReplicaBackups(this, this.#parts, options, group);
     this.#guard();
-    const { tls, onEvent } = options;
     this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);
   }
 
@@ -187,6 +196,22 @@ export class Cluster<
   /** The error that stopped this node; undefined while it runs. */
   get failure(): ClusterError | undefined {
     return this.#parts.service.failure;
+  }
+
+  /** @internal */
+  get inspection(): Inspection {
+    const { consensus, service } = this.#parts;
+    return {
+      ...this.#facts,
+      isStopping: this.#isStopping,
+      discovered: this.#discovered,
+      sendTo: (node, bytes) => consensus.sendTo(node, bytes),
+      listen: (onMessage) => {
+        const earlier = service.onOtherMessage;
+        service.onOtherMessage = (from, bytes) =>
+          earlier(from, bytes) === true || onMessage(from, bytes);
+      },
+    };
   }
 
   /**
@@ -348,6 +373,7 @@ export class Cluster<
    * vote to another node, if there is one.
    */
   async stop(): Promise<void> {
+    this.#isStopping = true;
     if (this.#discovered !== undefined) await this.#discovered.leave();
     const { consensus, service } = this.#parts;
     const stopped = new ClusterError('STOPPED', `node ${this.id} was stopped`);
@@ -412,6 +438,7 @@ export class Cluster<
   #onLeadership(leadership: Leadership): void {
     const leads = leadership.role === 'leader' && leadership.isServing;
     this.#parts.terms.onLeadership(leads ? leadership.term : undefined);
+    this.#facts.times.onLeadership(leadership);
     this.#notifier.onLeadership(leadership);
   }
 

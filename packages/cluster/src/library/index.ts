@@ -2,3 +2,4 @@
 export { checkPath } from './backup/offline.ts';
 export { holdMsOf } from './embedding/assembly.ts';
 export * from './event-levels.ts';
+export * from './inspection.ts';

@@ -67,7 +67,7 @@ export interface StateMachineServiceOptions<
 
 /** Runs a user's state machine as a node's service, and settles the pending calls. */
 export class StateMachineService<Command, Result, Query, Answer> implements Service {
-  /** Receives peer messages if this node does not compare replicas. */
+  /** Receives all peer messages, including those that compare replicas. */
   onOtherMessage: (from: NodeId, bytes: Uint8Array) => unknown = () => undefined;
   readonly durable: DurableReplica<Command, Result, Query, Answer> | undefined;
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
@@ -278,8 +278,8 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   }
 
   onMessage(from: NodeId, bytes: Uint8Array): void {
-    if (this.#options.comparison === undefined) this.onOtherMessage(from, bytes);
-    else this.#options.comparison.onReport(from, bytes);
+    this.#options.comparison?.onReport(from, bytes);
+    this.onOtherMessage(from, bytes);
   }
 
   beginSnapshot(): Iterator<Uint8Array> {

@@ -87,7 +87,7 @@ async function serve(parts: HandlerParts, target: Target, exchange: Exchange): P
   const { failuresTolerated } = backend;
   const report = { isReady: problem === undefined, failuresTolerated, ...counts() };
   const own = prometheusText(REPLICA_METRICS, report, '');
-  send(response, 200, PROMETHEUS_TYPE, own + (backend.routes?.metrics() ?? ''));
+  send(response, 200, PROMETHEUS_TYPE, own + ((await backend.routes?.metrics()) ?? ''));
 }
 
 function sendProbe(response: ServerResponse, problem: string | undefined, success: string): void {

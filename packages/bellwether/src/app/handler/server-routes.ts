@@ -1,44 +1,56 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Refusal } from '../../common/refusal.ts';
+import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
+import type { PeerCheck } from '../../node/handler/peer-check.ts';
 import type { Exchange } from '../../node/http/http-listener.ts';
 import { NODE_METRICS } from '../../node/metrics/node-metrics.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
-import { type PeerViews, peerViews } from '../../node/peer-views.ts';
-import type { Replica } from '../../node/replica.ts';
+import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import type { Predict } from '../../zookeeper/dashboard/outlook.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
-import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
+import { appNodeOf, figuresOfApp } from './app-node.ts';
+
+const HEALTH_MS = 2_000;
 
 const NO_PAGES =
   "the dashboard's pages are files of the package bellwether, which this program cannot find: " +
   'if it is bundled, install the package next to the bundle';
 
-/** The metrics and the dashboard of one embedded server. */
+/** The metrics, the health check and the dashboard of one embedded server. */
 export class ServerRoutes {
-  readonly #replica: Replica<ZookeeperServer>;
-  readonly #views: PeerViews;
-  readonly #allowChanges: boolean;
-  /** Loaded on first use. */
+  readonly #parts: ServerParts;
+  readonly #node: EmbeddedNode;
+  /** Both are loaded on first use. */
+  #check: Promise<PeerCheck> | undefined;
   #dashboard: Promise<Dashboard> | undefined;
   #isClosed = false;
 
-  constructor({ node: { defaultGroup: replica }, settings }: ServerParts) {
-    this.#replica = replica;
-    this.#views = peerViews(replica);
-    this.#allowChanges = settings.dashboard?.allowChanges === true;
+  constructor(parts: ServerParts) {
+    this.#parts = parts;
+    this.#node = appNodeOf(parts);
   }
 
-  /** A server's own metrics and ZooKeeper's gauges, whose bare names could be the application's. */
-  metrics(): string {
-    const report = this.#replica.report();
-    const ofTree = this.#replica.service.inspection.report(report);
-    return (
+  /** ZooKeeper's gauges get a prefix, because their bare names could be the application's. */
+  async metrics(): Promise<string> {
+    const { node, groups } = this.#parts;
+    const report = node.defaultGroup.report();
+    const ofTree = node.defaultGroup.service.inspection.report(report);
+    const text =
       prometheusText(NODE_METRICS, report, '') +
-      prometheusText(ZOOKEEPER_GAUGES, ofTree, 'bellwether_server_')
-    );
+      prometheusText(ZOOKEEPER_GAUGES, ofTree, 'bellwether_server_');
+    if (groups === undefined || node.groups.records.size === 0) return text;
+    const { groupsText } = await import('../../node/handler/groups-text.ts');
+    return text + (await groupsText(this.#node, figuresOfApp(report.groups, groups)));
+  }
+
+  /** Asks all replicas about themselves and their groups. It needs no leader. */
+  async health(timeoutMs = HEALTH_MS): Promise<AppHealth> {
+    const check = await this.#loadCheck();
+    const { health, names = {} } = await check.assess(await check.observe(timeoutMs));
+    return { application: this.#parts.settings.name, ...health, names };
   }
 
   /** @throws Refusal */
@@ -53,17 +65,23 @@ export class ServerRoutes {
     this.#dashboard?.then((dashboard) => dashboard.close()).catch(() => undefined);
   }
 
+  #loadCheck(): Promise<PeerCheck> {
+    return (this.#check ??= import('../../node/handler/peer-check.ts').then(
+      ({ PeerCheck }) => new PeerCheck(this.#node),
+    ));
+  }
+
   async #load(): Promise<Dashboard> {
     const pagesDirectory = findPages();
     if (pagesDirectory === undefined) throw new Refusal(501, NO_PAGES);
-    const [{ Dashboard }, { observePeers }] = await Promise.all([
+    const [{ Dashboard }, check] = await Promise.all([
       import('../../zookeeper/dashboard/dashboard.ts'),
-      import('./observe-peers.ts'),
+      this.#loadCheck(),
     ]);
-    return new Dashboard(this.#replica.service, predict, {
+    return new Dashboard(this.#parts.node.defaultGroup.service, predict, {
       pagesDirectory,
-      observe: (replica, timeoutMs) => observePeers(replica, this.#views, timeoutMs),
-      embedding: { allowChanges: this.#allowChanges },
+      observe: (_replica, timeoutMs) => check.observe(timeoutMs),
+      embedding: { allowChanges: this.#parts.settings.dashboard?.allowChanges === true },
     });
   }
 }

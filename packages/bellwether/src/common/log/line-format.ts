@@ -66,7 +66,7 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
  * Escapes control characters and bidirectional marks as JSON does, so that logged text can neither
  * forge log lines nor manipulate a terminal.
  */
-function oneLine(text: string): string {
+export function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu, (character) => {
     const units = Array.from({ length: character.length }, (_, at) => character.charCodeAt(at));
     const numbers = units.map((unit) => `\\u${unit.toString(16).padStart(4, '0')}`);

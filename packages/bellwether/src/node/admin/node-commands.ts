@@ -1,5 +1,6 @@
 import { requestedNodeId, noLeaderAmong } from '../../common/server-id.ts';
 import type { HandOver } from '../members/hand-over.ts';
+import type { NodeConfig } from '../node-config.ts';
 import type { Replica } from '../replica.ts';
 import { failoversJson } from '../reports/failover-report.ts';
 import { healthJson } from '../reports/health-report.ts';
@@ -25,7 +26,7 @@ export const NODE_COMMANDS: readonly AdminCommand[] = [
 ];
 
 /** The inputs of an availability prediction. */
-export function timingFigures({ status, settings }: NodeReport) {
+export function timingFigures({ status, settings }: NodeReport<NodeConfig>) {
   const { tickMs, heartbeatTicks, silenceMsMin, silenceMsMax } = settings.timing;
   const { voters = [], learners = [] } = status?.raft.membership ?? {};
   const flushes = status?.flushes ?? 0;

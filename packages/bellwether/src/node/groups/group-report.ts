@@ -1,4 +1,10 @@
-import { type GroupRecord, livesOn, OTHER_NODES } from '@bellwether/cluster/internal';
+import {
+  type GroupRecord,
+  type Leadership,
+  livesOn,
+  type NodeStatus,
+  OTHER_NODES,
+} from '@bellwether/cluster/internal';
 import { type Membership, NO_NODE, type NodeId } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { nameOf } from '../../remote/ask-word.ts';
@@ -19,31 +25,51 @@ export function reportOf(
   node: Node,
   open: GroupReplica | undefined,
 ): GroupReport {
-  const { name, nodes, leaving, portOffset = 0 } = group;
+  const { nodes, leaving, portOffset = 0 } = group;
   const members = node.endpoints.filter(({ id }) => nodes?.includes(id) ?? true);
   const servers = members.map(({ host, clientPort }) => {
     return nameOf({ host, port: clientPort + portOffset });
   });
   const away = leaving === undefined ? 'elsewhere' : 'moving';
   return {
-    name,
+    ...fieldsOfRecord(group),
     nodes: members.map(({ id }) => serverIdOf(id)),
     servers: servers.join(','),
     state: livesOn(group, node.id) ? 'opening' : away,
+    ...(open && fieldsOfTree(open, members)),
+  };
+}
+
+/** The fields that do not need a replica on this node. */
+export function fieldsOfRecord({ name, nodes, leaving }: GroupRecord) {
+  return {
+    name,
     leader: null,
     sessions: null,
     ...(nodes && { placedOn: nodes.map(serverIdOf) }),
     ...(leaving && { leaving: leaving.filter((id) => id !== OTHER_NODES).map(serverIdOf) }),
-    ...(open && fieldsOfReplica(open, members)),
   };
 }
 
-function fieldsOfReplica(
+function fieldsOfTree(
   open: GroupReplica,
   members: readonly MemberEndpoint[],
 ): Partial<GroupReport> {
   const { leadership, service, options } = open.replica;
-  const { raft, peers, repair } = options.consensus.status;
+  const { status } = options.consensus;
+  return {
+    state: stateOf(open, status.raft.membership, members),
+    sessions: service.load().sessions,
+    ...fieldsOfReplica(status, leadership, service.appliedIndex),
+  };
+}
+
+/** The fields of an open replica of any kind. */
+export function fieldsOfReplica(
+  { raft, peers, repair }: NodeStatus,
+  leadership: Leadership,
+  applied: number,
+): Partial<GroupReport> {
   const { membership, progress, commitIndex } = raft;
   const disconnected = peers.filter(({ connected }) => !connected);
   const trailing = progress
@@ -51,7 +77,7 @@ function fieldsOfReplica(
     .map(({ nodeId, match }) => ({ node: serverIdOf(nodeId), index: match }));
   const replica: ReplicaReport = {
     term: leadership.term,
-    applied: service.appliedIndex,
+    applied,
     voters: votersIn(membership),
     ...(membership.learners.length > 0 && { learners: membership.learners.map(serverIdOf) }),
     ...(disconnected.length > 0 && {
@@ -60,9 +86,7 @@ function fieldsOfReplica(
     ...(trailing.length > 0 && { trailing }),
   };
   return {
-    state: stateOf(open, membership, members),
     leader: leadership.leaderId === NO_NODE ? null : serverIdOf(leadership.leaderId),
-    sessions: service.load().sessions,
     replica,
     ...(repair && { repair: withServerIds(repair.message) }),
   };

@@ -11,6 +11,7 @@ import { GroupChanges } from './group-changes.ts';
 import { endpointsOf, serversOfGroup } from './group-ports.ts';
 import { GroupReplica, type NodeParts } from './group-replica.ts';
 import { figuresOf, reportOf } from './group-report.ts';
+import { machineFiguresOf, machineReportOf } from './machine-report.ts';
 import { PeerGroups } from './peer-groups.ts';
 import { RemovalRights } from './removal-rights.ts';
 
@@ -87,6 +88,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     const { settings } = this.defaultGroup.options;
     const node = { id: nodeId, endpoints: endpointsOf(status, settings, this.#clientPort) };
     return [...this.records.values()].map((group) => {
+      if (group.kind !== undefined) return machineReportOf(this.keeper, group);
       return reportOf(group, node, this.#find(group.name));
     });
   }
@@ -95,7 +97,11 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   figures(): readonly GroupFigures[] {
     return [...this.records.values()]
       .filter((group) => livesOn(group, this.defaultGroup.settings.nodeId))
-      .map(({ name }) => figuresOf(name, this.#find(name)));
+      .flatMap((group) =>
+        group.kind === undefined
+          ? figuresOf(group.name, this.#find(group.name))
+          : machineFiguresOf(this.keeper, group),
+      );
   }
 
   /** Transfers the leadership of each group, then closes them. */

@@ -40,7 +40,8 @@ export function selectGroups(
   const isSelected = ({ name }: { readonly name: string }): boolean => selected.has(name);
   const shown = {
     replicas: otherGroups === 'basic' ? replicas : replicas.filter(isSelected),
-    quorums: quorums?.filter(isSelected),
+    // Only a replica that opens an application's group knows its members.
+    quorums: quorums?.filter((group) => isSelected(group) && !(group.kind && group.voters === 0)),
   };
   return { ...report, shown };
 }
@@ -49,13 +50,15 @@ const ofReplicas = (
   name: string,
   type: 'gauge' | 'counter',
   help: string,
-  field: 'isLeader' | 'isServing' | 'sessions' | 'commits',
+  field: Exclude<keyof GroupFigures, 'name' | 'repair' | 'repairs'>,
 ): Metric<Selection> => ({
   name,
   type,
   help,
   samples: ({ shown }) =>
-    shown.replicas.map((group) => ({ labels: { group: group.name }, value: Number(group[field]) })),
+    shown.replicas
+      .filter((group) => group[field] !== undefined)
+      .map((group) => ({ labels: { group: group.name }, value: Number(group[field]) })),
 });
 
 const ofQuorums = (
@@ -108,4 +111,32 @@ export const GROUP_METRICS: readonly Metric<Selection>[] = [
   ofReplicas('bellwether_group_is_serving', 'gauge', '1 while the group serves here', 'isServing'),
   ofReplicas('bellwether_group_sessions', 'gauge', 'sessions of the group', 'sessions'),
   ofReplicas('bellwether_group_commits_total', 'counter', 'writes applied to the group', 'commits'),
+];
+
+export const DATABASE_BYTES = [
+  'bellwether_database_bytes',
+  "size of the database's files",
+] as const;
+
+/** The further metrics of named groups that are databases or state machines. */
+export const MACHINE_METRICS: readonly Metric<Selection>[] = [
+  ofReplicas('bellwether_group_voters', 'gauge', 'voters of the group', 'voters'),
+  ofReplicas(
+    'bellwether_group_voters_wanted',
+    'gauge',
+    "voters that give the group the application's minimum of copies",
+    'votersWanted',
+  ),
+  ofReplicas('bellwether_group_log_bytes', 'gauge', 'bytes of the log on disk', 'logBytes'),
+  ofReplicas(DATABASE_BYTES[0], 'gauge', DATABASE_BYTES[1], 'databaseBytes'),
+  {
+    name: 'bellwether_group_repairs_total',
+    type: 'counter',
+    help: 'repairs of the group that were begun here',
+    samples: ({ shown }) =>
+      shown.replicas.map(({ name, repairs = {} }) => ({
+        labels: { group: name },
+        value: Object.values<number>(repairs).reduce((sum, count) => sum + count, 0),
+      })),
+  },
 ];

@@ -2,17 +2,36 @@ import type { DatedCertificate, Summary } from '@bellwether/basics';
 import type { FailoverReport, Leadership, NodeStatus, RepairStatus } from '@bellwether/cluster';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { leaderIdAmong } from '../../common/server-id.ts';
-import type { AdminAddress, BackupStatus, ServerMode } from '../../remote/reports/node-view.ts';
+import type {
+  AdminAddress,
+  BackupStatus,
+  NodeView,
+  ServerMode,
+} from '../../remote/reports/node-view.ts';
 import type { MemberConfig, NodeConfig } from '../node-config.ts';
 import type { ClientLoad } from '../protocol-service.ts';
 import type { NodeResources } from '../resources/node-resources.ts';
+
+/** The settings that every kind of node has. */
+export type ReportedSettings = Pick<
+  NodeConfig,
+  'nodeId' | 'members' | 'dataDir' | 'dataLogDir' | 'replaceDeadAfterMs' | 'groupName'
+>;
+
+/** One group on this node, whatever it replicates. */
+export interface Reporter {
+  report(): NodeReport;
+  view(): NodeView;
+  /** Calls `listener` after every change of role, term, leader or `isServing`. */
+  onLeadershipChange(listener: () => void): void;
+}
 
 /**
  * The state of one replica at one moment. The view, the heartbeat, the metrics and the admin
  * commands are all projections of it.
  */
-export interface NodeReport {
-  readonly settings: NodeConfig;
+export interface NodeReport<Settings = ReportedSettings> {
+  readonly settings: Settings;
   /** The latest status of the consensus; undefined while the node starts. */
   readonly status: NodeStatus | undefined;
   readonly leadership: Leadership;
@@ -57,8 +76,14 @@ export interface GroupFigures {
   readonly isLeader: boolean;
   /** It has a leader, and accepts clients here. */
   readonly isServing: boolean;
-  readonly sessions: number;
-  readonly commits: number;
+  /** Absent for a database or state machine. */
+  readonly sessions?: number;
+  readonly commits?: number;
+  /** These four are present only for an open database or state machine. */
+  readonly voters?: number;
+  readonly votersWanted?: number | undefined;
+  readonly logBytes?: number;
+  readonly databaseBytes?: number | undefined;
   readonly repair?: RepairStatus | undefined;
   readonly repairs?: NodeStatus['repairs'] | undefined;
 }

@@ -7,7 +7,7 @@ import { foundNodes } from './found-nodes.ts';
 import { type GroupHealth, groupsHealth } from './group-health.ts';
 import { groupOutages, replicaProblems } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
-import { nodeHealth, type NodeHealth } from './node-health.ts';
+import { type ExaminedNode, nodeHealth, type NodeHealth } from './node-health.ts';
 import {
   layoutAmong,
   leaderAmong,
@@ -78,8 +78,29 @@ export async function clusterHealth(
   return await healthIn({ ...second, answers: [...others, ...second.answers] });
 }
 
+/** What a check has found, before it is worded. */
+export interface Findings {
+  readonly nodes: readonly ExaminedNode[];
+  readonly quorum: Quorum;
+  readonly links: readonly BadLink[];
+  /** Whether the default group serves. */
+  readonly isServing: boolean;
+  readonly groups: readonly GroupHealth[];
+}
+
+function serverProblems({ nodes, quorum, links, isServing, groups }: Findings): readonly Problem[] {
+  const outages = groupOutages(groups, isServing ? 'serving' : 'down');
+  return [
+    ...problemsOf(nodes, quorum, outages, links),
+    ...(isServing ? replicaProblems(groups) : []),
+  ].map(withCommands);
+}
+
 /** Derives the cluster's health from the servers' answers. */
-export async function healthIn(observation: Observation): Promise<ClusterHealth> {
+export async function healthIn(
+  observation: Observation,
+  explain = serverProblems,
+): Promise<ClusterHealth> {
   const { answers } = observation;
   const found = await foundNodes(observation);
   const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers) }));
@@ -87,13 +108,9 @@ export async function healthIn(observation: Observation): Promise<ClusterHealth>
   const isServing = all.some(({ state }) => state === 'serving');
   const quorum = quorumOf(all, isServing ? 'led' : 'electing');
   const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets);
-  const outages = groupOutages(groups ?? [], isServing ? 'serving' : 'down');
   const links = badLinks(nodes);
-  const problems = [
-    ...problemsOf(nodes, quorum, outages, links),
-    ...(isServing ? replicaProblems(groups ?? []) : []),
-  ].map(withCommands);
-  const isDown = !isServing || outages.length > 0;
+  const problems = explain({ nodes, quorum, links, isServing, groups: groups ?? [] });
+  const isDown = !isServing || groups?.some(({ state }) => state === 'down') === true;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
   const leader = isServing ? leaderOf(all, answers) : null;
   const plaintext = plaintextLinks(answers);

@@ -52,6 +52,7 @@ export function twoHistories(views: readonly NodeView[], { voters }: Quorum): re
     {
       what: `the nodes have different histories and reject each other: ${held.join('; ')}`,
       advice: `${ways.join('; ')} (${PAGE})`,
+      embeddedAdvice: `choose one history: stop the other nodes, move their data away and start them again (${PAGE})`,
     },
   ];
 }
@@ -102,6 +103,7 @@ export function lastingOutage(views: readonly NodeView[]): readonly Problem[] {
     {
       what: `there has been no quorum for ${Math.floor(longestMs / 60_000)} minutes`,
       advice: `if a majority of the nodes is permanently lost, stop the others and run "bellwether recover" on their data directories (${PAGE})`,
+      embeddedAdvice: `if a majority of the nodes is permanently lost, see their logs and ${PAGE}`,
     },
   ];
 }

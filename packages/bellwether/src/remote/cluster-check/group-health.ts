@@ -41,6 +41,11 @@ export interface GroupHealth extends Quorum {
   readonly sessions: number | null;
   /** The highest applied index, which grows with every write; null if no replica reports it. */
   readonly applied: number | null;
+  /** Absent for a tree. An application's group has no members while no replica opens it. */
+  readonly kind?: GroupReport['kind'];
+  /** The size of a database on its best informed replica. */
+  readonly bytes?: number;
+  readonly votersWanted?: number;
 }
 
 /** A group as one node sees it, with the verdict of all nodes if it was asked for. */
@@ -57,6 +62,7 @@ interface Host {
 type Hosts = ReadonlyMap<number, Host>;
 
 export const NOT_A_MEMBER = 'not a member of the cluster';
+export const NOT_OPENED = 'it runs without opening it';
 export const DISK_FULL = 'its disk is full';
 
 /**
@@ -95,7 +101,7 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
   const replicas = replicasOf(name, hosts);
   const [best] = replicas;
   const members = rolesOf(group, best, hosts).map(({ node, role }): GroupMember => {
-    return { node, role, ...conditionOf(name, hosts.get(node), best, target) };
+    return { node, role, ...conditionOf(group, hosts.get(node), best, target) };
   });
   const isLed = members.some(({ state }) => state === 'serving');
   const quorum = quorumOf(
@@ -103,7 +109,7 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
     isLed && (best === undefined || serves(best)) ? 'led' : 'electing',
   );
   const applied = replicas.flatMap(({ replica }) => replica?.applied ?? []);
-  const state = stateOf(members, quorum);
+  const state = group.kind && members.length === 0 ? 'unknown' : stateOf(members, quorum);
   const memberCount = [...hosts.values()].filter(({ health }) => isStaying(health)).length;
   return {
     name,
@@ -112,11 +118,14 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
     ...quorum,
     members,
     nodes,
-    servers: serversOf(group, hosts),
+    servers: group.kind === undefined ? serversOf(group, hosts) : '',
     isPinned: placedOn !== undefined || nodes.length < memberCount,
     isMoving: leaving !== undefined,
     sessions: best?.sessions ?? null,
     applied: applied.length === 0 ? null : Math.max(...applied),
+    ...(group.kind && { kind: best?.kind ?? group.kind }),
+    ...(best?.bytes !== undefined && { bytes: best.bytes }),
+    ...(best?.votersWanted !== undefined && { votersWanted: best.votersWanted }),
   };
 }
 
@@ -152,7 +161,7 @@ function replicasOf(name: string, hosts: Hosts): readonly GroupReport[] {
 
 /** The group's own membership if a replica reports it, or else what the catalogue implies. */
 function rolesOf(
-  { nodes, placedOn = [], leaving = [] }: GroupReport,
+  { nodes, placedOn = [], leaving = [], kind }: GroupReport,
   best: GroupReport | undefined,
   hosts: Hosts,
 ): readonly Pick<GroupMember, 'node' | 'role'>[] {
@@ -161,7 +170,9 @@ function rolesOf(
   const voting = holders.filter((node) => hosts.get(node)?.health.role === 'voter');
   // A group keeps its last voters when the cluster demotes or removes them.
   const voters = [reported, voting, holders].find(({ length }) => length > 0) ?? placedOn;
-  return [...new Set([...voters, ...learners, ...nodes])]
+  // A learner that has stopped gracefully stays a member for a while.
+  const others = [...learners, ...nodes].filter((node) => kind === undefined || hosts.has(node));
+  return [...new Set([...voters, ...others])]
     .sort((a, b) => a - b)
     .map((node) => ({ node, role: voters.includes(node) ? 'voter' : 'learner' }));
 }
@@ -174,6 +185,7 @@ const WAITS_FOR: Partial<Record<GroupReport['state'], string | null>> = {
   noPort: 'its client port is in use',
 };
 const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its replica is not open' };
+const WITHOUT: Condition = { state: 'silent', behind: null, reason: NOT_OPENED };
 
 /** A replica votes also without a leader or a client port. */
 export const canVote = ({ state, reason }: GroupMember): boolean =>
@@ -183,14 +195,15 @@ export const votersOf = ({ members }: GroupHealth): readonly number[] =>
   members.filter(({ role }) => role === 'voter').map(({ node }) => node);
 
 function conditionOf(
-  name: string,
+  { name, kind }: GroupReport,
   host: Host | undefined,
   best: GroupReport | undefined,
   target: number | undefined,
 ): Condition {
   if (host === undefined) return { state: 'silent', behind: null, reason: NOT_A_MEMBER };
-  if (host.reports === undefined) return conditionByHearsay(host.health, best);
+  if (host.reports === undefined) return conditionByHearsay(host.health, best, kind);
   const report = host.reports.get(name);
+  if (kind !== undefined && report?.state === 'elsewhere') return WITHOUT;
   if (host.health.repair?.cause === 'diskFull' && !(report && serves(report))) {
     return { state: 'waiting', behind: null, reason: DISK_FULL };
   }
@@ -211,16 +224,20 @@ function conditionOf(
 }
 
 /** For a node that is unreachable from here, or whose release does not report its groups. */
-function conditionByHearsay(health: NodeHealth, best: GroupReport | undefined): Condition {
+function conditionByHearsay(
+  health: NodeHealth,
+  best: GroupReport | undefined,
+  kind: GroupReport['kind'],
+): Condition {
   const { node, state, reason, mode, groupsWaiting } = health;
   if (state === 'silent') return { state, behind: null, reason };
   // Such a release counts the groups that it does not serve.
-  if (mode !== null && groupsWaiting === undefined) {
+  if (kind === undefined && mode !== null && groupsWaiting === undefined) {
     return { state: 'serving', behind: null, reason: null };
   }
   const replica = best?.replica;
   if (replica === undefined) return { state: 'unknown', behind: null, reason };
-  if (replica.disconnected?.some((id) => id === node) === true) return NOT_OPEN;
+  if (replica.disconnected?.some((id) => id === node) === true) return kind ? WITHOUT : NOT_OPEN;
   if (state !== 'heard') return { state: 'unknown', behind: null, reason };
   const index = replica.trailing?.find((one) => one.node === node)?.index;
   const behind = index === undefined ? health.behind : lagByHearsay(replica.applied, index);

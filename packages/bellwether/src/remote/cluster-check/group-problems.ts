@@ -86,7 +86,7 @@ const SEE_LOG = 'if the node just started, wait; otherwise check its log';
 
 export const BLOCKED_ADVICE = 'waiting does not help: see docs/operating/recovery.md';
 
-function adviceOn(waiting: GroupMember | undefined): string {
+export function adviceOn(waiting: GroupMember | undefined): string {
   if (waiting?.reason === DISK_FULL) return 'free space on that disk, or enlarge it';
   return waiting?.reason === BLOCKED ? BLOCKED_ADVICE : SEE_LOG;
 }

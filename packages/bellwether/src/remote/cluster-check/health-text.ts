@@ -35,7 +35,7 @@ export function problemLines(problems: readonly Problem[]): readonly string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as const;
+export const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as const;
 
 function leaderLine({ leader, nodes, status, groups = [] }: ClusterHealth, nowMs: number): string {
   const verdict = VERDICTS[status];

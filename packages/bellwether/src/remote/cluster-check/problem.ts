@@ -4,6 +4,8 @@ import { completeCommands } from '../../common/printed-commands.ts';
 export interface Problem {
   readonly what: string;
   readonly advice: string;
+  /** Replaces advice that fits only a server, for a node inside a program. */
+  readonly embeddedAdvice?: string;
 }
 
 export const LAG_ADVICE =

@@ -96,6 +96,7 @@ function severalClusters(leaders: readonly ExaminedNode[]): Problem {
   return {
     what: `${names.join(' and ')} are both leaders`,
     advice: 'they belong to different clusters: list only one cluster in --server',
+    embeddedAdvice: 'the leader is changing: check again',
   };
 }
 
@@ -107,9 +108,16 @@ function silence({ health, member, answer }: ExaminedNode): readonly Problem[] {
     ? `${nodeName(health)}: ${reason}${where}`
     : `${nodeName(health)} does not answer${where}${reason === null ? '' : `: ${reason}`}`;
   const isListed = member !== undefined || answer === undefined;
-  return [{ what, advice: isListed ? adviceOnMember(health) : (answer.failure?.advice ?? HUNG) }];
+  return [
+    {
+      what,
+      advice: isListed ? adviceOnMember(health) : (answer.failure?.advice ?? HUNG),
+      embeddedAdvice: ABSENT,
+    },
+  ];
 }
 
+const ABSENT = 'start it again, or check its machine, network and log';
 const HUNG = 'it may be hung or partitioned: check its machine, network and log';
 
 /** The address comes from the member list, so it is assumed to be correct. */
@@ -156,6 +164,7 @@ function nonMember({ health }: ExaminedNode): readonly Problem[] {
     {
       what: `${nodeName(health)} at ${health.clients} is not a member of this cluster`,
       advice: `add it with "bellwether members add ${health.node ?? 'ID'} HOST:PORT --client ${health.clients?.split(':').at(-1)}", or stop it, or leave it out of --server`,
+      embeddedAdvice: 'it is joining or leaving; if this lasts, check its log',
     },
   ];
 }
@@ -191,6 +200,7 @@ export function waitingGroups(health: NodeHealth): readonly Problem[] {
     {
       what: `${nodeName(health)} does not serve ${groupsWaiting} of its groups`,
       advice: 'if it just started, wait; otherwise run "bellwether groups list" on that node',
+      embeddedAdvice: 'if it just started, wait; otherwise check its log',
     },
   ];
 }

@@ -8,6 +8,8 @@ import {
 } from '../reports/quota-view.ts';
 import type { Problem } from './problem.ts';
 
+const DELETE = 'delete map entries or queue items';
+
 /** Reports the quotas, connection limits and memory that a node has nearly used up. */
 export function resourceProblems(view: NodeView): readonly Problem[] {
   const { node, quotas = [], reachedLimits = [], memory } = view;
@@ -18,6 +20,12 @@ export function resourceProblems(view: NodeView): readonly Problem[] {
     .map((it) => ({
       what: `node ${node} ${quotaText(it)}`,
       advice: RESOURCES[it.resource].advice,
+      ...(it.resource === 'data' && {
+        embeddedAdvice: `${DELETE}, give every node more memory, or set memoryQuotaBytes`,
+      }),
+      ...(it.resource === 'heap' && {
+        embeddedAdvice: `${DELETE}, or raise --max-old-space-size on every node`,
+      }),
     }));
   const problems = [...ofQuotas, ...reachedLimits.map((limit) => limitProblem(node, limit))];
   if (memory === undefined || memory.bytes < NEARLY_FULL * memory.bytesMax) return problems;
@@ -34,5 +42,6 @@ function limitProblem(node: number, { setting, max, group }: ReachedLimit): Prob
   return {
     what: `${where} has reached the limit of ${max} connections${from}, and refuses more`,
     advice: `stop the client that leaks connections, or raise limits.${setting} (zoo.cfg: ${key})`,
+    embeddedAdvice: 'stop the client that leaks connections',
   };
 }

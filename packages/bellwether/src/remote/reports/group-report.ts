@@ -1,3 +1,5 @@
+import type { GroupKind } from '@bellwether/cluster/internal';
+
 /**
  * A named group as one node sees it. `leader` and `sessions` are null on a node without a replica.
  * Older releases report only the fields up to `sessions`. Node ids are server ids.
@@ -20,6 +22,17 @@ export interface GroupReport {
   readonly replica?: ReplicaReport;
   /** The state of a repair of its replica on this node; absent without one. */
   readonly repair?: string;
+  /**
+   * Absent for a tree. A group with a kind has no `servers`. It is 'elsewhere' unless the program on
+   * this node has opened it, and then has 0 `sessions`.
+   */
+  readonly kind?: GroupKind;
+  /** The size of a database's files on this node. */
+  readonly bytes?: number;
+  /** The voters that give an application's group its minimum of copies. */
+  readonly votersWanted?: number | undefined;
+  /** Why the program on this node cannot use the group, as a sentence that names the group. */
+  readonly problem?: string | undefined;
 }
 
 /** Empty lists are left out, because a node may report thousands of groups. */

@@ -1,0 +1,40 @@
+/* Adds to the node's report what only the application knows: its name, and the use of its groups. */
+import { hostname } from 'node:os';
+import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
+import { peerViews } from '../../node/peer-views.ts';
+import type { GroupFigures } from '../../node/reports/node-report.ts';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
+import type { ServerParts } from '../embedded/server-parts.ts';
+import { type AppGroups, problemOf } from '../groups/app-groups.ts';
+
+/** Starts answering the checks of the other replicas. */
+export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {
+  const { defaultGroup } = node;
+  const groupReports = () => withUse(node.groups.report(), groups);
+  const views = peerViews(defaultGroup, () => ({
+    view: defaultGroup.view(),
+    groups: groupReports(),
+    name: settings.replicaName ?? hostname(),
+  }));
+  return { product: 'app', defaultGroup, keeper: node.groups.keeper, views, groupReports };
+}
+
+/** A group that the program has closed still votes, and one that has failed is no longer open. */
+function withUse(reports: readonly GroupReport[], groups: AppGroups | undefined): GroupReport[] {
+  const unusable = groups?.all.filter((it) => it.state === 'closed' || it.failure !== undefined);
+  const problems = new Map(unusable?.map((group) => [group.name, problemOf(group)]));
+  const votersWanted = groups?.node?.voters.wanted;
+  return reports.map((report) => ({ ...report, votersWanted, problem: problems.get(report.name) }));
+}
+
+/** The groups that the program has asked for. One serves if it lets the replica be ready. */
+export function figuresOfApp(open: readonly GroupFigures[], groups: AppGroups): GroupFigures[] {
+  const figures = new Map(open.map((group) => [group.name, group]));
+  return groups.all.map((group) => ({
+    name: group.name,
+    isLeader: false,
+    ...figures.get(group.name),
+    isServing: problemOf(group) === undefined,
+    votersWanted: groups.node?.voters.wanted,
+  }));
+}

@@ -1,0 +1,16 @@
+import type { GroupKeeper } from '@bellwether/cluster/internal';
+import type { GroupReport } from '../../remote/reports/group-report.ts';
+import type { PeerViews } from '../peer-views.ts';
+import type { Reporter } from '../reports/node-report.ts';
+
+export type Product = 'app' | 'database' | 'cluster' | 'host';
+
+/** A node inside a program, as its metrics, health check and dashboard see it. */
+export interface EmbeddedNode {
+  readonly product: Product;
+  readonly defaultGroup: Reporter;
+  /** Undefined for a node that cannot have named groups. */
+  readonly keeper: GroupKeeper | undefined;
+  readonly views: PeerViews;
+  groupReports(): readonly GroupReport[];
+}

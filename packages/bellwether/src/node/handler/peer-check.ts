@@ -1,0 +1,120 @@
+import { realTime } from '@bellwether/basics';
+import { hasLeft } from '@bellwether/cluster/internal';
+import type { NodeId } from '@bellwether/raft';
+import { serverIdOf } from '../../common/server-id.ts';
+import type { Server } from '../../remote/ask-word.ts';
+import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import {
+  embeddedProblems,
+  lacksCopies,
+  problemsOfOneGroup,
+  type ReplicaNames,
+  withNames,
+} from '../../remote/cluster-check/embedded-problems.ts';
+import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
+import { type Observation, observeWith } from '../../remote/cluster-check/observation.ts';
+import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
+import { NoAnswer } from '../../remote/no-answer.ts';
+import { answerFromView, type ServerAnswer, silentAnswer } from '../../remote/server-answer.ts';
+import type { EmbeddedNode } from './embedded-node.ts';
+
+const NO_ANSWER = new NoAnswer('no answer', 'check whether it is running');
+
+/** Former members keep their names for the list of failovers. */
+const NAMES_MAX = 256;
+const NAME_LENGTH_MAX = 100;
+
+export interface Assessment {
+  readonly health: ClusterHealth;
+  readonly answers: readonly ServerAnswer[];
+  /** Present in an application. */
+  readonly names?: ReplicaNames | undefined;
+}
+
+/** The cluster check of a node inside a program. It asks over the peer connections. */
+export class PeerCheck {
+  readonly #node: EmbeddedNode;
+  /** By server id, the most recently heard last. */
+  readonly #names = new Map<number, string>();
+
+  constructor(node: EmbeddedNode) {
+    this.#node = node;
+  }
+
+  /** Leaves out the members that have stopped gracefully and are not needed. */
+  async observe(timeoutMs: number): Promise<Observation> {
+    const { members, leaving, status } = this.#node.defaultGroup.report();
+    const left = status?.members?.members.filter((it) => hasLeft(it, status)) ?? [];
+    const isPresent = ({ id }: { readonly id: number }): boolean =>
+      !left.some((it) => it.id === id);
+    // By object, not by address: a new member may have the address of one that has crashed.
+    const ids = new Map<Server, NodeId>(
+      [...members, ...leaving].filter(isPresent).map(({ id, host, port }) => [{ host, port }, id]),
+    );
+    const ask = (server: Server) => this.#ask(server, ids.get(server)!, timeoutMs / 2);
+    const { list, ...rest } = await observeWith([...ids.keys()], ask, timeoutMs);
+    return { ...rest, list: list && { ...list, members: list.members.filter(isPresent) } };
+  }
+
+  async assess(observation: Observation): Promise<Assessment> {
+    const { answers } = observation;
+    const names = this.#namesAmong(answers);
+    const health = await healthIn(observation, (findings) => embeddedProblems(findings, names));
+    const groups = health.groups?.map((group): GroupHealth => {
+      const isFragile = group.state === 'healthy' && lacksCopies(group, health.toleranceMax);
+      return isFragile ? { ...group, state: 'degraded' } : group;
+    });
+    const notes = health.notes?.map((note) => withNames(note, names));
+    // The advice on zones names a server's commands.
+    const changed = { placement: null, ...(groups && { groups }), ...(notes && { notes }) };
+    return { health: { ...health, ...changed }, answers, names };
+  }
+
+  /** Assesses one named group as if it were the cluster. Undefined if there is no such group. */
+  async assessGroup(observation: Observation, name: string): Promise<Assessment | undefined> {
+    const names = this.#namesAmong(observation.answers);
+    const isWanted = (group: { readonly name: string }): boolean => group.name === name;
+    const cluster = await healthIn(observation, (findings) =>
+      findings.groups.filter(isWanted).flatMap((it) => problemsOfOneGroup(it, findings, names)),
+    );
+    const group = cluster.groups?.find(isWanted);
+    if (group === undefined) return undefined;
+    const health = healthOfGroup(cluster, group);
+    const nodes = health.nodes.map((member) => {
+      const clients = cluster.nodes.find(({ node }) => node === member.node)?.clients ?? null;
+      return { ...member, clients, phase: group.isMoving ? member.phase : ('member' as const) };
+    });
+    const answers = observation.answers.flatMap(({ view, ...answer }) => {
+      const applied = answer.groups?.find(isWanted)?.replica?.applied;
+      return view && applied !== undefined ? { ...answer, view: { ...view, applied } } : [];
+    });
+    return { health: { ...health, nodes, problems: cluster.problems }, answers, names };
+  }
+
+  async #ask(server: Server, nodeId: NodeId, timeoutMs: number): Promise<ServerAnswer> {
+    const id = serverIdOf(nodeId);
+    const askedMs = realTime.nowMs();
+    const answer = await this.#node.views.ask(nodeId, {}, timeoutMs);
+    if (answer === undefined) return { ...silentAnswer(server), id, failure: NO_ANSWER };
+    const { view, version, groups, name } = answer;
+    const answerMs = realTime.nowMs() - askedMs;
+    if (name !== undefined) this.#remember(id, name);
+    return { ...answerFromView(server, view), groups, version, answerMs };
+  }
+
+  #remember(id: number, name: string): void {
+    this.#names.delete(id);
+    this.#names.set(id, name.slice(0, NAME_LENGTH_MAX));
+    if (this.#names.size > NAMES_MAX) this.#names.delete(this.#names.keys().next().value!);
+  }
+
+  /** Replicas on one machine have the same name by default, so those also get their ids. */
+  #namesAmong(answers: readonly ServerAnswer[]): ReplicaNames | undefined {
+    if (this.#node.product !== 'app') return undefined;
+    const entries = [...this.#names].map(([id, name]) => {
+      const isShared = answers.some((it) => it.id !== id && this.#names.get(it.id!) === name);
+      return [id, isShared ? `${name} #${id}` : name] as const;
+    });
+    return Object.fromEntries(entries);
+  }
+}
