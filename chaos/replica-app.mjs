@@ -2,7 +2,7 @@
 // its cluster settings from BELLWETHER_* variables. src/replicas/events.ts describes its records.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { joinCluster } from 'bellwether';
@@ -58,6 +58,23 @@ app.cron('report', '* * * * * *', ({ scheduledAt, fencingToken, isHeld }) => {
   sample({ resource: 'cron', token: fencingToken, isHeld });
 });
 
+const server = Fastify({ forceCloseConnections: true });
+// A release with disks contains examples/shop, and gets a show that does not sell out.
+const shop = new URL('shop/shop.js', import.meta.url);
+const db = existsSync(shop) ? await (await import(shop)).addShop(server, app) : undefined;
+const SEATS = 1e9;
+if (db && !(await db.stale.get('SELECT 1 FROM shows WHERE id = 3'))) {
+  await db.run("INSERT OR IGNORE INTO shows VALUES (3, 'Proof', ?)", SEATS);
+}
+
+async function readBookings() {
+  const paid = await db.all('SELECT id FROM bookings WHERE paid');
+  const { seats } = await db.get(
+    'SELECT free + (SELECT total(seats) FROM bookings) AS seats FROM shows WHERE id = 3',
+  );
+  return { paid: paid.map(({ id }) => id), lostSeats: SEATS - seats };
+}
+
 if (THROW_AFTER_MS !== undefined) {
   await sleep(Number(THROW_AFTER_MS));
   setImmediate(() => {
@@ -87,7 +104,6 @@ const orders = app.map('orders');
 const visits = app.counter('visits');
 let extraSingleton;
 
-const server = Fastify({ forceCloseConnections: true });
 server.all('/ops/*', app.handler);
 server.post('/orders/:key', async ({ params }) => {
   await orders.set(params.key, replica);
@@ -102,7 +118,11 @@ server.post('/invoices/:id', ({ params }) =>
 );
 server.get('/state', async () => {
   await orders.sync();
-  return { orders: [...orders.keys()], visits: await visits.read() };
+  return {
+    orders: [...orders.keys()],
+    visits: await visits.read(),
+    shop: db && (await readBookings()),
+  };
 });
 server.post('/singletons/:name', async ({ params }) => {
   await extraSingleton?.stop();
@@ -123,7 +143,7 @@ server.post('/close', () => {
 // Each worker of pm2 gets a port of its own.
 await server.listen({ host: '0.0.0.0', port: 0, exclusive: true });
 for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => record({ kind: 'stopping' }));
-record({ kind: 'listening', port: server.server.address().port });
+record({ kind: 'listening', port: server.server.address().port, hasShop: db !== undefined });
 process.send?.('ready');
 // Not earlier: on a busy machine, Fastify's start blocks the event loop for seconds.
 void holdOwnLock();

@@ -69,7 +69,7 @@ const INTEGRATION = [
 /** A slice of .ci/run or .ci/deploy must name each of these. */
 const LONG = [
   'chaos/test/mutants.test.ts',
-  'examples/{redis-cache,replicated-app,service-discovery,sharded-store,sqlite-app}/test/*.test.ts',
+  'examples/{redis-cache,service-discovery,sharded-store,shop}/test/*.test.ts',
   ...tests(
     'bellwether',
     `app/placement/* cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure

@@ -74,7 +74,12 @@ const GROUPS = {
       VITEST,
       'packages',
     ),
-    browser: tests('the dashboard and playground in Chromium', [BUNDLE], VITEST, 'browser'),
+    browser: tests(
+      'the dashboard, playground and example shop in Chromium',
+      [BUNDLE, SQLITE_DRIVER],
+      VITEST,
+      'browser',
+    ),
     crosscheck: task(
       'the same random requests to Bellwether and ZooKeeper',
       [BUILD],
@@ -94,7 +99,7 @@ const GROUPS = {
     chaos: task('real nodes under real faults (Linux, root)', [BUILD], 'chaos/dist/run.js'),
     replicas: task(
       'an application through rollouts, outages and faults (Linux, root)',
-      [BUILD],
+      [BUILD, SQLITE_DRIVER],
       'chaos/dist/replicas/run.js',
     ),
     bank: task(

@@ -9,7 +9,7 @@ export type AppEvent = { readonly replica: string; readonly atMs: number } & (
       readonly release: string;
     }
   | { readonly kind: 'joined' }
-  | { readonly kind: 'listening'; readonly port: number }
+  | { readonly kind: 'listening'; readonly port: number; readonly hasShop: boolean }
   | { readonly kind: 'stopping' }
   | { readonly kind: 'exit'; readonly code: number }
   | { readonly kind: 'tick'; readonly scheduledMs: number }

@@ -2,7 +2,7 @@ import { cpSync, existsSync, renameSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installCommit, installPackage } from '@bellwether/testbed';
-import type { Options } from './options.ts';
+import type { Settings } from './settings.ts';
 
 export type Release = 'earlier' | 'tested';
 
@@ -27,13 +27,23 @@ export class Releases {
   current: Release;
   readonly #directory: string;
 
-  constructor(directory: string, options: Options) {
+  constructor(directory: string, options: Settings) {
     this.#directory = directory;
     this.script = join(directory, 'current', 'app.mjs');
     this.#install('tested', options.package);
     if (options.from !== undefined) this.#install('earlier', options.from);
     this.current = options.from === undefined ? 'tested' : 'earlier';
     this.switchTo(this.current);
+    if (options.hasDisks && options.from === undefined) this.addShop();
+  }
+
+  /** Replicas of the tested release that start from here on also run examples/shop. */
+  addShop(): void {
+    const folder = join(this.#directory, 'releases', 'tested');
+    cpSync(inCheckout('examples/shop/dist'), join(folder, 'shop'), { recursive: true });
+    cpSync(inCheckout('examples/shop/package.json'), join(folder, 'shop', 'package.json'));
+    const driver = 'node_modules/better-sqlite3';
+    if (existsSync(inCheckout(driver))) symlinkSync(inCheckout(driver), join(folder, driver));
   }
 
   switchTo(release: Release): void {

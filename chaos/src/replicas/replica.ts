@@ -27,6 +27,7 @@ export class Replica {
   condition = 'has not joined';
   joinedMs: number | undefined;
   isStopping = false;
+  hasShop = false;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #inFlight = new Set<Promise<unknown>>();
   #hasEnded = false;
@@ -56,6 +57,7 @@ export class Replica {
       this.joinedMs = event.atMs;
     } else if (event.kind === 'listening') {
       this.#port = event.port;
+      this.hasShop = event.hasShop;
       void this.#probe();
     } else if (event.kind === 'stopping') this.isStopping = true;
   }
@@ -73,8 +75,8 @@ export class Replica {
   }
 
   /** @throws unless the status is 200 */
-  async call<Answer>(method: 'GET' | 'POST', path: string): Promise<Answer> {
-    const answer = this.#send(method, path);
+  async call<Answer>(method: 'GET' | 'POST', path: string, body?: object): Promise<Answer> {
+    const answer = this.#send(method, path, body);
     this.#inFlight.add(answer);
     return JSON.parse(await answer.finally(() => this.#inFlight.delete(answer))) as Answer;
   }
@@ -118,7 +120,7 @@ export class Replica {
     }
   }
 
-  #send(method: string, path: string): Promise<string> {
+  #send(method: string, path: string, json?: object): Promise<string> {
     if (this.#port === undefined) return Promise.reject(new Error(`${this.name} has not joined`));
     const signal = AbortSignal.timeout(REQUEST_MS_MAX);
     const to = { host: this.service.address, port: this.#port, agent: this.#agent };
@@ -128,7 +130,8 @@ export class Replica {
         const fail = (body: string): void => reject(new Error(`${response.statusCode} ${body}`));
         text(response).then(fail, reject);
       });
-      sent.on('error', reject).end();
+      if (json !== undefined) sent.setHeader('content-type', 'application/json');
+      sent.on('error', reject).end(JSON.stringify(json));
     });
   }
 }

@@ -185,5 +185,12 @@ const upgrade = changeRelease('upgrade', 'tested');
 export const RELEASE_CHANGES: readonly Step[] = [
   upgrade,
   changeRelease('rollback', 'earlier'),
-  upgrade,
+  {
+    ...upgrade,
+    run(deployment, random) {
+      // The first replica with the database runs beside replicas that never open it.
+      if (deployment.settings.hasDisks) deployment.releases.addShop();
+      return upgrade.run(deployment, random);
+    },
+  },
 ];

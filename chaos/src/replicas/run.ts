@@ -74,8 +74,9 @@ async function runSteps(deployment: Deployment): Promise<void> {
     }
   } finally {
     await traffic.stop();
-    const { answered, failed, acknowledgedWrites } = traffic;
-    console.log(`${answered} requests answered, ${failed} failed, ${acknowledgedWrites} writes`);
+    const { answered, failed, acknowledgedWrites, paidBookings } = traffic;
+    const writes = `${acknowledgedWrites} writes (${paidBookings.length} in the shop)`;
+    console.log(`${answered} requests answered, ${failed} failed, ${writes}`);
   }
 }
 

@@ -11,6 +11,7 @@ const LOCKS = 3;
 interface State {
   readonly orders: readonly string[];
   readonly visits: number;
+  readonly shop?: { readonly paid: readonly string[]; readonly lostSeats: number };
 }
 
 interface Acknowledged<Value> {
@@ -32,6 +33,8 @@ export class Traffic {
   answered = 0;
   failed = 0;
   acknowledgedWrites = 0;
+  /** The shop runs only with disks, so nothing excuses the loss of one of these. */
+  readonly paidBookings: string[] = [];
   /** The longest requests since the caller last reset this. */
   slowestMs = { write: 0, lock: 0 };
   readonly #options: TrafficOptions;
@@ -67,7 +70,12 @@ export class Traffic {
     const repeated = counts.find((count, at) => count === counts[at + 1]);
     if (repeated !== undefined) onProblem(`the counter returned ${repeated} twice`);
     const visitsMin = counts.at(-1) ?? 0;
+    const bookings = [...this.paidBookings];
     const state = await replica.call<State>('GET', '/state');
+    const { paid = bookings, lostSeats = 0 } = state.shop ?? {};
+    const unpaid = bookings.find((id) => !paid.includes(id));
+    if (unpaid !== undefined) onProblem(`${replica.name} lacks the paid ${unpaid}`);
+    if (lostSeats !== 0) onProblem(`${replica.name} has lost ${lostSeats} seats`);
     const present = new Set(state.orders);
     const lost = orders.filter((key) => !present.has(key));
     if (lost.length > 0)
@@ -98,12 +106,18 @@ export class Traffic {
     const ready = replicas().filter(({ isReady }) => isReady);
     const beganMs = nowMs();
     const replica = ready.length === 0 ? undefined : random.pick(ready);
-    const operation = random.pick(['order', 'visit', 'invoice'] as const);
+    const operation = random.pick([
+      'order',
+      'visit',
+      'invoice',
+      ...(replica?.hasShop ? ['booking'] : []),
+    ]);
     try {
       if (replica === undefined)
         throw new Error(`no replica is ready (${replicas()[0]?.condition})`);
       if (operation === 'order') await this.#order(replica);
       else if (operation === 'visit') await this.#visit(replica);
+      else if (operation === 'booking') await this.#book(replica);
       else await replica.call('POST', `/invoices/${random.below(LOCKS)}`);
       this.answered += 1;
       const kind = operation === 'invoice' ? 'lock' : 'write';
@@ -122,6 +136,14 @@ export class Traffic {
     const { own } = await replica.call<{ own: boolean }>('POST', `/orders/${key}`);
     this.#orders.push({ value: key, atMs: nowMs() });
     if (!own) this.#options.onProblem(`${replica.name} did not read its own write of ${key}`);
+  }
+
+  async #book(replica: Replica): Promise<void> {
+    const id = `booking-${(this.#ordersSent += 1)}`;
+    await replica.call('POST', '/bookings', { id, show: 3, name: replica.name, seats: 1 });
+    const { outcome } = await replica.call<{ outcome: string }>('POST', `/bookings/${id}/payment`);
+    if (outcome !== 'paid') throw new Error(`${id} is ${outcome}`);
+    this.paidBookings.push(id);
   }
 
   async #visit(replica: Replica): Promise<void> {

@@ -5,12 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { ROOT } from '../docs/blocks.ts';
 
-const text = readFileSync(join(ROOT, 'examples/replicated-app/kubernetes.yaml'), 'utf8');
+const text = readFileSync(join(ROOT, 'deploy/application/kubernetes.yaml'), 'utf8');
 const deployment = parseAllDocuments(text).find((one) => one.get('kind') === 'Deployment')!;
 const inPod = (path: string): string =>
   String(deployment.getIn(['spec', 'template', ...path.split(' ')]));
 
-describe("the example's Deployment", () => {
+describe("an application's Deployment", () => {
   it('spreads the pods of each revision', () => {
     expect(inPod('spec topologySpreadConstraints 0 matchLabelKeys 0')).toBe('pod-template-hash');
   });

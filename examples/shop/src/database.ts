@@ -1,3 +1,4 @@
+import type { App } from 'bellwether';
 import { openDatabase, type Transaction } from 'bellwether/sqlite';
 
 export interface Show {
@@ -7,10 +8,11 @@ export interface Show {
 }
 
 export interface Booking {
+  readonly id: string;
   readonly name: string;
   readonly title: string;
   readonly seats: number;
-  readonly bookedAt: string;
+  readonly paid: 0 | 1;
 }
 
 /** `id` comes from the client, so that it can repeat a request whose reply was lost. */
@@ -29,8 +31,12 @@ const migrations = [
      show INTEGER NOT NULL REFERENCES shows,
      name TEXT NOT NULL,
      seats INTEGER NOT NULL CHECK (seats > 0),
-     booked_at TEXT NOT NULL DEFAULT CURRENT_TIMESTAMP
-   );`,
+     paid INTEGER NOT NULL DEFAULT 0,
+     expires INTEGER NOT NULL DEFAULT (unixepoch() + 120)
+   );
+   CREATE TRIGGER free_seats AFTER DELETE ON bookings BEGIN
+     UPDATE shows SET free = free + old.seats WHERE id = old.show;
+   END;`,
 ];
 
 /** Runs on every replica, with no other write between its read and its writes. */
@@ -44,13 +50,12 @@ function book(tx: Transaction, { id, show, name, seats }: Order) {
   return 'booked';
 }
 
-export function openShop(dataDir: string) {
+export function openShop(app: App) {
   return openDatabase({
-    dataDir,
-    discovery: process.env['DISCOVERY'],
-    secret: process.env['SECRET']?.trim().split(','),
-    requestTimeoutMs: 5000,
+    app,
+    name: 'shop',
     migrations,
     transactions: { book },
+    requestTimeoutMs: 5000,
   });
 }

@@ -1,33 +1,28 @@
 # kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
 apiVersion: apps/v1
-kind: Deployment
+kind: StatefulSet
 metadata:
   name: shop
 spec:
   replicas: 3
-  # A release that crashes within this time replaces no old pod.
+  serviceName: shop-replicas
+  # No pod is ready until a majority runs.
+  podManagementPolicy: Parallel
+  # A release that crashes within this time replaces no further pod.
   minReadySeconds: 30
-  strategy:
-    # The state is in the pods' memory, so a new pod must be ready before an old one stops.
-    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 2Gi }
   selector:
     matchLabels: { app: shop }
   template:
     metadata:
       labels: { app: shop }
-      # For Istio's sidecar, classic or native. Without one, they have no effect.
-      annotations:
-        # The replicas encrypt their own traffic. A proxy would accept connections for a crashed
-        # replica, and drain them during the hand-over.
-        traffic.sidecar.istio.io/excludeInboundPorts: '7400,7401'
-        traffic.sidecar.istio.io/excludeOutboundPorts: '7400,7401'
-        # Singletons may need the network from the program's start to its end. By default, a classic
-        # sidecar starts beside the program, and ends five seconds into the shutdown.
-        proxy.istio.io/config: |
-          holdApplicationUntilProxyStarts: true
-          terminationDrainDuration: 38s
     spec:
-      # The preStop hook, the end of requests and singletons, and the hand-over.
+      # The preStop hook, the end of requests and jobs, and the hand-over.
       terminationGracePeriodSeconds: 40
       # The loss of one machine must not take a majority with it.
       topologySpreadConstraints:
@@ -36,9 +31,8 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: shop }
-          # Counts only the pods of this revision, because the others are about to stop.
-          matchLabelKeys: [pod-template-hash]
           nodeTaintsPolicy: Honor
+      securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
       containers:
         - name: shop
           image: shop
@@ -51,6 +45,8 @@ spec:
                 secretKeyRef: { name: shop, key: secret }
           ports:
             - { name: http, containerPort: 3000 }
+          volumeMounts:
+            - { name: data, mountPath: /data }
           # The program listens only once it has joined, and a first start waits for other pods.
           startupProbe:
             httpGet: { path: /ops/live, port: http }

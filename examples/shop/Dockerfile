@@ -6,9 +6,10 @@ WORKDIR /app
 COPY bellwether-*.tgz ./
 RUN npm init -y >/dev/null && npm pkg set type=module \
  && npm install --omit=dev ./bellwether-*.tgz fastify@5 && rm bellwether-*.tgz
-COPY examples/replicated-app/dist/main.js ./
+COPY examples/shop/dist/*.js ./
+RUN mkdir /data && chown 1000:1000 /data
 
-ENV NODE_ENV=production HOST=0.0.0.0
+ENV NODE_ENV=production HOST=0.0.0.0 BELLWETHER_DATA_DIR=/data/shop
 USER 1000:1000
 # HTTP, discovery and consensus
 EXPOSE 3000 7400 7401

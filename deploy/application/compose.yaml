@@ -1,10 +1,8 @@
+# Replicas of your application that use joinCluster without disks. Replace `shop` with its name.
 # SHOP_SECRET=$(openssl rand -hex 32) docker compose up --scale app=3
 services:
   app:
     image: shop
-    build:
-      context: ../..
-      dockerfile: examples/replicated-app/Dockerfile
     environment:
       # The service's name resolves to all of its containers.
       BELLWETHER_DISCOVERY: app

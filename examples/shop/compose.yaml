@@ -1,0 +1,28 @@
+# SHOP_SECRET=$(openssl rand -hex 32) docker compose up
+x-replica: &replica
+  image: shop
+  environment:
+    BELLWETHER_DISCOVERY: shop1,shop2,shop3
+    BELLWETHER_SECRET: ${SHOP_SECRET:?set it to a random string}
+  read_only: true
+  restart: unless-stopped
+  stop_grace_period: 30s
+
+services:
+  shop1:
+    <<: *replica
+    ports: ['127.0.0.1:3001:3000']
+    volumes: ['shop1:/data']
+  shop2:
+    <<: *replica
+    ports: ['127.0.0.1:3002:3000']
+    volumes: ['shop2:/data']
+  shop3:
+    <<: *replica
+    ports: ['127.0.0.1:3003:3000']
+    volumes: ['shop3:/data']
+
+volumes:
+  shop1:
+  shop2:
+  shop3:

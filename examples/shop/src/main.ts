@@ -1,0 +1,28 @@
+/* One replica. BELLWETHER_* variables name its directory, the other replicas and their secret. */
+import { hostname } from 'node:os';
+import { joinCluster } from 'bellwether';
+import Fastify from 'fastify';
+import { addShop } from './shop.ts';
+
+const { HOST = '127.0.0.1', PORT = '3000', LOG_LEVEL = 'info', OPEN_DASHBOARD } = process.env;
+
+const server = Fastify({ logger: { level: LOG_LEVEL } });
+const app = await joinCluster({
+  name: 'shop',
+  replicaName: `${hostname()}, pid ${process.pid}`,
+  log: server.log,
+  // A real shop checks its operators' login here.
+  dashboard: { authorize: () => OPEN_DASHBOARD === 'true' },
+});
+server.all('/ops/*', app.handler);
+await addShop(server, app);
+
+/** Requests in flight still need the cluster, so the server closes first. */
+async function stop(): Promise<void> {
+  await server.close();
+  await app.close();
+  process.exit();
+}
+for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => void stop());
+
+await server.listen({ host: HOST, port: Number(PORT) });

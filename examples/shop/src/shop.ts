@@ -1,0 +1,86 @@
+import type { ServerResponse } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type App, isClusterError } from 'bellwether';
+import { isClientError } from 'bellwether/client';
+import type { Database } from 'bellwether/sqlite';
+import type { FastifyInstance } from 'fastify';
+import { type Booking, openShop, type Order, type Show } from './database.ts';
+import { renderLists, renderPage } from './page.ts';
+
+const HTML = 'text/html; charset=utf-8';
+const TEXT = { type: 'string', minLength: 1, maxLength: 80, pattern: '^[^\\x00]*$' };
+const ORDER = {
+  type: 'object',
+  required: ['id', 'show', 'name', 'seats'],
+  additionalProperties: false,
+  properties: {
+    id: TEXT,
+    show: { type: 'integer' },
+    name: TEXT,
+    seats: { type: 'integer', minimum: 1 },
+  },
+};
+
+/** Opens the shop's database, and adds its job and its routes. */
+export async function addShop(server: FastifyInstance, app: App): Promise<Database> {
+  const db = await openShop(app);
+
+  // Each tick runs on one replica.
+  app.cron('expire bookings', '*/5 * * * * *', () =>
+    db.run('DELETE FROM bookings WHERE NOT paid AND expires < unixepoch()'),
+  );
+
+  server.setErrorHandler((error, _request, reply) =>
+    (isClusterError(error) || isClientError(error) ? reply.code(503) : reply).send(error),
+  );
+  server.post<{ Body: Order }>('/bookings', { schema: { body: ORDER } }, async ({ body }) => ({
+    outcome: await db.transaction('book', body),
+  }));
+  server.post<{ Params: { id: string } }>('/bookings/:id/payment', async ({ params: { id } }) => ({
+    outcome: await app.lock(`booking:${id}`).use(({ signal }) => pay(db, id, signal)),
+  }));
+  addPages(server, app, db);
+  return db;
+}
+
+/** No transaction can span a call to another system. The lock keeps two such calls apart. */
+async function pay(db: Database, id: string, signal: AbortSignal): Promise<'paid' | 'expired'> {
+  const booking = await db.get<Pick<Booking, 'paid'>>(
+    'UPDATE bookings SET expires = unixepoch() + 120 WHERE id = ? RETURNING paid',
+    id,
+  );
+  if (booking === undefined) return 'expired';
+  if (booking.paid) return 'paid';
+  // Stands for a payment provider. A crash can repeat the call, so pass `id` as its idempotency key.
+  await sleep(20, undefined, { signal });
+  const { changes } = await db.run('UPDATE bookings SET paid = 1 WHERE id = ?', id);
+  return changes === 1 ? 'paid' : 'expired';
+}
+
+function addPages(server: FastifyInstance, app: App, db: Database): void {
+  // These reads are linearizable: they show a booking that was just made through another replica.
+  const shows = () => db.all<Show>('SELECT id, title, free FROM shows ORDER BY id');
+  const bookings = () =>
+    db.all<Booking>(
+      `SELECT bookings.id, name, title, seats, paid
+       FROM bookings JOIN shows ON shows.id = show ORDER BY bookings.rowid DESC LIMIT 20`,
+    );
+  server.get('/', async (_request, reply) => reply.type(HTML).send(renderPage(await shows())));
+  server.get('/lists', async (_request, reply) => {
+    const replicas = app.members.list().map(({ name }) => name);
+    return reply.type(HTML).send(renderLists(await shows(), await bookings(), replicas));
+  });
+
+  const browsers = new Set<ServerResponse>();
+  const notify = (): void => {
+    for (const response of browsers) if (!response.writableNeedDrain) response.write('data:\n\n');
+  };
+  db.on('change', notify);
+  app.members.on('change', notify);
+  server.get('/changes', (_request, reply) => {
+    const response = reply.hijack().raw;
+    response.writeHead(200, { 'content-type': 'text/event-stream' }).write('retry: 200\n\n');
+    browsers.add(response.once('close', () => browsers.delete(response)));
+  });
+  server.addHook('preClose', async () => browsers.forEach((response) => response.destroy()));
+}
