@@ -9,7 +9,8 @@ import type { StorageErrorCode } from '@bellwether/storage';
  *   error.
  * - PEER_PROTOCOL: a peer violated the protocol.
  * - STOPPED: this node was stopped.
- * - OUTCOME_UNKNOWN: this node caught up from a snapshot that may contain the command.
+ * - OUTCOME_UNKNOWN: this node caught up from a snapshot that may contain the command, or a script
+ *   lost its replica during a write.
  * - PROPOSAL_TOO_LARGE: the command exceeds the size limit.
  * - OVERLOADED: too many requests are pending on this node; await `untilRoom` and retry.
  * - ABORTED, TIMED_OUT: the caller's signal aborted, or its timeout expired.
@@ -35,6 +36,7 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - NO_MAJORITY: a cluster formed by discovery has lost a majority of its voters.
  * - CLUSTER_RESTARTED: it continues from its survivors, and may have lost the latest writes.
  * - SPLIT_CLUSTER: discovery has found a second cluster of the same application.
+ * - UNREACHABLE: a script has found no replica that serves it; the message says what each answered.
  * - CLOCK_SKEW: the wall clocks of an application's replicas disagree, or one has jumped.
  * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other storage codes: this node
  *   cannot use the data directory. The message gives the remedy, and `cause` the file and offset.
@@ -71,6 +73,7 @@ export type ClusterErrorCode =
   | 'NO_MAJORITY'
   | 'CLUSTER_RESTARTED'
   | 'SPLIT_CLUSTER'
+  | 'UNREACHABLE'
   | 'CLOCK_SKEW'
   | StorageErrorCode;
 
@@ -94,6 +97,7 @@ const RETRYABLE: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'TIMED_OUT',
   'NOT_LEADER',
   'TRANSFER_FAILED',
+  'UNREACHABLE',
   'VERSION_NOT_SUPPORTED',
 ]);
 

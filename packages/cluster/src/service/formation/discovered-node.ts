@@ -25,6 +25,7 @@ import { LocalApplication } from './local-application.ts';
 import { listenOnOwnAddress } from './own-address.ts';
 import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories.ts';
 import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
+import type { ScriptHost } from './scripts.ts';
 import { type GroupVoters, groupVotersOf } from './copies.ts';
 
 /** The settings that discovery has chosen for a node. */
@@ -62,6 +63,7 @@ export interface DiscoveredNodeOptions extends Pick<
   readonly onEvent: FormationEnvironment['onEvent'];
   /** Receives the problems that arise after the start. */
   readonly onError: (error: ClusterError) => void;
+  readonly scripts?: ScriptHost;
   /** Lets `bellwether/testing` choose the ids and lose probes. */
   readonly adapt?: (real: FormationEnvironment) => FormationEnvironment;
 }
@@ -104,6 +106,7 @@ export class DiscoveredNode {
       parsed?.kind === 'local'
         ? new LocalApplication({ ...options, isSecured, onWarning })
         : undefined,
+      options.scripts,
     );
     this.#directories =
       options.dataDir === undefined ? undefined : this.#directoriesIn(options.dataDir);

@@ -14,6 +14,7 @@ import {
 import { isLoopback } from './interfaces.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import type { LocalApplication } from './local-application.ts';
+import type { ScriptHost } from './scripts.ts';
 import { explainLocalRefusal } from './vacancy.ts';
 
 const NEWLINE = 0x0a;
@@ -22,18 +23,26 @@ const WHICH_APPLICATION = 0x3f;
 /** No replica has this name, so a formation ignores an announcement that does. */
 const NO_NAME = '(none)';
 
-/** Sends and answers probes. Each is one connection that carries one line in each direction. */
+/** A script's first line is a probe too, so that an earlier release answers it, without `script`. */
+type Line = Announcement & { readonly script?: unknown };
+
+/**
+ * Sends and answers probes. Each is one connection that carries one line in each direction. The
+ * connection of a script stays open after those lines.
+ */
 export class DiscoveryPort {
   /** Answers a probe. Until it is set, probes are dropped. */
   onProbe: ((request: Announcement) => Announcement) | undefined;
   readonly #security: SecureSockets;
   readonly #application: LocalApplication | undefined;
+  readonly #scripts: ScriptHost | undefined;
   readonly #sockets = new Set<Socket>();
   readonly #handshakes = new Set<AbortController>();
   #server: Server | undefined;
 
   /** @param application if given, the replicas of other applications appear under another name */
-  constructor(security: SecureSockets, application?: LocalApplication) {
+  constructor(security: SecureSockets, application?: LocalApplication, scripts?: ScriptHost) {
+    this.#scripts = scripts;
     this.#application = application;
     this.#security = security;
   }
@@ -87,7 +96,7 @@ export class DiscoveryPort {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #lineOf(announcement: Announcement): string {
+  #lineOf(announcement: Line): string {
     return `${JSON.stringify({ ...announcement, application: this.#application?.hashes })}\n`;
   }
 
@@ -135,8 +144,14 @@ export class DiscoveryPort {
     if (socket === undefined) return;
     const request = await readAnnouncement(socket);
     const answer = request && this.#answerTo(request);
-    if (answer === undefined) socket.destroy();
-    else socket.end(this.#lineOf(answer), () => socket.destroy());
+    if (answer === undefined) return void socket.destroy();
+    if (request?.script === undefined || this.#scripts === undefined) {
+      return void socket.end(this.#lineOf(answer), () => socket.destroy());
+    }
+    this.#server!.maxConnections = FORMATION_LIMITS.connectionsMax + this.#scripts.connectionsMax();
+    this.#scripts.accept(request.script, socket, (script) => {
+      socket.write(this.#lineOf({ ...answer, script }));
+    });
   }
 
   async #secure(begin: (signal: AbortSignal) => Promise<Socket>): Promise<Socket> {
@@ -155,6 +170,13 @@ export class DiscoveryPort {
   }
 }
 
+/** Exchanges the first lines with a replica, and leaves the socket paused. */
+export function greetAsScript(socket: Socket, script: object): Promise<Line | undefined> {
+  const line: Line = { ...blankAnnouncement({ host: NO_NAME, port: 0 }, NO_NAME), script };
+  socket.write(`${JSON.stringify(line)}\n`);
+  return readAnnouncement(socket);
+}
+
 const nameless = (announcement: Announcement): Announcement => ({ ...announcement, name: NO_NAME });
 
 function blankAnnouncement(address: Address, name: string): Announcement {
@@ -163,20 +185,22 @@ function blankAnnouncement(address: Address, name: string): Announcement {
 }
 
 /** Resolves to undefined if the line is malformed, too long or late. */
-function readAnnouncement(socket: Socket): Promise<Announcement | undefined> {
+function readAnnouncement(socket: Socket): Promise<Line | undefined> {
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
     const end = (announcement?: Announcement): void => {
       realTime.clearTimeout(timer);
-      socket.off('data', onData);
+      socket.pause().off('data', onData);
       resolve(announcement);
     };
     const onData = (chunk: Buffer): void => {
-      chunks.push(chunk);
-      bytes += chunk.length;
+      const length = chunk.indexOf(NEWLINE) + 1 || chunk.length;
+      chunks.push(chunk.subarray(0, length));
+      bytes += length;
       if (bytes > FORMATION_LIMITS.announcementBytesMax) end();
       else if (chunk.includes(NEWLINE)) end(parseAnnouncement(Buffer.concat(chunks).toString()));
+      if (length < chunk.length) socket.unshift(chunk.subarray(length));
     };
     const timer = realTime.setTimeout(() => end(), FORMATION_LIMITS.probeTimeoutMs);
     socket.once('close', () => end());
