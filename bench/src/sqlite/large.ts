@@ -56,7 +56,7 @@ async function fill(leader: Replica, bytes: number): Promise<void> {
 async function restart(replica: Replica): Promise<void> {
   await replica.kill();
   await Promise.all([replica.open(), replica.ask('blocks')]);
-  await replica.ask('leaderId');
+  await replica.ask('isLeader');
 }
 
 /** Memory, pauses, restarts and catching up with a large database. */

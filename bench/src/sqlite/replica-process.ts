@@ -1,11 +1,12 @@
-// One replica of the SQLite benchmark. It runs the tasks that its parent sends.
+// One replica of the SQLite benchmark. It runs the tasks that its parent sends. Its argument is a
+// Placement, and it loads only the code that this needs.
 import { randomBytes } from 'node:crypto';
-import { openDatabase, type Database } from '@bellwether/sqlite';
+import type { Database } from '@bellwether/sqlite';
 import type { MemberPlace } from '@bellwether/testbed';
 import { serveTasks } from '@bellwether/testbed/tasks';
 import { LatencyHistogram } from '../histogram.ts';
 import { watchBlocks, type Blocks } from './blocks.ts';
-import { compareReads } from './reads.ts';
+import type { Placement } from './replicas.ts';
 
 const SCHEMA = `
   CREATE TABLE orders (id INTEGER PRIMARY KEY, customer INTEGER NOT NULL, item TEXT NOT NULL);
@@ -18,16 +19,29 @@ let db: Database;
 const writing = { endMs: 0 };
 let takeBlocks: (() => Blocks) | undefined;
 
+async function nodeOf(place: MemberPlace, placement: Placement) {
+  if (placement === 'standalone') return place;
+  const { id, peers, dataDir } = place;
+  const { joinCluster } = await import('bellwether');
+  const discovery = peers.map(({ host, port }) => `${host}:${port}`);
+  const app = await joinCluster({ discovery, port: peers[id - 1]!.port, dataDir, log: 'error' });
+  return { app, name: 'shop' };
+}
+
 const TASKS = {
   async open(place: MemberPlace): Promise<void> {
-    db = await openDatabase({ ...place, migrations: [SCHEMA] });
+    const placement = process.argv[2] as Placement;
+    const node = await nodeOf(place, placement);
+    if (placement === 'no database') return;
+    const { openDatabase } = await import('@bellwether/sqlite');
+    db = await openDatabase({ ...node, migrations: [SCHEMA] });
   },
 
   /** Resolves once this replica has every acknowledged write. */
-  async leaderId(): Promise<number> {
+  async isLeader(): Promise<boolean> {
     do await db.get('SELECT max(id) FROM orders');
     while (db.cluster.leadership.leaderId === 0);
-    return db.cluster.leadership.leaderId;
+    return db.cluster.leadership.leaderId === db.cluster.id;
   },
 
   async orders(): Promise<number> {
@@ -82,7 +96,7 @@ const TASKS = {
 
   backup: async (file: string): Promise<number> => (await db.backup(file)).bytes,
 
-  reads: (directory: string) => compareReads(db, directory),
+  reads: async (directory: string) => (await import('./reads.ts')).compareReads(db, directory),
 
   /** The longest blocks since the previous call. The first call starts the measurement. */
   blocks: (): Promise<Blocks> => Promise.resolve((takeBlocks ??= watchBlocks())()),

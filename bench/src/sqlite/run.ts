@@ -7,11 +7,12 @@ import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
 import { mediansOf } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
+import { measureAppInserts, measureIdleApp } from './in-app.ts';
 import { measureLarge } from './large.ts';
 import { findPostgres, Postgres } from './postgres.ts';
 import { leaderFirst, type Replicas, withDatabase } from './replicas.ts';
 
-const PARTS = ['inserts', 'reads', 'failover', 'large'] as const;
+const PARTS = ['inserts', 'reads', 'failover', 'large', 'app-idle', 'app-inserts'] as const;
 const IN_FLIGHT = [100, 1];
 const FAILOVERS_PER_ROUND = 4;
 const USAGE = `Measures replicated SQLite on three processes, and PostgreSQL with one synchronous standby
@@ -105,11 +106,17 @@ async function measureFailovers(replicas: Replicas, { rounds }: Settings): Promi
   return formatTable([['leader killed', ...headings], ...rows]);
 }
 
+const onNewDatabase =
+  (measure: (replicas: Replicas, settings: Settings) => Promise<string>) => (settings: Settings) =>
+    withDatabase(settings.data, (replicas) => measure(replicas, settings));
+
 const MEASURE = {
-  inserts: measureInserts,
-  reads: measureReads,
-  failover: measureFailovers,
-  large: (replicas: Replicas, { megabytes }: Settings) => measureLarge(replicas, megabytes * 1e6),
+  inserts: onNewDatabase(measureInserts),
+  reads: onNewDatabase(measureReads),
+  failover: onNewDatabase(measureFailovers),
+  large: onNewDatabase((replicas, { megabytes }) => measureLarge(replicas, megabytes * 1e6)),
+  'app-idle': measureIdleApp,
+  'app-inserts': measureAppInserts,
 };
 
 await runProgram(async () => {
@@ -134,7 +141,7 @@ await runProgram(async () => {
   if (values.write !== undefined) checkPart(values.write);
   const tables: string[] = [];
   for (const part of select('--only', PARTS, values.only)) {
-    tables.push(await withDatabase(settings.data, (replicas) => MEASURE[part](replicas, settings)));
+    tables.push(await MEASURE[part](settings));
   }
   publish('sqlite', tables, values.write);
 });
