@@ -76,3 +76,4 @@ export type {
 export type { PeerTls } from './shared/transport/peer-tls.ts';
 export type { LinkStatus } from './shared/transport/transport.ts';
 export type { AppGroupOptions } from './library/app-group.ts';
+export { type EnvironmentOptions, optionsFromEnvironment } from './service/node-options.ts';

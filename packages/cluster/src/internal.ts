@@ -36,6 +36,7 @@ export { GroupChannels } from './service/groups/group-channels.ts';
 export { GroupKeeper } from './service/groups/group-keeper.ts';
 export * from './service/groups/group-plans.ts';
 export * from './service/node-consensus.ts';
+export * from './service/node-options.ts';
 export { flushDirectory } from './service/state-directory.ts';
 export { packEntries, PackedBatch } from './shared/channel/committed-batch.ts';
 export { exitWithoutTerminal } from './shared/channel/lost-terminal.ts';

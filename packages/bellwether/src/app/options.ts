@@ -5,10 +5,13 @@ import {
   DISCOVERY_OPTIONS,
   FORMATION_LIMITS,
   isOneOfSeveral,
-  isZone,
+  type Environment,
   LEASE_LIMITS,
   problemsInDiscovery,
-  ZONE_RULE,
+  problemsInPlace,
+  NODE_VARIABLES,
+  readVariables,
+  type Variables,
 } from '@bellwether/cluster/internal';
 import { SESSION_DEFAULT } from '../config/defaults.ts';
 import { problemsInDashboard, type DashboardOptions } from './handler/options.ts';
@@ -99,60 +102,21 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
 const SESSION_TIMEOUT_MS = 5_000;
 const REPLICA_NAME_CHARACTERS_MAX = 255;
 
-/** The options that apply only to a cluster inside the replicas. */
-const EMBEDDED_ONLY = [
-  'discovery',
-  'port',
-  'host',
-  'secret',
-  'tls',
-  'allowPlaintext',
-  'expectedReplicas',
-  'maxVoters',
-  'minCopies',
-  'probationMs',
-  'leaseMs',
-  'zone',
-  'dataDir',
-  'recoverAfterMs',
-  'memoryQuotaBytes',
-  'clientPort',
-] as const;
-
-type Environment = Readonly<Record<string, string | undefined>>;
-type Parse = (text: string, variable: string) => unknown;
-
 const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS', message);
 
-const asText: Parse = (text) => text;
-const asList: Parse = (text) => text.split(',').map((item) => item.trim());
-const asInteger: Parse = (text, variable) => {
-  if (/^\d+$/.test(text)) return Number(text);
-  throw refusal(`${variable}: must be a whole number, but is ${JSON.stringify(text.slice(0, 40))}`);
-};
-/** Kubernetes sets BELLWETHER_PORT to a URL in a namespace that has a Service of that name. */
-const asPort: Parse = (text, variable) =>
-  text.startsWith('tcp://') ? undefined : asInteger(text, variable);
-const asFlag: Parse = (text, variable) => {
-  if (/^(true|1|false|0)$/i.test(text)) return /^(true|1)$/i.test(text);
-  throw refusal(`${variable}: must be true or false`);
+const EMBEDDED_VARIABLES: Variables<JoinOptions> = {
+  ...NODE_VARIABLES,
+  leaseMs: ['BELLWETHER_LEASE_MS', 'integer'],
+  recoverAfterMs: ['BELLWETHER_RECOVER_AFTER_MS', 'integer'],
+  memoryQuotaBytes: ['BELLWETHER_MEMORY_QUOTA_BYTES', 'integer'],
 };
 
-const VARIABLES: readonly (readonly [keyof JoinOptions, string, Parse])[] = [
-  ['discovery', 'BELLWETHER_DISCOVERY', asText],
-  ['secret', 'BELLWETHER_SECRET', asList],
-  ['port', 'BELLWETHER_PORT', asPort],
-  ['host', 'BELLWETHER_HOST', asText],
-  ['allowPlaintext', 'BELLWETHER_ALLOW_PLAINTEXT', asFlag],
-  ['expectedReplicas', 'BELLWETHER_EXPECTED_REPLICAS', asInteger],
-  ['minCopies', 'BELLWETHER_MIN_COPIES', asInteger],
-  ['zone', 'BELLWETHER_ZONE', asText],
-  ['leaseMs', 'BELLWETHER_LEASE_MS', asInteger],
-  ['dataDir', 'BELLWETHER_DATA_DIR', asText],
-  ['recoverAfterMs', 'BELLWETHER_RECOVER_AFTER_MS', asInteger],
-  ['memoryQuotaBytes', 'BELLWETHER_MEMORY_QUOTA_BYTES', asInteger],
-  ['servers', 'BELLWETHER_SERVERS', asText],
-];
+/** The options that apply only to a cluster inside the replicas. */
+const EMBEDDED_ONLY = Object.keys({
+  ...DISCOVERY_OPTIONS,
+  ...EMBEDDED_VARIABLES,
+  clientPort: true,
+}).filter((option) => option !== 'signal') as (keyof JoinOptions)[];
 
 /** @throws ClusterError BAD_OPTIONS, naming every invalid option */
 export function settingsOf<Metadata>(
@@ -175,7 +139,7 @@ export function settingsOf<Metadata>(
   return settings;
 }
 
-/** A variable is ignored if it is empty, or if the program has chosen the other kind of cluster. */
+/** A variable is ignored if the program has chosen the other kind of cluster. */
 function fromEnvironment(given: JoinOptions, environment: Environment): object {
   const textOf = (variable: string): string => environment[variable]?.trim() ?? '';
   const hasServers =
@@ -184,14 +148,8 @@ function fromEnvironment(given: JoinOptions, environment: Environment): object {
   if (given.servers === undefined && hasServers && textOf('BELLWETHER_DISCOVERY') !== '') {
     throw refusal('set either BELLWETHER_SERVERS or BELLWETHER_DISCOVERY, not both');
   }
-  const applicable = VARIABLES.filter(([option, variable]) => {
-    if (textOf(variable) === '' || given[option] !== undefined) return false;
-    if (option === 'secret' && given.tls !== undefined) return false;
-    return (option === 'servers') === hasServers;
-  });
-  return Object.fromEntries(
-    applicable.map(([option, variable, parse]) => [option, parse(textOf(variable), variable)]),
-  );
+  if (hasServers) return { servers: textOf('BELLWETHER_SERVERS') };
+  return readVariables(EMBEDDED_VARIABLES, given, environment);
 }
 
 function problemsIn(settings: AppSettings): readonly string[] {
@@ -218,11 +176,10 @@ function problemsIn(settings: AppSettings): readonly string[] {
 }
 
 function problemsInEmbedded(settings: AppSettings): readonly string[] {
-  const { dataDir, recoverAfterMs, clientPort, zone, leaseMs, memoryQuotaBytes = 0 } = settings;
+  const { dataDir, recoverAfterMs, clientPort, leaseMs, memoryQuotaBytes = 0 } = settings;
   const { durationMsMin, durationMsMax } = LEASE_LIMITS;
   const { recoverAfterMsMin } = FORMATION_LIMITS;
-  const problems = [...problemsInDiscovery(settings)];
-  if (dataDir === '') problems.push('dataDir: must be a path');
+  const problems = [...problemsInDiscovery(settings), ...problemsInPlace(settings)];
   if (recoverAfterMs !== undefined && dataDir !== undefined) {
     problems.push('recoverAfterMs: cannot be used with dataDir, whose state outlasts an outage');
   }
@@ -235,7 +192,6 @@ function problemsInEmbedded(settings: AppSettings): readonly string[] {
   if (!Number.isSafeInteger(memoryQuotaBytes) || memoryQuotaBytes < 0) {
     problems.push('memoryQuotaBytes: must be a whole number of bytes, or 0 for no limit');
   }
-  if (zone !== undefined && !isZone(zone)) problems.push(`zone: must be ${ZONE_RULE}`);
   if (clientPort !== undefined && (!Number.isInteger(clientPort) || clientPort > 65_535)) {
     problems.push('clientPort: must be an integer from 1 to 65535');
   }

@@ -16,7 +16,7 @@ import { problemsInSecurity } from '../service/formation/discovery-options.ts';
 import { LIMITS } from '../shared/limits.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import { problemsInMembers } from '../shared/membership/members-check.ts';
-import { isZone, ZONE_RULE } from '../shared/membership/zones.ts';
+import { problemsInPlace } from '../service/node-options.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import { isDurable, type AnyStateMachine, type StateMachine } from '../shared/state-machine.ts';
 
@@ -123,11 +123,10 @@ function byName(
 function problemsInValues<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): Problems {
-  const { dataDir, dataLogDir = dataDir, clusterId, timing, limits, retention } = options;
+  const { clusterId, timing, limits, retention } = options;
   return [
     ...problemsInPeers(options),
-    ...(isPath(dataDir) ? [] : ['dataDir: must be a path']),
-    ...(isPath(dataLogDir) || !isPath(dataDir) ? [] : ['dataLogDir: must be a path']),
+    ...problemsInPlace({ ...options, dataDir: options.dataDir ?? '' }),
     ...problemsInMachine(options.stateMachine, options.compareReplicas),
     ...((options.eventLoopBlockMsMax ?? 0) < 0
       ? ['eventLoopBlockMsMax: must not be negative']
@@ -136,7 +135,6 @@ function problemsInValues<Command, Result, Query, Answer>(
       ? []
       : ["skipEntries: must be an array of entry ids from errors, like ['42-9f3c2a1b']"]),
     ...(isClusterId(clusterId) ? [] : ['clusterId: must be a string of 1 to 255 bytes']),
-    ...(options.zone === undefined || isZone(options.zone) ? [] : [`zone: must be ${ZONE_RULE}`]),
     ...problemsInSecurity(options),
     ...byName('limits: ', limits ?? {}, EMBEDDING),
     ...byName('scrub: ', options.scrub ?? {}, SCRUB),
@@ -157,8 +155,6 @@ function problemsInPeers({ id, peers }: Pick<ClusterOptions, 'id' | 'peers'>): P
   const what = typeof id === 'number' ? `node ${id} is not among the peers` : notANumber(id);
   return [...problems, `id: ${what}`];
 }
-
-const isPath = (value: unknown): boolean => typeof value === 'string' && value !== '';
 
 export const isClusterId = (id: unknown): boolean =>
   id === undefined ||

@@ -1,0 +1,90 @@
+/* The options that every node inside a program has, and their environment variables. */
+import { ClusterError } from '../shared/errors.ts';
+import { isZone, ZONE_RULE } from '../shared/membership/zones.ts';
+import type { DiscoveryOptions } from './formation/discovery-options.ts';
+import { isOneOfSeveral } from './formation/discovery.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** For each option, its variable and the kind of its value. */
+export type Variables<Options> = {
+  readonly [Option in keyof Options]?: readonly [variable: string, kind: keyof typeof PARSERS];
+};
+
+/** The options that `optionsFromEnvironment` may set. */
+export interface EnvironmentOptions extends DiscoveryOptions {
+  readonly discovery: DiscoveryOptions['discovery'];
+  readonly dataDir?: string;
+  readonly zone?: string;
+}
+
+export const NODE_VARIABLES: Variables<EnvironmentOptions> = {
+  discovery: ['BELLWETHER_DISCOVERY', 'text'],
+  secret: ['BELLWETHER_SECRET', 'list'],
+  port: ['BELLWETHER_PORT', 'port'],
+  host: ['BELLWETHER_HOST', 'text'],
+  allowPlaintext: ['BELLWETHER_ALLOW_PLAINTEXT', 'flag'],
+  expectedReplicas: ['BELLWETHER_EXPECTED_REPLICAS', 'integer'],
+  minCopies: ['BELLWETHER_MIN_COPIES', 'integer'],
+  zone: ['BELLWETHER_ZONE', 'text'],
+  dataDir: ['BELLWETHER_DATA_DIR', 'text'],
+};
+
+const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS', message);
+
+function asInteger(text: string, variable: string): number {
+  if (/^\d+$/.test(text)) return Number(text);
+  throw refusal(`${variable}: must be a whole number, but is ${JSON.stringify(text.slice(0, 40))}`);
+}
+
+const PARSERS = {
+  text: (text) => text,
+  list: (text) => text.split(',').map((item) => item.trim()),
+  integer: asInteger,
+  /** Kubernetes sets BELLWETHER_PORT to a URL in a namespace that has a Service of that name. */
+  port: (text, variable) => (text.startsWith('tcp://') ? undefined : asInteger(text, variable)),
+  flag(text, variable) {
+    if (/^(true|1|false|0)$/i.test(text)) return /^(true|1)$/i.test(text);
+    throw refusal(`${variable}: must be true or false`);
+  },
+} satisfies Record<string, (text: string, variable: string) => unknown>;
+
+/** Reads the variables that are not empty, for the options that are not `given`. */
+export function readVariables(
+  variables: Variables<Record<string, unknown>>,
+  given: DiscoveryOptions,
+  environment: Environment,
+): object {
+  const entries = Object.entries(variables).flatMap(([option, source]) => {
+    const [variable, kind] = source!;
+    const text = environment[variable]?.trim() ?? '';
+    if (text === '' || Reflect.get(given, option) !== undefined) return [];
+    if (option === 'secret' && given.tls !== undefined) return [];
+    const value = PARSERS[kind](text, variable);
+    return value === undefined ? [] : [[option, value] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Reads the `BELLWETHER_` variables as `joinCluster` does, for a `Cluster`, a `ClusterHost` or a
+ * standalone database: `openDatabase({ dataDir: 'data', ...optionsFromEnvironment() })`.
+ *
+ * @throws ClusterError BAD_OPTIONS for a malformed value
+ */
+export function optionsFromEnvironment(environment: Environment = process.env): EnvironmentOptions {
+  const discovery = isOneOfSeveral(environment) ? 'local' : undefined;
+  return { discovery, ...readVariables(NODE_VARIABLES, {}, environment) };
+}
+
+/** Checks the directories and the zone, as far as they are given. */
+export function problemsInPlace(
+  place: Partial<Record<'dataDir' | 'dataLogDir' | 'zone', unknown>>,
+): readonly string[] {
+  const isPath = (value: unknown): boolean => typeof value === 'string' && value !== '';
+  const directories = (['dataDir', 'dataLogDir'] as const)
+    .filter((option) => place[option] !== undefined && !isPath(place[option]))
+    .map((option) => `${option}: must be a path`);
+  const isZoneValid = place.zone === undefined || isZone(place.zone);
+  return isZoneValid ? directories : [...directories, `zone: must be ${ZONE_RULE}`];
+}
