@@ -10,6 +10,9 @@ export function importChunk(file) {
 }
 `;
 
+/** The functions that lead to lazy imports. */
+const STARTERS = ['joinCluster', 'connectToCluster'];
+
 /** A rolldown plugin that redirects the lazy imports, and writes the targets of `#app`. */
 export const APP_LOADERS = {
   name: 'loaders of the application layer',
@@ -26,32 +29,35 @@ export const APP_LOADERS = {
       if (code !== chunk.code)
         chunk.code = `import { importChunk } from "./import-chunk.js";\n${code}`;
     }
-    const others = files['app.js'].exports.filter((name) => name !== 'joinCluster');
+    const starters = files['app.js'].exports.filter((name) => STARTERS.includes(name));
+    const others = files['app.js'].exports.filter((name) => !STARTERS.includes(name));
     for (const name of others) {
       if (chunks.some(({ code }) => code.includes(`function ${name}(`))) continue;
       this.error(`${name} cannot be loaded on demand: export only functions from app/index.ts`);
     }
     const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
     emit('import-chunk.js', IMPORT_CHUNK);
-    emit('app-whole.js', wholeSource([...parts], others));
-    emit('app-on-demand.js', onDemandSource([...parts], others));
+    emit('app-whole.js', wholeSource([...parts], starters, others));
+    emit('app-on-demand.js', onDemandSource([...parts], starters, others));
   },
 };
 
 const lines = (items, lineOf) => items.map(lineOf).join('\n');
 
 /** For bundlers. A program that does not call `joinCluster` keeps none of it. */
-function wholeSource(parts, others) {
-  return `import { joinCluster as join } from './app.js';
+function wholeSource(parts, starters, others) {
+  const starter = (name) => `export const ${name} = (options) => (fill(), app.${name}(options));`;
+  return `import * as app from './app.js';
 import { loaders } from './import-chunk.js';
 ${lines(parts, (file, at) => `import * as part${at} from ${file};`)}
 
 export { ${others.join(', ')} } from './app.js';
 
-export function joinCluster(options) {
+function fill() {
 ${lines(parts, (file, at) => `  loaders[${file}] = async () => part${at};`)}
-  return join(options);
 }
+
+${lines(starters, starter)}
 `;
 }
 
@@ -59,7 +65,7 @@ ${lines(parts, (file, at) => `  loaders[${file}] = async () => part${at};`)}
  * For Node.js, which alone matches `module-sync` but not `module`. It names the parts so that file
  * tracers deploy them.
  */
-function onDemandSource(parts, others) {
+function onDemandSource(parts, starters, others) {
   return `import { createRequire } from 'node:module';
 
 let app;
@@ -67,11 +73,13 @@ const load = () => (app ??= createRequire(import.meta.url)('./app.js'));
 
 ${lines(others, (name) => `export const ${name} = (...values) => load().${name}(...values);`)}
 
-export async function joinCluster(options) {
+async function start(name, options) {
   const { loaders } = await import('./import-chunk.js');
 ${lines(parts, (file) => `  loaders[${file}] = () => import(${file});`)}
   app ??= await import('./app.js');
-  return app.joinCluster(options);
+  return app[name](options);
 }
+
+${lines(starters, (name) => `export const ${name} = (options) => start('${name}', options);`)}
 `;
 }

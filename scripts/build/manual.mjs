@@ -27,6 +27,18 @@ function withoutSourceLinks(page, text) {
   );
 }
 
+/** A table that is wider than the text wraps in an editor, where its padding aligns nothing. */
+function withoutWidePadding(text) {
+  return text.replace(/^```[^]*?^```|^(\|.{100,})$/gm, (all, row) =>
+    row === undefined
+      ? all
+      : row
+          .replace(/ +\| +| +\|$/g, ' | ')
+          .replace(/(?<=\| :?)-{4,}(?=:? \|)/g, '---')
+          .trimEnd(),
+  );
+}
+
 /**
  * Writes the manual in its published form. Symbolic links become files, because npm omits them.
  *
@@ -40,8 +52,12 @@ export function writeManual(directory) {
   for (const { path, bytes, mode } of files) {
     const file = join(directory, path);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, path.endsWith('.md') ? withoutSourceLinks(path, String(bytes)) : bytes, {
-      mode,
-    });
+    writeFileSync(
+      file,
+      path.endsWith('.md') ? withoutSourceLinks(path, withoutWidePadding(String(bytes))) : bytes,
+      {
+        mode,
+      },
+    );
   }
 }

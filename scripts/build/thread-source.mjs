@@ -21,26 +21,43 @@ export function startThread(options) {
 }
 `;
 
-/** Writes the targets of `#start-thread` in `@bellwether/cluster` and in `bellwether`. */
-export async function writeThreadModules() {
-  const code = `// Generated from cluster/src/consensus/channel/consensus-thread.ts.
-const SOURCE = ${JSON.stringify(await threadSource())};
+const HEAD = `// Generated from cluster/src/consensus/channel/consensus-thread.ts.
+const SOURCE = `;
 
-function startThread(options) {
+const START = `function startThread(options) {
   const { Worker } = process.getBuiltinModule('node:worker_threads');
   return new Worker(SOURCE, { ...options, eval: true });
 }
 `;
+
+/**
+ * Rollup reads only ES modules, and Jest only CommonJS. To publish the string once, this module reads
+ * it from the text of the other. Bundlers and file tracers follow the `require` instead.
+ */
+const COMMON_JS = `function readSource() {
+  try {
+    const { readFileSync } = process.getBuiltinModule('node:fs');
+    const text = readFileSync(__dirname + '/start-thread.js', 'utf8');
+    return JSON.parse(text.slice(${HEAD.length}, text.indexOf(';\\n')));
+  } catch {
+    return require('./start-thread.js').SOURCE;
+  }
+}
+
+const SOURCE = readSource();
+
+${START}
+exports.startThread = startThread;
+`;
+
+/** Writes the targets of `#start-thread` in `@bellwether/cluster` and in `bellwether`. */
+export async function writeThreadModules() {
+  const source = JSON.stringify(await threadSource());
   for (const file of [CLUSTER_THREAD, join(BUNDLE, 'start-thread.js')]) {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(
-      file,
-      `${code}export { startThread };
-`,
-    );
+    writeFileSync(file, `${HEAD}${source};\n\n${START}\nexport { SOURCE, startThread };\n`);
   }
-  // Rollup reads only ES modules, and Jest only CommonJS.
-  writeFileSync(join(BUNDLE, 'start-thread.cjs'), `${code}exports.startThread = startThread;\n`);
+  writeFileSync(join(BUNDLE, 'start-thread.cjs'), COMMON_JS);
   writeFileSync(join(BUNDLE, 'start-thread-on-demand.js'), ON_DEMAND);
 }
 
@@ -57,8 +74,10 @@ async function threadSource() {
     comments: false,
     codeSplitting: false,
   });
+  // Only rolldown indents with tabs, so no template literal changes.
+  const code = output[0].code.replace(/^\t+/gm, '');
   // The thread imports only built-in modules. It has no `require` under --input-type=module.
-  const program = `((require) => {'use strict';${output[0].code}\n})(process.getBuiltinModule);`;
+  const program = `((require) => {'use strict';${code}\n})(process.getBuiltinModule);`;
   const source = `${program}\n//# sourceURL=${NAME}\n`;
   parseAst(source, { sourceType: 'script' });
   if (source.includes('import.meta')) throw new Error('the consensus thread uses import.meta');

@@ -45,9 +45,21 @@ describe('its chunks', () => {
     expect(loaded['length']).toBeLessThan(800_000);
   });
 
-  it('load SQLite only for bellwether/sqlite', () => {
-    expect(chunksWith(/(node:|better-)sqlite/)).toEqual(['sqlite.js']);
-    expect(chunksWith(/["']\.\/sqlite\.js/)).toEqual([]);
+  it('load SQLite only for bellwether/sqlite, and on demand for commands', () => {
+    const withDriver = chunksWith(/(node:|better-)sqlite/);
+    expect(withDriver).toHaveLength(1);
+    const reaches = (entry: string, imports = /["']\.\/([\w.-]+\.js)["']/g): boolean => {
+      const reached = new Set([entry]);
+      for (const file of reached) {
+        const text = readFileSync(join(bundle, file), 'utf8').replace(/new URL\(.*?\)/g, '');
+        for (const [, next] of text.matchAll(imports)) reached.add(next!);
+      }
+      return reached.has(withDriver[0]!);
+    };
+    const entries = ['app-whole.js', 'client.js', 'cluster.js', 'recipes.js', 'sqlite.js'];
+    expect(entries.filter((entry) => reaches(entry))).toEqual(['sqlite.js']);
+    const others = ['cli.js', 'commands.chunk.js', 'server.chunk.js', 'testing.js'];
+    expect(others.filter((entry) => reaches(entry, /^\w.*"\.\/(.*)";$/gm))).toEqual([]);
   });
 
   it('have readable stack traces', async () => {

@@ -6,11 +6,10 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
  */
 export function startThread(options: WorkerOptions): Worker {
   const generated = process.env['TEST_THREAD_MODULE'];
-  if (!generated)
-    return new Worker(
-      new URL('../../../consensus/channel/consensus-thread.js', import.meta.url),
-      options,
-    );
+  if (!generated) {
+    const file = new URL('../../../consensus/channel/consensus-thread.js', import.meta.url);
+    return new Worker(file, options);
+  }
   const load = process.getBuiltinModule('node:module').createRequire(generated);
   return (load(generated) as { startThread: typeof startThread }).startThread(options);
 }
