@@ -35,6 +35,7 @@ import { AppMembers } from './members.ts';
 import { DRAIN_MS } from './limits.ts';
 import { checkName } from './object-path.ts';
 import { keepSessionMargin } from './session-margin.ts';
+import { openRoot, watchFormat } from './stored-format.ts';
 
 /** Events of an application. */
 export interface AppEvents {
@@ -127,6 +128,10 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');
     this.#crons = new Roles(context, 'cron');
+    watchFormat(context, (error) => {
+      context.reportError(error, 'cluster');
+      this.close().catch((cause: unknown) => context.reportError(cause, 'close'));
+    });
     keepSessionMargin(
       context,
       () => this.#singletons.isAnyHeld || this.#crons.isAnyHeld || !this.#activity.isIdle,
@@ -324,6 +329,7 @@ export async function openApp<Metadata = unknown>(
   logSessionEvents(client, log);
   const local = openContext({ client, root, replica, reportError, warn: (text) => log.warn(text) });
   try {
+    await openRoot(client, root);
     for (const kind of ['members', 'locks', 'semaphores']) {
       await retry(client, () => client.ensurePath(`${root}/${kind}`));
     }

@@ -3,6 +3,9 @@
 /** The parent of every application's znodes. */
 export const APPS_PATH = '/apps';
 
+/** No cluster orders this many entries per ms, so zxids never overtake the clock. */
+export const ZXIDS_PER_MS = 1_000;
+
 /** Everything except the characters that are readable and valid in every znode name. */
 const ESCAPED = /[^\w:@+=,~-]/g;
 

@@ -1,7 +1,8 @@
 import { isClientError, type Client } from '@bellwether/client';
 import { retry, withDeadline } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
-import { decodeRecord, encodeName } from '../../common/app-znodes.ts';
+import { decodeKnown } from '../../common/app-format.ts';
+import { encodeName } from '../../common/app-znodes.ts';
 import { agree } from '../clock/vote.ts';
 import type { AppContext } from '../context.ts';
 import { mergeSpans, type Span, spanAt, withUnrecorded } from '../jobs/spent-ticks.ts';
@@ -78,7 +79,8 @@ async function claim(
   for (;;) {
     try {
       const { data, stat } = await client.getData(path, { signal });
-      const stored = decodeRecord<Claims>(data) ?? {};
+      const stored =
+        decodeKnown<Partial<Claims>>(path, data, (it) => Number.isFinite(it.scheduledMs)) ?? {};
       if (stored.id === ours.id) return true;
       const tickMs = ours.scheduledMs;
       const scheduledMs = Math.max(stored.scheduledMs ?? tickMs, tickMs);

@@ -9,6 +9,7 @@ import { type CallOptions, kindOf, NO_OPTIONS, realTime } from '@bellwether/basi
 import { type Client, isClientError, nameOf, type Transaction } from '@bellwether/client';
 import { isTransient } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import { unknownData } from '../../common/app-format.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import { settlesWithin } from '../within.ts';
@@ -124,6 +125,9 @@ export class Counters {
       const cause: unknown = listed.status === 'rejected' ? listed.reason : undefined;
       throw new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true, cause });
     }
+    if (isUsable && terms.length < listed.value.children.length) {
+      this.#report(path, unknownData(path, 'delete the children that the counter did not create'));
+    }
     this.#maintain(path, terms, terms[own]!.sequence);
     return sumOf(terms.slice(0, own));
   }
@@ -196,6 +200,8 @@ export class Counters {
     const [, names] = await inAnySession(() =>
       Promise.all([this.#client.sync(path), listChildren(this.#client, path)]),
     );
+    const unknown = names.find((name) => !TERM.test(name));
+    if (unknown !== undefined) throw unknownData(`${path}/${unknown}`, 'delete that znode');
     return parseTerms(names);
   }
 }

@@ -8,6 +8,7 @@ import { DATA_LIMITS } from './limits.ts';
 import { type Entry, makeEntry, parseEntry, toJson, unexpired } from './map-entry.ts';
 import type { MapState } from './map-state.ts';
 import type { Write } from './map-transaction.ts';
+import { unknownData } from '../../common/app-format.ts';
 
 /** Converts values that JSON cannot hold, such as dates, to JSON values and back. */
 export interface MapCodec<Value> {
@@ -211,11 +212,15 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
     apply: Write['apply'],
   ): Promise<Entry | undefined> {
     checkName(key, 'map key');
+    const checked: Write['apply'] = (current) => {
+      if (current === undefined || current.value !== undefined) return apply(current);
+      throw unknownData(this.#state.copy.pathOf(key), 'set or delete that key');
+    };
     return call(
       this.#source,
       'write',
       options,
-      () => this.#state.writer.submit(key, kind, apply),
+      () => this.#state.writer.submit(key, kind, kind === 'update' ? checked : apply),
       WRITE_OPTIONS,
     );
   }

@@ -7,10 +7,8 @@ import {
   lastZxid,
 } from '@bellwether/coordination';
 import { isContainer, ttlOf } from '@bellwether/protocol';
+import { ZXIDS_PER_MS } from '../../common/app-znodes.ts';
 import { markRollback } from '../jobs/rollback-mark.ts';
-
-/** No cluster orders this many entries per ms, so zxids never overtake the clock. */
-const ZXIDS_PER_MS = 1_000;
 
 /** More than another replica can have ordered in the seconds since it was last heard. */
 export const UNSEEN_ZXIDS = 1_000_000;

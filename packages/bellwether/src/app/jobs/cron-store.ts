@@ -1,7 +1,7 @@
 import { isClientError, parentOf, type Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
-import { decodeRecord } from '../../common/app-znodes.ts';
+import { decodeKnown } from '../../common/app-format.ts';
 import type { CronState } from './cron-state.ts';
 import { readRollback, type Rollback } from './rollback-mark.ts';
 import { withUnrecorded } from './spent-ticks.ts';
@@ -21,16 +21,14 @@ function encodeCronState(state: CronState): Buffer {
   return Buffer.from(JSON.stringify(stored));
 }
 
-/** Returns undefined for a job that has never been scheduled, or whose data is not a state. */
-export function decodeCronState(data: Buffer | undefined): CronState | undefined {
-  const state = decodeRecord<CronState>(data);
-  const isState =
-    Number.isFinite(state?.cursorMs) &&
-    Number.isFinite(state?.nextMs) &&
-    Array.isArray(state?.owed) &&
-    Array.isArray(state.running);
-  if (!isState) return undefined;
-  const { rewoundMs, ...stored } = state as StoredState;
+const isState = ({ cursorMs, nextMs, owed, running }: Partial<CronState>): boolean =>
+  [cursorMs, nextMs].every(Number.isFinite) && [owed, running].every(Array.isArray);
+
+/** Returns undefined for a job that has never been scheduled. @throws ClusterError newerFormat */
+export function decodeCronState(path: string, data: Buffer): CronState | undefined {
+  const state = decodeKnown<StoredState>(path, data, isState);
+  if (state === undefined) return undefined;
+  const { rewoundMs, ...stored } = state;
   const isRewound = rewoundMs !== undefined && stored.nextMs <= stored.cursorMs;
   const cursorMs = isRewound ? rewoundMs : stored.cursorMs;
   return { ...stored, cursorMs, spent: Array.isArray(stored.spent) ? stored.spent : [] };
@@ -56,7 +54,7 @@ export class CronStore {
   async read(): Promise<CronState | undefined> {
     const { data, stat } = await this.#retry(() => this.#client.getData(this.#path));
     this.#version = stat.version;
-    const state = decodeCronState(data);
+    const state = decodeCronState(this.#path, data);
     if (state === undefined) return undefined;
     this.#readZxid = stat.mzxid;
     return { ...state, spent: withUnrecorded(state.spent, state.lastRun?.scheduledMs, stat) };

@@ -171,7 +171,7 @@ export class CronJob {
     const { path } = this.#role;
     try {
       const [, { data }] = await Promise.all([client.sync(path), client.getData(path)]);
-      return decodeCronState(data);
+      return decodeCronState(path, data);
     } catch (error) {
       if (isClientError(error, 'noNode')) return undefined;
       throw error;

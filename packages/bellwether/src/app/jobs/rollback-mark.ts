@@ -6,7 +6,8 @@
  */
 import { type Client, isClientError } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
-import { APPS_PATH, decodeRecord } from '../../common/app-znodes.ts';
+import { checkAppFormat, decodeKnown } from '../../common/app-format.ts';
+import { APPS_PATH } from '../../common/app-znodes.ts';
 import { BACKUP_LIMITS } from '../../zookeeper/backup-format/limits.ts';
 
 interface Mark {
@@ -45,7 +46,10 @@ export async function markerForRestore(
     // The restore itself reports a cluster that cannot be reached.
     () => false,
   );
-  return (znode) => markRollback(znode, { ...MARK, isImport });
+  return (znode) => {
+    checkAppFormat(znode);
+    return markRollback(znode, { ...MARK, isImport });
+  };
 }
 
 /**
@@ -64,7 +68,8 @@ export async function readRollback(
   for (;;) {
     try {
       const { data, stat } = await client.getData(path);
-      const { isRolledBack, isImport = false, untilMs } = decodeRecord<Mark>(data) ?? {};
+      const stored = decodeKnown<Mark>(path, data, (it) => it.isRolledBack === true);
+      const { isRolledBack, isImport = false, untilMs } = stored ?? {};
       const isFresh = isRolledBack === true && untilMs === undefined;
       const leap = zxids.locked - Math.max(zxids.written, stat.mzxid);
       if (!isFresh && leap < RESTORE_LEAP_MIN) {
