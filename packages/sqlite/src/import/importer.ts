@@ -1,6 +1,6 @@
 /* One replica sends the file through the log. The others wait, and take over if it goes silent. */
 import { existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve, sep } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { removeDatabase } from '../files/journals.ts';
@@ -12,6 +12,7 @@ import { awaitControl, ignore, pause, readCurrent, untimed, valueOf } from '../r
 import { warn, type Replica } from '../replica.ts';
 import { chunksOf, copySource, importError } from './source.ts';
 import type { ImportState } from './staging.ts';
+import { standaloneReplicasIn } from './standalone-directory.ts';
 
 export interface ImportOptions {
   readonly importFrom: string | undefined;
@@ -47,16 +48,23 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
     const isOwn = running?.origin === replica.cluster.id;
     const isSilent = silentMs >= NODE_LIMITS.importSilenceMsMax;
     const isVacant = running === undefined || isOwn || isSilent;
-    if (isVacant && file !== undefined && existsSync(file)) {
+    if (isVacant && file !== undefined && hasSource(replica, file)) {
       await new Attempt(replica, file, options).run(running?.index ?? 0);
       continue;
     }
     if (running === undefined && (replica.isAlone || silentMs >= NODE_LIMITS.importBeginMsMax)) {
-      throw importError(file!, `does not exist${replica.isAlone ? '' : ' on any running replica'}`);
+      const fault = existsSync(file!) ? 'holds no standalone database' : 'does not exist';
+      throw importError(file!, `${fault}${replica.isAlone ? '' : ' on any running replica'}`);
     }
     if (isSilent) silence.warnOnce(options.onEvent);
     await awaitControl(replica, seen.control, NODE_LIMITS.importHeartbeatMs, signal);
   }
+}
+
+/** Every replica of an application has its `dataDir`, but only some have the database in it. */
+function hasSource({ isAlone, machine }: Replica, path: string): boolean {
+  const isOwn = !isAlone && resolve(machine.directory).startsWith(resolve(path) + sep);
+  return isOwn ? standaloneReplicasIn(path).length > 0 : existsSync(path);
 }
 
 /** Measures how long an import has made no progress, or none has begun. */
@@ -101,7 +109,7 @@ class Attempt {
     void this.#sendHeartbeats(attempt, ended.signal);
     try {
       this.#options.onEvent?.(`importing ${this.#file}: verifying it`);
-      await copySource(this.#file, copy, this.#options.signal);
+      await copySource(this.#file, copy, this.#replica.machine.transactions, this.#options.signal);
       await this.#send(attempt, copy);
     } catch (error) {
       // Lets another replica try at once.

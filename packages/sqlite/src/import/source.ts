@@ -6,24 +6,27 @@ import { MAGIC } from '../files/file-set.ts';
 import { makeStandalone } from '../files/standalone.ts';
 import { JOURNAL_SUFFIXES } from '../files/journals.ts';
 import { FILE_LIMITS } from '../limits.ts';
-import { openConnection } from '../sql/connection.ts';
+import { readDatabase } from '../sql/connection.ts';
 import { checkImportable } from '../sql/guards.ts';
+import type { Transactions } from '../types.ts';
+import { copyStopped, standaloneReplicasIn } from './standalone-directory.ts';
 
 export function importError(file: string, fault: string, cause?: unknown): ClusterError {
   return new ClusterError('BAD_OPTIONS', `importFrom: ${file} ${fault}`, { cause });
 }
 
 /** @throws ClusterError BAD_OPTIONS; DATA_DIR_FAILED if the disk is full */
-export async function copySource(file: string, copy: string, signal?: AbortSignal): Promise<void> {
+export async function copySource(
+  file: string,
+  copy: string,
+  transactions: Transactions,
+  signal?: AbortSignal,
+): Promise<void> {
   try {
-    await copyWithJournals(realpathSync(file), copy, signal);
+    if (standaloneReplicasIn(file).length > 0) await copyStopped(file, copy, transactions);
+    else await copyWithJournals(realpathSync(file), copy, signal);
     await makeStandalone(copy);
-    const connection = openConnection(copy, { readOnly: true });
-    try {
-      checkImportable(connection);
-    } finally {
-      connection.close();
-    }
+    readDatabase(copy, checkImportable);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code === 'ABORT_ERR') throw new ClusterError('ABORTED', 'the import: aborted', { cause });
@@ -40,8 +43,13 @@ export function chunksOf(file: string, signal?: AbortSignal): AsyncIterable<Buff
   return createReadStream(file, { highWaterMark: FILE_LIMITS.chunkBytesMax, signal });
 }
 
-async function copyWithJournals(file: string, copy: string, signal?: AbortSignal): Promise<void> {
-  if (!statSync(file).isFile()) throw new Error('it is not a regular file');
+export async function copyWithJournals(
+  file: string,
+  copy: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (!statSync(file).isFile())
+    throw new Error('it is not a regular file, or the data directory of a standalone database');
   if (!(await startsWithMagic(file))) {
     throw new Error('it is not an SQLite database, or it is compressed or encrypted');
   }

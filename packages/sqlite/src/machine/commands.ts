@@ -1,5 +1,6 @@
 import type { Codec } from '@bellwether/cluster';
 import { commandCodec, type Command } from '../sql/commands.ts';
+import { unknownFormat } from '../sql/format.ts';
 
 /** The transaction functions of the proposing replica. */
 export interface Announce {
@@ -22,6 +23,7 @@ export type DatabaseCommand = Command | Announce | ImportStep;
 /** The first byte of an SQL command is lower. */
 const CONTROL_TAG = 128;
 const HEAD_BYTES = 5;
+const STEPS = new Set(['begin', 'heartbeat', 'cancel', 'chunk', 'finish']);
 
 /** Other commands than SQL are the tag, a 32-bit length, that much JSON, and a chunk's bytes. */
 export const databaseCodec: Codec<DatabaseCommand> = {
@@ -39,6 +41,9 @@ export const databaseCodec: Codec<DatabaseCommand> = {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const end = HEAD_BYTES + buffer.readUInt32BE(1);
     const command = JSON.parse(buffer.toString('utf8', HEAD_BYTES, end)) as DatabaseCommand;
+    const isKnown =
+      command.kind === 'import' ? STEPS.has(command.step) : command.kind === 'announce';
+    if (!isKnown) throw unknownFormat('a command of an unknown kind in its log');
     const isChunk = command.kind === 'import' && command.step === 'chunk';
     return isChunk ? { ...command, bytes: bytes.subarray(end) } : command;
   },

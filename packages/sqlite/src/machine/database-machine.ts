@@ -4,6 +4,7 @@ import { realTime } from '@bellwether/basics';
 import { CommandRejected, isClusterError } from '@bellwether/cluster';
 import type { CommandContext, DurableStateMachine } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
+import { databaseFacts } from '../database-facts.ts';
 import { removeDatabase } from '../files/journals.ts';
 import { provideTemporaryFiles } from '../files/temporary-files.ts';
 import { extractImport, installImport } from '../import/install.ts';
@@ -45,7 +46,11 @@ export class DatabaseMachine
   readonly durable = true;
   readonly codec = databaseCodec;
   readonly checks: CheckProgress = { cursor: '', needsPass: false, tookMs: 0 };
-  readonly #transactions: Transactions;
+  readonly databaseFacts = databaseFacts(
+    () => join(this.#directory, DATABASE_FILE),
+    () => this.#state,
+  );
+  readonly transactions: Transactions;
   #directory = '';
   #state: OpenState | undefined;
   #endTemporaryFiles: (() => void) | undefined;
@@ -57,7 +62,7 @@ export class DatabaseMachine
   constructor(transactions: Transactions) {
     super();
     this.setMaxListeners(0);
-    this.#transactions = transactions;
+    this.transactions = transactions;
   }
 
   /** The directory of the last `open`. */
@@ -181,7 +186,7 @@ export class DatabaseMachine
     const path = join(this.#directory, DATABASE_FILE);
     await installImport(path);
     this.#endTemporaryFiles ??= provideTemporaryFiles(this.#directory);
-    this.#state = await OpenState.open(path, this.#transactions);
+    this.#state = await OpenState.open(path, this.transactions);
   }
 
   async #install(): Promise<void> {

@@ -35,6 +35,16 @@ export function openConnection(file: string, options: { readOnly?: boolean } = {
   }
 }
 
+/** Calls `read` with a read-only connection. */
+export function readDatabase<T>(file: string, read: (connection: Connection) => T): T {
+  const connection = openConnection(file, { readOnly: true });
+  try {
+    return read(connection);
+  } finally {
+    connection.close();
+  }
+}
+
 /** A connection for trusted SQL: it refuses nothing. Errors are those of `translate`. */
 export class Connection {
   readonly #database: NativeDatabase;

@@ -1,6 +1,7 @@
 /** The writer's SQLite transactions, and the state that it stores with each of them. */
 import type { ResultSet, SqlValue } from '../types.ts';
 import type { Connection } from './connection.ts';
+import { checkFormat, TABLES_FORMAT } from './format.ts';
 
 /** WITHOUT ROWID, so that writing it leaves `last_insert_rowid()` as it is. */
 const CREATE = `
@@ -27,10 +28,13 @@ export class Meta {
   readonly #restoreRowid: () => void;
   readonly #resetChanges: () => void;
   #isOpen = false;
+  /** The row is added with the next commit, so that opening a database needs no free space. */
+  #hasFormat: boolean;
   /** After a restart or a rollback, `last_insert_rowid()` is not that of the last commit. */
   #isRowidStale = true;
 
   constructor(connection: Connection) {
+    checkFormat(connection);
     connection.exec(CREATE);
     this.#connection = connection;
     this.#begin = connection.compile('BEGIN');
@@ -38,6 +42,7 @@ export class Meta {
     this.#store = connection.compile(STORE);
     this.#restoreRowid = connection.compile(RESTORE_ROWID);
     this.#resetChanges = connection.compile('DELETE FROM _bellwether_rowid WHERE 0');
+    this.#hasFormat = this.get('format') !== undefined;
     this.appliedIndex = Number(this.get('applied_index') ?? 0);
     this.outcomeHash = Number(this.get('outcome_hash') ?? 0);
   }
@@ -55,6 +60,7 @@ export class Meta {
     if (this.#isOpen) return;
     this.#begin();
     this.#isOpen = true;
+    if (!this.#hasFormat) this.set('format', TABLES_FORMAT);
     if (this.#isRowidStale) this.#restoreRowid();
     this.#isRowidStale = false;
   }
@@ -71,6 +77,7 @@ export class Meta {
     this.#store(index, this.outcomeHash);
     this.#commit();
     this.#isOpen = false;
+    this.#hasFormat = true;
     this.appliedIndex = index;
   }
 

@@ -24,6 +24,12 @@ export interface DurableRemains {
   readonly states: readonly StateDirectory[];
 }
 
+export interface ReplayOptions {
+  readonly skipEntries?: readonly string[] | undefined;
+  /** Starts from a node's state even if the log could rebuild it, to apply few entries. */
+  readonly prefersState?: boolean;
+}
+
 /**
  * Rebuilds a durable state in a temporary directory, because the stopped nodes' files are only read:
  * from a snapshot or a copy of a node's state, and then the rest of the log.
@@ -32,6 +38,7 @@ export class DurableReplayer {
   readonly #group: string | null;
   readonly #stateMachine: DurableStateMachine<unknown, unknown, unknown>;
   readonly #temporaryDirectory: string;
+  readonly #prefersState: boolean;
   readonly #machine: Machine<unknown, unknown, unknown, unknown>;
   readonly #replica: Replica<unknown, unknown, unknown, unknown>;
 
@@ -39,8 +46,9 @@ export class DurableReplayer {
     group: string | null,
     stateMachine: DurableStateMachine<unknown, unknown, unknown>,
     temporaryDirectory: string,
-    skipEntries?: readonly string[],
+    { skipEntries, prefersState = false }: ReplayOptions,
   ) {
+    this.#prefersState = prefersState;
     this.#group = group;
     this.#stateMachine = stateMachine;
     this.#temporaryDirectory = temporaryDirectory;
@@ -69,6 +77,7 @@ export class DurableReplayer {
   }
 
   async #openBase(state: DurableState, { chain, states }: DurableRemains): Promise<void> {
+    if (this.#prefersState && chain && (await this.#tryCopy(state, states, chain))) return;
     if (chain?.snapshot === undefined) return state.open();
     const { index } = chain.snapshot;
     const chunks = chain.snapshot.chunks();
@@ -80,6 +89,21 @@ export class DurableReplayer {
     await state.beginRestore();
     for (const chunk of chunks) await state.restorePiece(chunk);
     await state.endRestore(index);
+  }
+
+  /** Leaves no files if it returns false. */
+  async #tryCopy(state: DurableState, sources: readonly StateDirectory[], chain: Chain) {
+    try {
+      const [, header] = chain.snapshot?.chunks() ?? [];
+      if (header !== undefined) this.#machine.require(versionOfSnapshot(header));
+      await this.#openCopy(state, sources, chain.snapshot?.index ?? 0);
+      if (state.index <= chain.end.index) return true;
+    } catch (error) {
+      if (!isClusterError(error, 'RECOVERY_REFUSED')) throw error;
+    }
+    await state.close();
+    await rm(state.directory.path, { recursive: true, force: true });
+    return false;
   }
 
   async #openCopy(state: DurableState, sources: readonly StateDirectory[], indexMin: LogIndex) {

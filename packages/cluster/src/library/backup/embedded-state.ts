@@ -4,7 +4,7 @@ import { COMMAND_HEADER_BYTES, commandOrigin, commandTimeMs } from '../../shared
 import { readFramedCommand } from '../embedding/command-frame.ts';
 import { Machine } from '../embedding/machine.ts';
 import { Replica } from '../embedding/replica.ts';
-import { frameSnapshot } from '../embedding/snapshot-frames.ts';
+import { frameSnapshot, SnapshotPieces } from '../embedding/snapshot-frames.ts';
 import { ClusterError } from '../../shared/errors.ts';
 import { Catalogue } from '../../service/groups/catalogue.ts';
 import type { CommittedEntry } from '../../shared/service.ts';
@@ -108,3 +108,14 @@ export function isEmbeddedCommand(payload: Uint8Array, term: number): boolean {
 /** The same for the first chunk of a snapshot after its preamble. */
 export const isEmbeddedSnapshot = (chunk: Uint8Array): boolean =>
   Buffer.from(chunk.subarray(0, 4)).toString('latin1') === 'BWSM';
+
+/** The bytes that a state machine's `snapshot` yielded, from the chunks of its part. */
+export async function* stateBytesOf({ chunks }: Part): AsyncGenerator<Uint8Array> {
+  const whole: Uint8Array[] = [];
+  const pieces = new SnapshotPieces({ write: (chunk) => void whole.push(chunk), end: () => {} });
+  for await (const piece of chunks) {
+    pieces.write(piece);
+    yield* whole.splice(0);
+  }
+  pieces.end();
+}

@@ -17,7 +17,12 @@ export {
   unpackedFile,
 } from '../../service/backup/archive-file.ts';
 export type * from './backup-options.ts';
-export { isEmbeddedCommand, isEmbeddedSnapshot } from './embedded-state.ts';
+export {
+  embeddedInitialState,
+  isEmbeddedCommand,
+  isEmbeddedSnapshot,
+  stateBytesOf,
+} from './embedded-state.ts';
 export * from '../../service/backup/image.ts';
 export * from '../../service/backup/initial-directory.ts';
 export { ARCHIVE_LIMITS } from '../../service/backup/limits.ts';
@@ -38,3 +43,7 @@ export { Survivors } from './survivors.ts';
 export { areOfOneHistory } from '../../service/backup/one-history.ts';
 export { hasRoomLike, isWritable } from '../../service/backup/temporary-directory.ts';
 export { outdatedDirectories } from '../../service/backup/outdated-directories.ts';
+export { machineReplayer } from './offline.ts';
+export { STATE_FOLDER, StateDirectory } from '../../service/state-directory.ts';
+export { findStoredReplicas, ifReadable } from '../../service/formation/stored-replicas.ts';
+export { lockHolder } from '@bellwether/storage';

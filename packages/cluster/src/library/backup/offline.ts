@@ -1,12 +1,14 @@
 /* The library's functions for backups, restores and recovery without a running node. */
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { KnownOptions } from '@bellwether/basics';
 import { StorageError } from '@bellwether/storage';
 import { checkCall } from '../../service/call-timeout.ts';
 import { ClusterError, type ClusterErrorCode } from '../../shared/errors.ts';
+import { APPLICATION_FILE } from '../../service/formation/stored-replicas.ts';
 import { Catalogue } from '../../service/groups/catalogue.ts';
 import { termOfToken } from '../../shared/leader-hold.ts';
-import { isDurable } from '../../shared/state-machine.ts';
+import { type AnyStateMachine, isDurable } from '../../shared/state-machine.ts';
 import {
   openArchive,
   saveArchive,
@@ -20,9 +22,13 @@ import type {
   RecoveryResult,
   StoppedNodesOptions,
 } from './backup-options.ts';
-import { DurableReplayer } from './durable-replayer.ts';
+import { DurableReplayer, type ReplayOptions } from './durable-replayer.ts';
 import { embeddedInitialState, EmbeddedReplayer } from './embedded-state.ts';
-import { checkIsEmpty, writeInitialDirectories } from '../../service/backup/initial-directory.ts';
+import {
+  checkIsEmpty,
+  GROUPS_FOLDER,
+  writeInitialDirectories,
+} from '../../service/backup/initial-directory.ts';
 import { checkKind, newClusterFrom } from '../../service/backup/new-cluster.ts';
 import { unfinishedPath, type Written } from '../../service/backup/output.ts';
 import { writeRecovered } from './recovery.ts';
@@ -160,6 +166,7 @@ export function checkPath(what: string, path: unknown): void {
 function survivorsOf(options: StoppedNodesOptions, target: string | undefined): Survivors {
   const { stateMachine, stateMachineFor, skipEntries } = options;
   const from = pathsIn('from', options.from);
+  from.forEach(checkIsNotApplication);
   const isHost = typeof stateMachineFor === 'function';
   if (isHost ? stateMachine !== undefined : typeof stateMachine?.apply !== 'function') {
     throw badOptions('pass stateMachine for a Cluster, or stateMachineFor for a ClusterHost');
@@ -167,9 +174,27 @@ function survivorsOf(options: StoppedNodesOptions, target: string | undefined): 
   return new Survivors(from, isHost ? 'host' : 'cluster', (group) => {
     if (isHost && group === null) return new EmbeddedReplayer(group, new Catalogue(), skipEntries);
     const machine = stateMachine ?? stateMachineFor!(group!);
-    if (!isDurable(machine)) return new EmbeddedReplayer(group, machine, skipEntries);
-    return new DurableReplayer(group, machine, temporaryDirectoryOr(target), skipEntries);
+    return machineReplayer(group, machine, { target, skipEntries });
   });
+}
+
+/** `target` is a directory to which the caller is going to write. It may get temporary files. */
+export function machineReplayer(
+  group: string | null,
+  machine: AnyStateMachine<unknown, unknown, unknown>,
+  options: ReplayOptions & { readonly target: string | undefined },
+): EmbeddedReplayer | DurableReplayer {
+  if (!isDurable(machine)) return new EmbeddedReplayer(group, machine, options.skipEntries);
+  return new DurableReplayer(group, machine, temporaryDirectoryOr(options.target), options);
+}
+
+function checkIsNotApplication(directory: string): void {
+  if (![APPLICATION_FILE, GROUPS_FOLDER].every((it) => existsSync(join(directory, it)))) return;
+  throw new ClusterError(
+    'RECOVERY_REFUSED',
+    `${directory} holds an application with its databases and groups: use "bellwether recover ` +
+      'DIR --to NEW" or "bellwether backup FILE --all --from DIR"',
+  );
 }
 
 function settingsOf(

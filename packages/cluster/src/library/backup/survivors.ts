@@ -69,6 +69,7 @@ export interface SurvivorReport {
 }
 
 type AnyReplayer = Replayer | DurableReplayer;
+type ReplayerOf = (group: string | null) => AnyReplayer;
 
 interface Found {
   readonly chain: Chain;
@@ -80,26 +81,23 @@ interface Found {
 /** The most complete state of each group in the directories of stopped nodes. */
 export class Survivors {
   readonly report: SurvivorReport;
-  readonly #kind: BackupKind;
-  readonly #replayerOf: (group: string | null) => AnyReplayer;
+  /** A server's data turns out to be 'app' if its groups are those of an application. */
+  readonly kind: BackupKind;
+  /** The named groups, including those without a copy. */
+  readonly groups: readonly SavedGroup[];
+  readonly #replayerOf: ReplayerOf;
   readonly #nodes: readonly NodeData[];
   /** The directories of the chosen history. */
   readonly #history: readonly NodeData[];
   readonly #outdated: readonly string[];
   readonly #fingerprints: readonly string[];
   readonly #found = new Map<string | null, Found>();
-  readonly #groups: readonly SavedGroup[];
   readonly #newestGroup: number;
   /** The default group is replayed at once, since its catalogue names the others. */
   readonly #defaultGroup: AnyReplayer;
 
   /** Blocks. @throws ClusterError; StorageError; system errors; errors of a replayer */
-  constructor(
-    directories: readonly string[],
-    kind: BackupKind,
-    replayerOf: (group: string | null) => AnyReplayer,
-  ) {
-    this.#kind = kind;
+  constructor(directories: readonly string[], kind: BackupKind, replayerOf: ReplayerOf) {
     this.#replayerOf = replayerOf;
     const unique = new Map(directories.map((path) => [followLinks(path), path]));
     const read = [...unique.values()].flatMap(readStoppedNode);
@@ -130,16 +128,17 @@ export class Survivors {
     this.#defaultGroup = this.#replay(null, defaultGroup.chain);
     const { groups = new Map<string, SavedGroup>(), newest = 0 } =
       ('catalogue' in this.#defaultGroup ? this.#defaultGroup.catalogue : undefined) ?? {};
-    this.#groups = [...groups.values()].map(savedGroupOf);
+    this.groups = [...groups.values()].map(savedGroupOf);
+    this.kind = this.groups.some((it) => it.kind) ? 'app' : kind;
     this.#newestGroup = Math.max(newest, ...ids);
-    for (const { id, name } of this.#groups) this.#find(name, nodes, (it) => it.groups.get(id));
+    for (const { id, name } of this.groups) this.#find(name, nodes, (it) => it.groups.get(id));
     for (const id of ids) {
       if (id > newest) skipped.push(`group number ${id}: the entry that created it is lost`);
     }
     this.report = {
       clusterId: nodes.find(({ clusterId }) => clusterId !== undefined)?.clusterId ?? 'bellwether',
       groups: [...this.#found.values()].map(({ report }) => report),
-      lostGroups: this.#groups.map(({ name }) => name).filter((name) => !this.#found.has(name)),
+      lostGroups: this.groups.map(({ name }) => name).filter((name) => !this.#found.has(name)),
       skipped,
     };
   }
@@ -150,13 +149,13 @@ export class Survivors {
    * @param lostGroups with 'empty', each starts without state, above all other groups' numbers
    */
   image(lostGroups: 'empty' | 'omitted'): Image {
-    const found = this.#groups.filter(({ name }) => this.#found.has(name));
-    const lost = this.#groups.filter(({ name }) => !this.#found.has(name));
+    const found = this.groups.filter(({ name }) => this.#found.has(name));
+    const lost = this.groups.filter(({ name }) => !this.#found.has(name));
     const groups = lostGroups === 'empty' ? [...found, ...lost] : found;
     const id = this.#history.find(({ identity }) => identity?.id)?.identity?.id;
     const missing = lost.map(({ name }) => ({ name, reason: 'no directory has a usable copy' }));
     const manifest = {
-      kind: this.#kind,
+      kind: this.kind,
       clusterId: this.report.clusterId,
       createdMs: realTime.wallMs(),
       members: this.#found.get(null)?.members ?? [],
@@ -202,7 +201,7 @@ export class Survivors {
 
   /** A state stays in the data directory when a damaged log is set aside. */
   #statesOf(group: string | null): readonly StateDirectory[] {
-    const { id } = this.#groups.find(({ name }) => name === group) ?? {};
+    const { id } = this.groups.find(({ name }) => name === group) ?? {};
     const others = this.#history.map(({ directory, parent }) => parent ?? directory);
     const directories = new Set([...(this.#found.get(group)?.chain.from ?? []), ...others]);
     return [...directories].map((directory) => new StateDirectory(directory, id));

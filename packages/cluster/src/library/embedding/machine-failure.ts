@@ -42,7 +42,7 @@ export const SNAPSHOT_CHECK: FailureSite = {
 };
 
 export function machineFailure(nodeId: NodeId, site: FailureSite, cause: unknown): ClusterError {
-  // Only the catalogue of a host throws this, which is no fault of the user's state machine.
+  // The catalogue and a database throw this, which is no fault of the user's state machine.
   if (isClusterError(cause, 'newerFormat')) return cause;
   const { where, remedy = 'Fix the state machine and start the node again', entry } = site;
   const stopped = 'The node has stopped, and its data directory is intact';

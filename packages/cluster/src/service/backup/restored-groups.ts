@@ -1,6 +1,7 @@
 /*
  * A restored or recovered catalogue has no initial members, since the new cluster's may differ.
- * Each node proposes the current members, and the first proposal for a group wins.
+ * Each node proposes the current members, and the first proposal for a group wins. A group of an
+ * application instead starts alone, on the first replica that opens it and has its snapshot.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,0 +1,8 @@
+/** @internal For the command line. */
+export { isSqlError } from './errors.ts';
+export { type DatabaseSummary, saveDatabase, summarizeDatabase } from './files/offline.ts';
+export { copyWithJournals } from './import/source.ts';
+export { databaseStateMachine } from './recovery.ts';
+export { loadDriver } from './sql/driver.ts';
+export { classify } from './sql/classify.ts';
+export { sourceOf, statementsOf } from './sql/tokens.ts';
