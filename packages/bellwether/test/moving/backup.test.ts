@@ -60,7 +60,7 @@ describe('bellwether backup', () => {
   test('leaves the last backup unchanged when the next one is incomplete', async () => {
     const root = scratchDirectory({ file: 'last' });
     const chunks = Readable.from([sampleBackup(10).subarray(0, 500)]);
-    const saving = saveBackup({ zxid: 1, bytes: 500, chunks }, join(root, 'file'));
+    const saving = saveBackup({ bytes: 500, chunks }, join(root, 'file'));
     await expect(saving).rejects.toThrow(/ends within/);
     expect(readdirSync(root)).toEqual(['file']);
     expect(readFileSync(join(root, 'file'), 'utf8')).toBe('last');

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import {
   type Image,
   missingText,
@@ -7,7 +8,7 @@ import {
 } from '@bellwether/cluster/internal';
 import { STANDARD_STREAM } from '@bellwether/storage';
 import type { Progress } from '../../common/progress.ts';
-import { survivingServers } from '../../tools/backup/tree-replayer.ts';
+import { withSurvivors } from '../../tools/backup/surviving-nodes.ts';
 import {
   clusterBackupPath,
   saveClusterBackup,
@@ -38,7 +39,7 @@ export const keptNotes = ({ kept }: Written): readonly string[] =>
 /** Runs `backup --all`. On failure, an existing file is left unchanged. */
 export async function backUpAll(
   wanted: string,
-  options: ClusterOptions & { readonly from?: readonly string[] },
+  options: ClusterOptions & { readonly from?: readonly string[]; readonly stateMachines?: string },
   progress: Progress,
 ): Promise<Report> {
   const file = clusterBackupPath(wanted);
@@ -46,10 +47,16 @@ export async function backUpAll(
     const link = new AdminLink(await findAdmin(options), options).ofGroup(null);
     return await link.cluster(undefined, (image) => saveOnline(image, file, link.name, progress));
   }
-  const survivors = survivingServers(options.from);
-  const saved = await saveAll(survivors.image('omitted'), file, progress);
-  const from = new Set(survivors.report.groups.flatMap((group) => group.from));
-  return reportOf(saved, [...from].join(', '), survivorNotes(survivors.report));
+  const unfinished = unfinishedPath(file);
+  const reading = {
+    stateMachines: options.stateMachines,
+    target: unfinished && dirname(unfinished),
+  };
+  return await withSurvivors(options.from, reading, async (survivors) => {
+    const saved = await saveAll(survivors.image('omitted'), file, progress);
+    const from = new Set(survivors.report.groups.flatMap((group) => group.from));
+    return reportOf(saved, [...from].join(', '), survivorNotes(survivors.report));
+  });
 }
 
 /** Saves the image of a running cluster, under another name if it lacks groups. */

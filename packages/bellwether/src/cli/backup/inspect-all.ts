@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { summaryOf } from '@bellwether/cluster/internal';
+import { type Image, stateBytesOf, summaryOf } from '@bellwether/cluster/internal';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { Progress } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
@@ -18,6 +18,15 @@ import {
 } from '../../zookeeper/backup-format/cluster-file.ts';
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { clusterFields, clusterText, missingRows, nameOfGroup } from './cluster-text.ts';
+import { statesLines } from './states-text.ts';
+import { contentsOfBytes, type StoredState } from './stored-states.ts';
+
+const OWNERS = {
+  server: 'a server',
+  cluster: 'a program',
+  host: 'a program',
+  app: 'an application',
+};
 
 /** The whole-cluster backup, if that is the only input. @throws UserError for --path */
 export async function clusterBackupAmong(
@@ -53,18 +62,26 @@ export async function inspectGroupOfBackup(
   return { ...(await inspect(source!, options)), system: 'Bellwether', group, groups: names };
 }
 
-/** Verifies a whole-cluster backup, and returns what to print. */
+/** Verifies a whole-cluster backup, and returns what to print; undefined for `--group` of trees. */
 export async function describeClusterBackup(
   file: InputFile,
-  { json }: { readonly json: boolean },
+  { json, group }: { readonly json: boolean; readonly group?: string },
   progress: Progress,
-): Promise<string> {
+): Promise<string | undefined> {
   const image = await openAnyBackup(file, progress);
   const { kind, clusterId, createdMs, missing } = image.manifest;
+  if (group !== undefined && kind !== 'app') return undefined;
   const fields = { system: 'Bellwether', source: file.path, kind, verified: true };
-  const head = [
-    ['backup', `${file.path}, of a ${kind === 'server' ? kind : 'program'}: checksums match`],
-  ];
+  const head = [['backup', `${file.path}, of ${OWNERS[kind]}: checksums match`]];
+  if (kind === 'app') {
+    const { states: all = [], ...summary } = await verifyClusterBackup(image);
+    const states = await withContents(
+      selected(file.path, all, group),
+      await openAnyBackup(file, progress),
+    );
+    if (json) return jsonOf({ ...fields, ...clusterFields(summary), states });
+    return [clusterText({ ...summary, states: [] }, head), ...statesLines(states)].join('\n');
+  }
   if (kind === 'server') {
     const summary = await verifyClusterBackup(image);
     return json ? jsonOf({ ...fields, ...clusterFields(summary) }) : clusterText(summary, head);
@@ -80,9 +97,36 @@ export async function describeClusterBackup(
   ].join('\n');
 }
 
+/** The group that `--group` names, or all. @throws if there is no such group */
+export function selected<Group extends { readonly name: string }>(
+  source: string,
+  all: readonly Group[],
+  group: string | undefined,
+): readonly Group[] {
+  const names = all.map(({ name }) => name);
+  if (group !== undefined && !names.includes(group)) throw missingGroup(source, group, names);
+  return all.filter(({ name }) => name === (group ?? name));
+}
+
+async function withContents(
+  states: readonly StoredState[],
+  { parts }: Image,
+): Promise<readonly StoredState[]> {
+  const described: StoredState[] = [];
+  for await (const part of parts) {
+    const state = states.find(({ name }) => name === part.group);
+    if (state === undefined) continue;
+    const contents =
+      state.kind === 'sqlite' &&
+      (await contentsOfBytes(`database ${state.name}`, stateBytesOf(part)));
+    described.push({ ...state, ...contents });
+  }
+  return described;
+}
+
 const jsonOf = (fields: object): string => JSON.stringify(fields, undefined, 2);
 
-function fileOf(input: string | InputFile): InputFile | undefined {
+export function fileOf(input: string | InputFile): InputFile | undefined {
   if (typeof input !== 'string') return input;
   const stats = statSync(input, { throwIfNoEntry: false });
   return stats?.isFile() === true ? { path: input, bytes: stats.size } : undefined;

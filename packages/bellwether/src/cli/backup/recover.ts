@@ -1,13 +1,15 @@
-import { unfinishedDirectory, writeRecovered } from '@bellwether/cluster/internal';
+import { type Survivors, unfinishedDirectory, writeRecovered } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
-import { survivingServers, treeInitialState } from '../../tools/backup/tree-replayer.ts';
+import { withSurvivors } from '../../tools/backup/surviving-nodes.ts';
+import { initialStateOf } from '../../tools/backup/tree-replayer.ts';
 import { checkIsFree } from '../../tools/migrate/initial-directory.ts';
 import { ownTargetIn } from '../../tools/migrate/sources.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { survivorFields, survivorsText } from './cluster-text.ts';
+import { START_REPLICAS } from './restore-text.ts';
 
 export interface RecoverOptions {
   readonly to?: readonly string[];
@@ -16,6 +18,7 @@ export interface RecoverOptions {
   readonly yes: boolean;
   readonly above?: number;
   readonly clusterId?: string;
+  readonly stateMachines?: string;
   readonly json: boolean;
 }
 
@@ -29,20 +32,25 @@ export async function runRecover(
     throw new UserError(`missing destination for the new cluster's data: ${advice}`, EXIT_USAGE);
   }
   const say = (text: string): void => void (options.json || process.stdout.write(`${text}\n`));
-  const fields = await withFileErrors(() => recover(paths, options, say));
+  const fields = await withFileErrors(() => {
+    const to = (options.to ?? []).map(ownTargetIn);
+    to.forEach(checkIsFree);
+    const reading = { stateMachines: options.stateMachines, target: to[0] ?? paths[0] };
+    return withSurvivors(paths, reading, (survivors) =>
+      recover(survivors, { paths, to }, options, say),
+    );
+  });
   if (options.json) process.stdout.write(`${JSON.stringify(fields, undefined, 2)}\n`);
   return EXIT_DONE;
 }
 
 /** @returns the JSON report */
 async function recover(
-  paths: readonly string[],
+  survivors: Survivors,
+  { paths, to }: Readonly<Record<'paths' | 'to', readonly string[]>>,
   options: RecoverOptions,
   say: (text: string) => void,
 ): Promise<object> {
-  const to = (options.to ?? []).map(ownTargetIn);
-  to.forEach(checkIsFree);
-  const survivors = survivingServers(paths);
   const { report } = survivors;
   say(survivorsText(report));
   if (options.check) {
@@ -59,7 +67,7 @@ async function recover(
       { to, inPlace },
       {
         clusterId: options.clusterId ?? report.clusterId,
-        toInitialState: treeInitialState(options.above ?? 0, (name, zxid) => {
+        toInitialState: initialStateOf(survivors.kind, options.above ?? 0, (name, zxid) => {
           zxids.set(name, zxidText(zxid));
         }),
       },
@@ -68,7 +76,11 @@ async function recover(
   for (const name of report.lostGroups) say(`Group ${name} starts empty.`);
   for (const path of originals) say(`The original files are in ${path}.`);
   say(`Recovered into ${targets.join(', ')}; zxids continue from ${zxids.get(null)}.`);
-  say('Start each initial member of the new cluster on a copy. Do not run recover again for them.');
+  if (survivors.kind === 'app') say(START_REPLICAS);
+  else
+    say(
+      'Start each initial member of the new cluster on a copy. Do not run recover again for them.',
+    );
   const fields = survivorFields(report);
   const groups = fields.groups.map((group) => ({ ...group, zxid: zxids.get(group.name) }));
   return { recovered: true, ...fields, groups, to: targets, originals };

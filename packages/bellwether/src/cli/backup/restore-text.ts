@@ -54,3 +54,6 @@ export function affectedText({ count, paths }: Affected): string {
   const named = paths.join(', ').replaceAll(/\p{Cc}/gu, '?');
   return `${counted(count, 'znode')}: ${named}${count > paths.length ? ', ...' : ''}`;
 }
+
+export const START_REPLICAS =
+  'Stop all old replicas. Start one replica with this dataDir, and then the others with empty ones.';

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import {
+  checkKind,
   newClusterFrom,
   unfinishedDirectory,
   writeInitialDirectories,
@@ -11,33 +12,35 @@ import { ProgressLine } from '../../common/progress.ts';
 import { UserError } from '../../common/user-error.ts';
 import { CLUSTER_ID_DEFAULT } from '../../config/defaults.ts';
 import { coordinatorOf, loadBackup } from '../../tools/backup/loaded-backup.ts';
-import { treeInitialState } from '../../tools/backup/tree-replayer.ts';
+import { initialStateOf } from '../../tools/backup/tree-replayer.ts';
 import { checkIsFree, writeInitialDirectory } from '../../tools/migrate/initial-directory.ts';
 import { openInput } from '../../tools/migrate/input-file.ts';
 import { zxidAfterRestore } from '../../zookeeper/backup-format/backup-reader.ts';
 import {
   isClusterBackup,
-  openClusterBackup,
+  openAnyBackup,
   verifyClusterBackup,
 } from '../../zookeeper/backup-format/cluster-file.ts';
 import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
 import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-subtree.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { clusterFields, clusterText } from './cluster-text.ts';
+import { extractDatabase } from './extract-database.ts';
 import { restoreAll } from './restore-all.ts';
 import { restoreCluster, type Reporter } from './restore-cluster.ts';
-import { planFields, planText } from './restore-text.ts';
+import { planFields, planText, START_REPLICAS } from './restore-text.ts';
 
 export interface RestoreOptions extends SubtreeRestoreOptions {
   readonly subtree?: string;
   readonly to?: string;
+  readonly database?: string;
   readonly group?: string;
   readonly clusterId?: string;
 }
 
 /** @throws UserError, which says whether anything was changed */
 export async function runRestore(file: string, options: RestoreOptions): Promise<number> {
-  const { subtree, json, check } = options;
+  const { subtree, database, json, check } = options;
   const progress = new ProgressLine();
   const out = isStandardOutput(options.save ?? '') ? process.stderr : process.stdout;
   const say = (text: string): void => {
@@ -45,6 +48,7 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
     if (!json) out.write(`${text}\n`);
   };
   const fields = await withFileErrors(() => {
+    if (database !== undefined) return extractDatabase(file, database, options, { progress, say });
     if (subtree !== undefined) return restoreSubtree(file, subtree, options, { progress, say });
     return restoreFile(file, options, { progress, say });
   }).finally(() => progress.end());
@@ -80,21 +84,25 @@ async function restoreAllToDirectory(
   options: RestoreOptions,
   { progress, say }: Reporter,
 ): Promise<object> {
-  const summary = await verifyClusterBackup(await openClusterBackup(file, progress));
+  const image = await openAnyBackup(file, progress);
+  const { kind } = image.manifest;
+  checkKind(file.path, kind, 'server', 'app');
+  const summary = await verifyClusterBackup(image);
   say(`${clusterText(summary)}\n`);
   const backup = clusterFields(summary);
   if (options.check) return { backup };
   const groups: { name: string | null; zxid: string }[] = [];
-  const cluster = newClusterFrom(await openClusterBackup(file, progress), {
+  const cluster = newClusterFrom(await openAnyBackup(file, progress), {
     origin: 'restore',
     clusterId: options.clusterId ?? summary.clusterId,
-    toInitialState: treeInitialState(options.above ?? 0, (name, zxid) => {
+    toInitialState: initialStateOf(kind, options.above ?? 0, (name, zxid) => {
       groups.push({ name, zxid: zxidText(zxid) });
     }),
   });
   await removingOnSignal(unfinishedDirectory(to), () => writeInitialDirectories([to], cluster));
   say(`${to} is ready; zxids continue from ${groups[0]?.zxid} in the default group.`);
-  say('Give a copy to every initial member, or run the same command on each.');
+  if (kind === 'app') say(START_REPLICAS);
+  else say('Give a copy to every initial member, or run the same command on each.');
   return { backup, to, groups };
 }
 

@@ -80,6 +80,7 @@ PATH is a data directory, one snapshot or log file, or a zoo.cfg, from ZooKeeper
 Bellwether. The snapshot and log are replayed to the state with which a server would start. Give a
 separate log directory second: inspect /data/zookeeper /log/zookeeper.
 A whole-cluster backup is verified, and its groups are listed; --group shows one of its trees.
+A database is shown with its tables and migrations: in a data directory, a backup or an SQLite file.
 A snapshot, backup or log may also come from a pipe, or from standard input as "-".
 Nothing is written, and the server may be running.
 

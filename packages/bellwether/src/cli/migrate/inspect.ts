@@ -1,18 +1,31 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { StateDirectory } from '@bellwether/cluster/internal';
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
-import { ProgressLine } from '../../common/progress.ts';
+import { type Progress, ProgressLine } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
+import { ProgramData } from '../../tools/migrate/bellwether-state.ts';
 import { someNames } from '../../tools/migrate/group-names.ts';
 import { withStreamsRead } from '../../tools/migrate/input-file.ts';
 import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
 import type { PathEvent } from '../../tools/migrate/path-history.ts';
 import { findSources, ownIn, type Source } from '../../tools/migrate/sources.ts';
-import type { InputFile } from '../../zookeeper/backup-format/file-content.ts';
+import { type InputFile, kindOfInput } from '../../zookeeper/backup-format/file-content.ts';
 import {
   clusterBackupAmong,
   describeClusterBackup,
+  fileOf,
   inspectGroupOfBackup,
+  selected,
 } from '../backup/inspect-all.ts';
+import { shown, statesLines } from '../backup/states-text.ts';
+import {
+  contentsOfBytes,
+  contentsOfFile,
+  statesOfApp,
+  statesOfProgram,
+  type StoredState,
+} from '../backup/stored-states.ts';
 import { withFileErrors } from '../file-work.ts';
 
 export interface InspectOptions {
@@ -21,6 +34,8 @@ export interface InspectOptions {
   readonly subtrees: number;
   readonly json: boolean;
 }
+
+type Options = InspectOptions & { readonly progress: Progress };
 
 const SESSIONS_SHOWN = 10;
 const number = (value: number): string => value.toLocaleString('en-US');
@@ -32,21 +47,83 @@ export async function showInspection(
   options: InspectOptions,
 ): Promise<number> {
   const progress = new ProgressLine();
-  const text = await withFileErrors(async () => {
-    const inputs = await withStreamsRead(paths);
-    const { group } = options;
-    const backup = await clusterBackupAmong(inputs, options);
-    if (backup !== undefined && group === undefined) {
-      return await describeClusterBackup(backup, options, progress);
-    }
-    const report =
-      backup === undefined || group === undefined
-        ? await inspect(onlySource(inputs, group), { ...options, progress })
-        : await inspectGroupOfBackup(backup, group, { ...options, progress });
-    return options.json ? jsonOf(report) : textOf(report, options);
-  }).finally(() => progress.end());
+  const text = await withFileErrors(async () =>
+    describe(await withStreamsRead(paths), { ...options, progress }),
+  ).finally(() => progress.end());
   process.stdout.write(`${text}\n`);
   return EXIT_DONE;
+}
+
+async function describe(
+  inputs: readonly (string | InputFile)[],
+  options: Options,
+): Promise<string> {
+  const { group, progress } = options;
+  const backup = await clusterBackupAmong(inputs, options);
+  if (backup !== undefined) {
+    const whole = await describeClusterBackup(backup, options, progress);
+    return whole ?? printed(await inspectGroupOfBackup(backup, group!, options), [], options);
+  }
+  const file = inputs.length === 1 ? fileOf(inputs[0]!) : undefined;
+  if (file === undefined || kindOfInput(file) !== 'sqlite')
+    return describeSource(onlySource(inputs, group), options);
+  if (group !== undefined)
+    throw new UserError(`${file.path} is one database: omit --group`, EXIT_USAGE);
+  const { path, content } = file;
+  const contents = await (content
+    ? contentsOfBytes(path, content)
+    : contentsOfFile(realpathSync(path)));
+  return printedStates('SQLite', path, [{ name: null, kind: 'sqlite', ...contents }], options);
+}
+
+async function describeSource(source: Source, options: Options): Promise<string> {
+  const { name } = source;
+  const treeOf = (group: string | undefined) =>
+    inspect(source, { ...options, group }).catch((error: unknown) => {
+      if (error instanceof ProgramData) return undefined;
+      throw error;
+    });
+  // The log of a durable state machine may have no command that gives it away.
+  const isDurable = existsSync(new StateDirectory(name, undefined).path);
+  const report = isDurable ? undefined : await treeOf(options.group);
+  if (report !== undefined)
+    return printed(report, await statesOfApp(name, report.appGroups ?? []), options);
+  if (options.group === undefined)
+    return printedStates('Bellwether', name, await statesOfProgram(name), options);
+  const groups = (await treeOf(undefined))?.appGroups;
+  if (groups === undefined)
+    throw new UserError(`${name} is the data of a program: omit --group`, EXIT_USAGE);
+  return printedStates(
+    'Bellwether',
+    name,
+    await statesOfApp(name, selected(name, groups, options.group)),
+    options,
+  );
+}
+
+function printedStates(
+  system: string,
+  source: string,
+  states: readonly StoredState[],
+  { json, path }: Options,
+): string {
+  if (path !== undefined)
+    throw new UserError('--path needs znodes, and these files have none', EXIT_USAGE);
+  const notes =
+    states.length === 0 ? ['the data of a program, which only its state machine can read'] : [];
+  if (json) return JSON.stringify({ system, source, states, notes }, undefined, 2);
+  const rows = [[system, source], ...notes.map((note) => ['note', note])];
+  return [...textTable(rows), ...statesLines(states)].join('\n');
+}
+
+function printed(
+  { appGroups: _groups, ...report }: InspectionReport,
+  states: readonly StoredState[],
+  options: Options,
+): string {
+  return options.json
+    ? jsonOf({ ...report, ...(states.length > 0 && { states }) })
+    : textOf(report, states, options);
 }
 
 function onlySource(inputs: readonly (string | InputFile)[], group: string | undefined): Source {
@@ -77,12 +154,16 @@ const DIGESTS = {
   unknown: 'unknown: the files have no digest for their last change',
 } as const;
 
-function textOf(report: InspectionReport, { path }: InspectOptions): string {
+function textOf(
+  report: InspectionReport,
+  states: readonly StoredState[],
+  { path }: InspectOptions,
+): string {
   const { system, source, lastZxid, lastChangeMs, znodes, bytes, ephemerals, digest } = report;
   const when = lastChangeMs === undefined ? '' : `, ${dateOf(lastChangeMs)}`;
   const rows = [
     [system, source],
-    ...groupRows(report),
+    ...(states.length === 0 ? groupRows(report) : []),
     ['last zxid', `${lastZxid}${when}`],
     [
       'znodes',
@@ -95,6 +176,7 @@ function textOf(report: InspectionReport, { path }: InspectOptions): string {
   ];
   return [
     ...textTable(rows),
+    ...statesLines(states),
     ...subtreeLines(report),
     ...sessionLines(report),
     ...(report.history === undefined ? [] : historyLines(path ?? '', report.history)),
@@ -140,10 +222,3 @@ function historyLines(path: string, events: readonly PathEvent[]): readonly stri
   ]);
   return ['', ...textTable([['time', 'zxid', 'session', shown(path)], ...rows])];
 }
-
-/** Escapes control characters in a znode's name. */
-const shown = (path: string): string =>
-  // eslint-disable-next-line no-control-regex
-  path.replace(/[\u0000-\u001F\u007F-\u009F]/g, (character) =>
-    JSON.stringify(character).slice(1, -1),
-  );

@@ -1,5 +1,5 @@
 import { groupLabel, type Part } from '@bellwether/cluster/internal';
-import { beginWith, Coordinator, ImportedState } from '@bellwether/coordination';
+import { beginWith, Coordinator, ImportedState, type StoredZnode } from '@bellwether/coordination';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
 import { BackupReader, type BackupSummary } from '../../zookeeper/backup-format/backup-reader.ts';
@@ -18,6 +18,7 @@ export interface LoadedBackup {
 }
 
 const NO_BACKUP: Partial<Record<FileKind, string>> = {
+  sqlite: 'this is an SQLite database: pass it to openDatabase as importFrom',
   empty: 'it is empty',
   log: 'this is a ZooKeeper log: use "bellwether import" on its directory',
   bellwether: 'this is a node data file: use "bellwether backup FILE --from DIR" on its directory',
@@ -47,10 +48,17 @@ export async function loadBackup(
 }
 
 /** One part of a whole-cluster backup. @throws as `loadBackup` */
-export function loadTree({ group, chunks }: Part): Promise<LoadedBackup> {
-  return load(`the tree of ${groupLabel(group)}`, async (reader) => {
-    for await (const chunk of chunks) reader.feed(chunk);
-  });
+export function loadTree(
+  { group, chunks }: Part,
+  check?: (znode: StoredZnode) => void,
+): Promise<LoadedBackup> {
+  return load(
+    `the tree of ${groupLabel(group)}`,
+    async (reader) => {
+      for await (const chunk of chunks) reader.feed(chunk);
+    },
+    check,
+  );
 }
 
 /** Reads the file to its end, which verifies it. */
@@ -70,9 +78,13 @@ async function loadGroup(
 async function load(
   name: string,
   feed: (reader: BackupReader) => Promise<void>,
+  check?: (znode: StoredZnode) => void,
 ): Promise<LoadedBackup> {
   const state = new ImportedState();
-  const reader = new BackupReader(name, (znode) => state.write(znode));
+  const reader = new BackupReader(name, (znode) => {
+    check?.(znode);
+    state.write(znode);
+  });
   await feed(reader);
   const summary = reader.end();
   const [orphan] = state.finish([]);

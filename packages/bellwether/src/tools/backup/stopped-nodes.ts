@@ -46,6 +46,9 @@ export async function backupOfNodes(
     throw new DataError(`${from} and ${duplicate.source.name} refer to the log of the same node`);
   }
   const { coordinator, catalogue } = loadBellwether(best.source, progress, undefined, 'logged');
+  if ([...catalogue.groups.values()].some(({ kind }) => kind !== undefined)) {
+    throw new DataError(`${from} holds an application with databases or groups: add --all`);
+  }
   const members = Buffer.from(coordinator.configuration().data ?? []).toString();
   const voters = [...members.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) =>
     Number(id),

@@ -6,6 +6,8 @@ import {
   COMMAND_HEADER_BYTES,
   type GroupRecord,
   GROUPS_FOLDER,
+  isEmbeddedCommand,
+  isEmbeddedSnapshot,
 } from '@bellwether/cluster/internal';
 import { Coordinator } from '@bellwether/coordination';
 import type { Entry, EntryId, SnapshotMetadata } from '@bellwether/raft';
@@ -88,6 +90,7 @@ export function loadBellwetherGroup(
   const { catalogue, clusterId, nodeId } = loadBellwether(source, progress);
   const group = catalogue.groups.get(name);
   if (group === undefined) throw missingGroup(source.name, name, [...catalogue.groups.keys()]);
+  if (group.kind !== undefined) throw new ProgramData();
   const { log, journal } = openWithRetries(() => openGroup(source, { clusterId, nodeId }, group));
   try {
     return { clusterId, nodeId, ...replay(log, progress, watcher, 'committed'), catalogue };
@@ -112,6 +115,7 @@ function replay(
   progress.begin('applying the log', log.logBytes);
   for (let next = snapshot.index + 1; next <= commit;) {
     for (const entry of log.entries(next, commit, READ_BYTES)) {
+      checkIsOfTree(entry);
       applyEntry(coordinator, entry, applied, watcher);
       applyToCatalogue(catalogue, entry);
       progress.add(entry.data.length);
@@ -189,12 +193,31 @@ export function restoreChunks(
 ): void {
   const pieces: Uint8Array[] = [];
   coordinator.restoreBegin();
+  let isFirst = true;
   for (const chunk of chunks) {
+    if (isFirst && isEmbeddedSnapshot(chunk)) throw new ProgramData();
+    isFirst = false;
     if (isOfCatalogue(chunk)) pieces.push(unmarked(chunk));
     else coordinator.restoreChunk(chunk);
   }
   coordinator.restoreEnd(index);
   restoreCatalogue(catalogue, pieces);
+}
+
+/** The files are those of a state machine, and not of a tree. */
+export class ProgramData extends DataError {
+  constructor() {
+    super(
+      'this is the data of a program that embeds the library, and only its state machine can read it: ' +
+        'call recoverCluster(), recoverDatabase() or backupStoppedNodes() in that program (docs/operating/backup.md)',
+    );
+  }
+}
+
+/** @throws ProgramData */
+export function checkIsOfTree({ kind, data, term }: Entry): void {
+  const payload = data.subarray(COMMAND_HEADER_BYTES);
+  if (kind === 'command' && isEmbeddedCommand(payload, term)) throw new ProgramData();
 }
 
 /** Ignores entries that are not about the catalogue. */

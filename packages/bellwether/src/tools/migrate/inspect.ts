@@ -1,4 +1,4 @@
-import { livesOn } from '@bellwether/cluster/internal';
+import { livesOn, type SavedGroup } from '@bellwether/cluster/internal';
 import { allZnodes, lastZxid, type ZnodeView } from '@bellwether/coordination';
 import { type Proof, wideId, zxidText } from '@bellwether/zookeeper-files';
 import type { Progress } from '../../common/progress.ts';
@@ -33,6 +33,8 @@ export interface InspectionReport extends Content {
   readonly group?: string | undefined;
   /** For a Bellwether data directory: the names of the cluster's groups. */
   readonly groups?: readonly string[];
+  /** For an application: its databases and state machines. */
+  readonly appGroups?: readonly SavedGroup[];
   readonly lastZxid: string;
   /** The time of the last change; undefined if no log records it. */
   readonly lastChangeMs: number | undefined;
@@ -129,6 +131,7 @@ function inspectBellwether(source: BellwetherSource, options: InspectOptions): I
     source: `${source.name}, ${ownerText(found)}`,
     group,
     groups: [...catalogue.groups.keys()],
+    appGroups: [...catalogue.groups.values()].filter(({ kind }) => kind !== undefined),
     lastZxid: zxidText(lastZxid(coordinator)),
     lastChangeMs: lastTimeMs || undefined,
     ...contentOf(allZnodes(coordinator), sessions, subtrees),

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
+import { findStoredReplicas } from '@bellwether/cluster/internal';
 import { dataFileOf } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { describeFileError } from '../../common/file-errors.ts';
@@ -115,6 +116,7 @@ function inDirectory(name: string, directories: readonly string[]): Source {
   }
   const own = ownIn(name);
   if (own !== undefined) return own;
+  checkIsNotShared(name);
   const expected =
     'neither ZooKeeper files (snapshot.* and log.*, here or in version-2) nor Bellwether data';
   throw new DataError(`${name}: contains ${expected}`);
@@ -123,6 +125,7 @@ function inDirectory(name: string, directories: readonly string[]): Source {
 /** Finds Bellwether's data, even next to the files of a former ZooKeeper. @throws DataError */
 export function findOwnSource(path: string): BellwetherSource {
   const own = ownIn(resolve(path));
+  checkIsNotShared(path);
   if (own === undefined) throw new DataError(`${path} is not a Bellwether data directory`);
   return own;
 }
@@ -148,6 +151,17 @@ export function ownTargetIn(path: string): string {
   const directory = ownDirectoryIn(path);
   const isBare = ownIn(directory) === undefined && namesIn(directory).includes('myid');
   return isBare ? join(directory, OWN_SUBDIRECTORY) : directory;
+}
+
+/** @throws DataError for a `dataDir` that has only the folders of the replicas on one machine */
+export function checkIsNotShared(directory: string): void {
+  if (ownIn(directory) !== undefined) return;
+  const folders = findStoredReplicas(directory).filter(({ number }) => number !== undefined);
+  if (folders.length === 0) return;
+  const paths = folders.map(({ path }) => shellWord(path)).join(' ');
+  throw new DataError(
+    `${directory} has a folder for each replica. Name a folder instead: ${paths}`,
+  );
 }
 
 /** Bellwether's data in this directory or in its subdirectory, if there is any. */

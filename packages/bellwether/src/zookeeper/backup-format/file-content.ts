@@ -18,7 +18,7 @@ export interface InputFile {
 
 /** The kind of a file, by its first bytes and regardless of its name. */
 export type FileKind =
-  'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'cluster' | 'empty' | 'other';
+  'snapshot' | 'log' | 'gzip' | 'snappy' | 'bellwether' | 'cluster' | 'sqlite' | 'empty' | 'other';
 
 const BEGINNINGS: readonly (readonly [FileKind, string])[] = [
   ['snapshot', 'ZKSN'],
@@ -28,6 +28,7 @@ const BEGINNINGS: readonly (readonly [FileKind, string])[] = [
   ['bellwether', 'BWSNAPSH'],
   ['bellwether', 'BWLOGSEG'],
   ['cluster', 'BWBACKUP'],
+  ['sqlite', 'SQLite format 3\0'],
 ];
 
 /** @throws the system's error */
