@@ -20,7 +20,7 @@ export function nodeInBrowser(parts: string): Plugin {
       id === NODE_MODULE ? `module.exports = require(${JSON.stringify(parts)});` : undefined,
     transform(code, id) {
       // Keep the node's worker and child process scripts out of the bundle.
-      if (!/cluster\/dist\/channel\/[\w/-]+\.js$/.test(id)) return undefined;
+      if (!/cluster\/dist\/\w+\/channel\/[\w/-]+\.js$/.test(id)) return undefined;
       return { code: code.replaceAll('import.meta.url', "'file:///'"), map: null };
     },
   };
