@@ -12,8 +12,8 @@ import { awaitGroups, awakeOn } from './group-checks.ts';
 import { OPEN_MS_MAX, SimulatedGroup } from './simulated-group.ts';
 import { SimulatedKeeper } from './simulated-keeper.ts';
 
-/** So few that a name is often removed and created again. */
-const NAMES = ['a', 'b', 'c'];
+/** So few that a name is often removed and created again. The last is an application's group. */
+const NAMES = ['a', 'b', 'c', 'database'];
 
 /** Groups that are created, moved and removed through the catalogue, each with a register. */
 export function catalogueApplication(): Application {
@@ -108,6 +108,13 @@ class CatalogueClients extends RegisterClients {
     const members = defaultGroup.status.members?.members ?? [];
     const all = members.map(({ id }) => id);
     const name = random.pick(NAMES);
+    if (name === 'database') {
+      if (catalogue.groups.has(name))
+        return random.chance(0.2) ? { type: 'remove', name } : undefined;
+      const founders = membersOfGroup({ name, nodes: [defaultGroup.nodeId] }, members);
+      const plan = { name, kind: 'sqlite', founders } as const;
+      return founders[0]?.role === 'voter' ? { type: 'create', plan } : undefined;
+    }
     const isPinned = all.length > 0 && random.chance(0.7);
     const nodes = isPinned
       ? random.shuffled(all).slice(0, random.between(1, all.length))

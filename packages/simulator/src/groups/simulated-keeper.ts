@@ -19,6 +19,8 @@ import { OPEN_MS_MAX, type SimulatedGroup } from './simulated-group.ts';
 
 /** Maximum latency between the threads. */
 const HOP_MS_MAX = 2;
+/** An application's replica runs for this long before its program opens a group. */
+const PROGRAM_START_MS_MAX = 1_500;
 
 /** Runs on the consensus thread, and calls `onDone` there. */
 type Step = (onDone: () => void) => void;
@@ -69,6 +71,7 @@ export class SimulatedKeeper {
           soon: (action) => process.service.post(0, action),
         },
         membersOf: membersOfGroup,
+        votersKept: random.pick([1, 3]),
         propose: (command) => this.propose(command),
         onChange: (_before, after) => after && this.#open(after),
       },
@@ -128,7 +131,7 @@ export class SimulatedKeeper {
       onDone();
     };
     this.#wanted.add(id);
-    const delayMs = random.range(1, OPEN_MS_MAX);
+    const delayMs = random.range(1, record.kind === undefined ? OPEN_MS_MAX : PROGRAM_START_MS_MAX);
     this.#enqueue(id, (onDone) => process.consensus.post(delayMs, () => open(onDone)));
   }
 
