@@ -5,6 +5,7 @@ import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
 import { type AppGroupHost, type AttachedGroup, withLevels } from '@bellwether/cluster/internal';
 import { startChecks } from './checks.ts';
 import { FunctionGate } from './function-gate.ts';
+import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
 import { NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
@@ -58,6 +59,7 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
     if (cluster.leadership.leaderId === 0) warn(onEvent, NO_MAJORITY);
   }, NODE_LIMITS.leaderlessWarningMs);
   try {
+    if (attached && importFrom === undefined) await checkNotReplaced(replica, signal, onEvent);
     await bringUpToDate(replica, migrations, { importFrom, signal, onEvent });
     await gate.announce(signal);
     if (cluster.failure !== undefined) throw cluster.failure;
@@ -80,10 +82,10 @@ export async function closeReplica({ cluster, attached }: StartedReplica): Promi
 
 /** Starts again if the voter in a shared `dataDir` stops meanwhile, to take over its directory. */
 async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica> {
-  const { transactions, placement, signal } = plan;
+  const { transactions, placement } = plan;
   for (;;) {
     try {
-      return await startReplica(new DatabaseMachine(transactions), placement, signal);
+      return await startReplica(new DatabaseMachine(transactions), placement, plan);
     } catch (error) {
       if (!isClusterError(error, 'NO_MAJORITY')) throw error;
       if (placement.app === undefined) warn(placement.onEvent, error.message);
@@ -94,7 +96,7 @@ async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica
 async function startReplica(
   machine: DatabaseMachine,
   { app, clusterHost, name = '', ...given }: Placement,
-  signal: AbortSignal | undefined,
+  { signal, importFrom }: ReplicaPlan,
 ): Promise<StartedReplica> {
   if (clusterHost !== undefined) {
     const cluster = await clusterHost.group(name, machine, untimed(signal));
@@ -103,7 +105,8 @@ async function startReplica(
   const retention = { entriesKept: NODE_LIMITS.entriesKept, ...given.retention };
   const node = { compareReplicas: 'results' as const, ...given, retention };
   if (app !== undefined) {
-    const request = { name, kind: 'sqlite', stateMachine: machine } as const;
+    const beforeCreation = importFrom === undefined ? checkNoneLeftBehind : undefined;
+    const request = { name, kind: 'sqlite', stateMachine: machine, beforeCreation } as const;
     const attached = await app.groupHost.attach({ ...request, options: { ...node, signal } });
     const cluster = attached.cluster as DatabaseCluster;
     return { cluster, machine, isAlone: attached.isAlone, attached };

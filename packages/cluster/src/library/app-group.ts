@@ -36,6 +36,8 @@ export interface AttachRequest {
   readonly kind: GroupKind;
   readonly stateMachine: AnyGroupOptions['stateMachine'];
   readonly options: AppGroupOptions;
+  /** Receives this replica's directory if the group does not exist yet. It may throw. */
+  readonly beforeCreation?: ((directory: string) => void) | undefined;
 }
 
 /** What the application can ask of an open group, besides its `Cluster`. */

@@ -1,4 +1,5 @@
 import { sleep } from '@bellwether/basics';
+import { hasFounders, mayBootstrap } from '../service/backup/restored-groups.ts';
 import type { CatalogueCommand, GroupPlan, GroupRecord } from '../service/groups/catalogue.ts';
 import { livesOn } from '../service/groups/catalogue.ts';
 import type { GroupKeeper } from '../service/groups/group-keeper.ts';
@@ -53,15 +54,28 @@ export class MachineGroups {
     return consensus.status.members?.members ?? [];
   }
 
-  /** Leaves an existing group unchanged. One with a `kind` starts on this node alone. */
+  /**
+   * Leaves an existing group unchanged. One with a `kind` starts on this node alone, also after a
+   * restore if this node has its snapshot.
+   */
   async create(
     plan: Pick<GroupPlan, 'name' | 'nodes' | 'kind'>,
     signal: AbortSignal,
+    beforeCreation?: () => void,
   ): Promise<void> {
     const { catalogue, node } = this.#keeper;
     const members = await this.currentMembers(signal);
-    await this.until(() => catalogue.groups.get(plan.name)?.founders.length !== 0, signal);
-    if (catalogue.groups.has(plan.name)) return;
+    const known = catalogue.groups.get(plan.name);
+    const isRestoredHere =
+      known?.kind !== undefined &&
+      known.kind === plan.kind &&
+      !hasFounders(known) &&
+      mayBootstrap(known, node.consensusOptions.dataDirectory);
+    if (!isRestoredHere && known?.kind === plan.kind) {
+      await this.until(() => catalogue.groups.get(plan.name)?.founders.length !== 0, signal);
+    }
+    if (!isRestoredHere && catalogue.groups.has(plan.name)) return;
+    if (!isRestoredHere) beforeCreation?.();
     checkGroupNodes(plan.nodes, members);
     const all = membersOfGroup(plan, members);
     const own = all.find(({ id }) => id === node.consensus.nodeId);
@@ -69,7 +83,10 @@ export class MachineGroups {
       throw new ClusterError('MEMBERS_REFUSED', 'this replica is not a member of the cluster');
     }
     const founders = plan.kind && own ? [{ ...own, role: 'voter' as const }] : all;
-    await this.#log.propose({ type: 'create', plan: { ...plan, founders } }, { signal });
+    const command: CatalogueCommand = isRestoredHere
+      ? { type: 'found', name: plan.name, id: known.id, founders }
+      : { type: 'create', plan: { ...plan, founders } };
+    await this.#log.propose(command, { signal });
   }
 
   /** Returns this node's replica, and starts it if there is none. @throws ClusterError NO_GROUP */

@@ -1,16 +1,20 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { realTime } from '@bellwether/basics';
 import {
   type AnyGroup,
   type AnyGroupOptions,
   APPLICATION_FILE,
+  type AttachRequest,
   type CatalogueLog,
   ClusterError,
   completeTiming,
+  FORMATION_LIMITS,
   type GroupKeeper,
   type GroupKind,
   type GroupVoters,
   MachineGroups,
+  warningsOf,
 } from '@bellwether/cluster/internal';
 import type { AssembledNode } from '../../node/assembled-node.ts';
 import { SERVER_GROUP_LIMITS } from '../../node/limits.ts';
@@ -48,13 +52,21 @@ export class GroupNode {
 
   /** Creates the group if needed, and starts a replica in place of any that runs here. */
   async start(
-    { name, kind }: { readonly name: string; readonly kind: GroupKind },
+    { name, kind, beforeCreation }: AttachRequest,
     options: AnyGroupOptions,
     signal: AbortSignal,
   ): Promise<AnyGroup> {
     // It only improves a message, so a full disk must not make it an obstacle.
     await writeFile(join(options.dataDir, APPLICATION_FILE), '', { mode: 0o600 }).catch(ignore);
-    await this.machines.create({ name, kind }, signal);
+    const reminder = realTime.setInterval(() => {
+      if (this.keeper.catalogue.groups.get(name)?.founders.length !== 0) return;
+      warningsOf(options.onEvent)?.(
+        'waiting for the replica with the restored directory to open it',
+      );
+    }, FORMATION_LIMITS.reportMs);
+    await this.machines
+      .create({ name, kind }, signal, () => beforeCreation?.(options.dataDir))
+      .finally(() => realTime.clearTimeout(reminder));
     const record = this.machines.recordOf(name);
     if (record.kind !== kind) {
       const owner = record.kind === 'sqlite' ? 'a database' : 'another kind of group';
@@ -95,7 +107,7 @@ function catalogueLogOf(replica: Replica): CatalogueLog {
     async propose(command, { signal }) {
       // A replica that catches up from a snapshot does not learn the outcome.
       while (!(await until(catalogue.propose(command), signal, SERVER_GROUP_LIMITS.changeMsMax))) {
-        if (command.type === 'create') continue;
+        if (command.type !== 'remove') continue;
         const message = 'the change was not committed in time: it may still happen';
         throw new ClusterError('TIMED_OUT', message, { indeterminate: true });
       }

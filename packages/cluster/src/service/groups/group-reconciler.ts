@@ -169,7 +169,9 @@ export class GroupReconciler {
     const members = defaultGroup.status.members?.members;
     if (this.#phase !== 'current' || members === undefined) return;
     for (const group of catalogue.groups.values()) {
-      if (!hasFounders(group)) propose(bootstrapCommand(group, members, membersOf));
+      // An application's group is bootstrapped by a replica that opens it.
+      if (hasFounders(group) || group.kind !== undefined) continue;
+      propose(bootstrapCommand(group, members, membersOf));
     }
   }
 
