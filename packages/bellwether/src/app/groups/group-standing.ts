@@ -66,10 +66,12 @@ export class GroupStanding {
   }
 
   #leaderlessText({ raft, peers }: NodeStatus): string {
-    const known = allVoters(raft.membership);
+    const voters = allVoters(raft.membership);
+    // A replica that has never joined the group knows only its creator.
+    const isNeeded = (id: number): boolean => voters.length === 0 || voters.includes(id);
     const running = this.#node.keeper.node.consensus.status.peers.filter((it) => it.connected);
     const missing = peers
-      .filter(({ nodeId, connected }) => !connected && known.includes(nodeId))
+      .filter(({ nodeId, connected }) => !connected && isNeeded(nodeId))
       .map(({ nodeId, address }) => {
         const peer = running.find((it) => it.nodeId === nodeId);
         return peer ? `${peer.address} runs without opening it` : `${address} is down`;
@@ -77,7 +79,8 @@ export class GroupStanding {
     const found = missing.length === 0 ? '' : ` (${missing.join(', ')})`;
     return (
       `has no leader${found}. Start the replicas that last had it, with their data directories ` +
-      'and a release that opens it. If their data is gone for good, ' +
+      'and a release that opens it; in a shared dataDir, one process for each folder. If their ' +
+      'data is gone for good, ' +
       `app.removeGroup('${this.#name}') discards what is left of it`
     );
   }

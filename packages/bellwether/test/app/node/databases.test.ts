@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePortBlock } from '@bellwether/testbed';
+import { findFreePortBlock, ServerProcess } from '@bellwether/testbed';
 import { type App, joinCluster, type JoinOptions, jsonRestore, jsonSnapshot } from 'bellwether';
 import { type Database, openDatabase } from 'bellwether/sqlite';
 import { describe, expect, it, type TestContext, vi } from 'vitest';
@@ -113,6 +113,29 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
     await Promise.all(all.map((it) => it.close()));
     await Promise.all([next, ...more].map((app) => app.close()));
     expect(await addRow(await open(await start()))).toBe(3);
+  });
+
+  it('stays usable when its replica takes over the folder of a killed voter', async (test) => {
+    const { start, dataDir } = setUp(test);
+    const port = await findFreePortBlock(LOCAL_PORTS);
+    const local = { discovery: 'local', port, dataDir, probationMs: 3_600_000 };
+    const program = `
+      import { joinCluster } from 'bellwether';
+      import { openDatabase } from 'bellwether/sqlite';
+      await openDatabase({ app: await joinCluster(${JSON.stringify(local)}), name: 'shop' });
+      console.log('opened');`;
+    const voter = new ServerProcess([process.execPath, '--input-type=module', '-e', program]);
+    test.onTestFinished(() => voter.end('SIGKILL'));
+    await voter.waitForOutput(/opened/);
+    const app = await start(local);
+    const db = await open(app);
+    expect([await addRow(db), votersOf(db)]).toEqual([1, 1]);
+    const { id } = db.cluster;
+
+    await voter.end('SIGKILL');
+    await vi.waitFor(() => expect(db.cluster.id).not.toBe(id), SLOW);
+    expect(await addRow(db)).toBe(2);
+    await vi.waitFor(async () => expect(await probe(app, '/ready')).toMatch(/^200/), SLOW);
   });
 
   it('shows in the probes, and can be closed, reopened and removed', async (test) => {
