@@ -1,11 +1,14 @@
-import { rmSync, statSync } from 'node:fs';
-import { basename, resolve, sep } from 'node:path';
+import { createReadStream, rmSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { basename, join, resolve, sep } from 'node:path';
 import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
 import {
   ARCHIVE_LIMITS,
+  type CallLink,
   checkPath,
   followLinks,
   historyTag,
+  type IncomingCall,
   unfinishedPath,
   writeOutput,
 } from '@bellwether/cluster/internal';
@@ -14,6 +17,7 @@ import type { Snapshot } from './files/snapshot.ts';
 import { makeStandalone } from './files/standalone.ts';
 import { JOURNAL_SUFFIXES, removeJournals } from './files/journals.ts';
 import type { OpenState } from './machine/open-state.ts';
+import type { Reply, Request } from './remote/messages.ts';
 import { inSteps, readCurrent, type Replica } from './replica.ts';
 
 /** The files being written. Two backups to one file would share a temporary file. */
@@ -27,25 +31,86 @@ export function writeBackup(
   options: CallOptions,
 ): Promise<{ index: number; bytes: number }> {
   return inSteps('the backup', options, async (signal) => {
-    checkPath('the file', file);
     try {
-      const target = followLinks(resolve(file));
       const dataDir = dataDirOf(replica);
-      checkTarget(file, target, [dataDir, resolve(dataLogDir ?? dataDir)]);
-      targets.add(target);
       const timeoutMs = options.timeoutMs ?? ARCHIVE_LIMITS.leaderMsMax;
-      const index = await copyTo(target, replica, { signal, timeoutMs }).finally(() =>
-        targets.delete(target),
+      return await withTarget(file, [dataDir, resolve(dataLogDir ?? dataDir)], (target) =>
+        copyTo(target, replica, { signal, timeoutMs }),
       );
-      return { index, bytes: statSync(target).size };
     } catch (cause) {
-      if (isClusterError(cause) && cause.code !== 'STATE_DAMAGED') throw cause;
-      // Without a peer, a repair would only stop a node that may still answer most queries.
-      if (!replica.isAlone) replica.machine.reportIfDamage(cause);
-      const message = `cannot write the backup ${file}: ${(cause as Error).message}`;
-      throw new ClusterError('BACKUP_FAILED', message, { cause });
+      throw failureOf(file, cause, replica);
     }
   });
+}
+
+/**
+ * Makes a backup for a script, which has no driver to finish one.
+ *
+ * @returns the index of the state that was sent
+ */
+export async function sendBackup(replica: Replica, call: IncomingCall): Promise<number> {
+  const { signal } = call;
+  // The next backup deletes what a crash has left here, and so does the removal of the group.
+  const folder = `${replica.machine.directory}.sending`;
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  const file = join(folder, 'backup.db');
+  try {
+    await remove();
+    const index = await copyTo(file, replica, { signal, timeoutMs: ARCHIVE_LIMITS.leaderMsMax });
+    for await (const chunk of createReadStream(file)) await call.send(chunk as Buffer);
+    return index;
+  } catch (cause) {
+    throw failureOf('on the replica', cause, replica);
+  } finally {
+    await remove();
+  }
+}
+
+/** Saves what `sendBackup` sends. */
+export function receiveBackup(
+  link: CallLink,
+  file: string,
+  options: CallOptions,
+): Promise<{ index: number; bytes: number }> {
+  return inSteps('the backup', options, (signal) =>
+    withTarget(file, [], async (target) => {
+      const verify = async (): Promise<void> => {
+        signal.throwIfAborted();
+        removePlaceholder(target);
+      };
+      const request: Request = { type: 'backup' };
+      const reply = await link.download(
+        request,
+        (chunks) => writeOutput(target, chunks, { readTag, verify }),
+        signal,
+      );
+      return (reply as Reply).value as number;
+    }).catch((cause: unknown) => {
+      throw failureOf(file, cause, undefined);
+    }),
+  );
+}
+
+/** @param write returns the index of the state that it has written */
+async function withTarget(
+  file: string,
+  directories: readonly string[],
+  write: (target: string) => Promise<number>,
+): Promise<{ index: number; bytes: number }> {
+  checkPath('the file', file);
+  const target = followLinks(resolve(file));
+  checkTarget(file, target, directories);
+  targets.add(target);
+  const index = await write(target).finally(() => targets.delete(target));
+  return { index, bytes: statSync(target).size };
+}
+
+function failureOf(place: string, cause: unknown, replica: Replica | undefined): ClusterError {
+  if (isClusterError(cause) && cause.code !== 'STATE_DAMAGED') return cause;
+  // Without a peer, a repair would only stop a node that may still answer most queries.
+  if (replica?.isAlone === false) replica.machine.reportIfDamage(cause);
+  const message = `cannot write the backup ${place}: ${(cause as Error).message}`;
+  return new ClusterError('BACKUP_FAILED', message, { cause });
 }
 
 /** A state directory is `<dataDir>/durable-state/<group>`. */

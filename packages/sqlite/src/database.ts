@@ -4,7 +4,8 @@ import { NO_OPTIONS, realTime } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { writeBackup } from './backup.ts';
 import { closeReplica, type OpenReplica, openReplica, type ReplicaPlan } from './open-replica.ts';
-import { createQueries } from './queries.ts';
+import { createQueries, localRunner } from './queries.ts';
+import { ScriptCalls } from './remote/script-calls.ts';
 import { warn } from './replica.ts';
 import type { Change, Database, DatabaseEvents } from './types.ts';
 
@@ -20,7 +21,7 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
     throw new ClusterError('STOPPED', `database "${placement.name}" is closed`);
   };
   const close = (): Promise<void> => (closed ??= closeReplica(replica));
-  const queries = createQueries(current);
+  const queries = createQueries(localRunner(current));
   const database = Object.assign(events, queries, {
     stale: queries.with({ consistency: 'stale' }),
     cluster: first.cluster as unknown as Database['cluster'],
@@ -41,7 +42,11 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
       realTime.setImmediate(() => emitChange(events, change));
     });
     forwardErrors(opened, plan, events);
-    opened.attached?.onOpened({ reopen });
+    let scripts: ScriptCalls | undefined;
+    opened.attached?.onOpened({
+      serve: (request, call) => (scripts ??= new ScriptCalls(opened)).serve(request, call),
+      reopen,
+    });
   };
   use(first);
   return database;
@@ -58,7 +63,7 @@ function forwardErrors({ cluster }: OpenReplica, { placement }: ReplicaPlan, eve
 }
 
 /** A listener that throws stops neither the replica nor the other listeners. */
-function emitChange(events: Events, change: Change): void {
+export function emitChange(events: Events, change: Change): void {
   for (const listener of events.rawListeners('change')) {
     try {
       listener.call(events, change);

@@ -93,7 +93,7 @@ export class FunctionGate {
   }
 }
 
-function unknownFunction(name: unknown, names: readonly string[]): SqlError {
+export function unknownFunction(name: unknown, names: readonly string[]): SqlError {
   const option = 'the `transactions` option of openDatabase';
   if (typeof name !== 'string') {
     const message =

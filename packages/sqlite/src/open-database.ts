@@ -1,14 +1,16 @@
+import type { RemoteGroupHost } from '@bellwether/cluster/internal';
 import { createDatabase } from './database.ts';
 import { migrateCommands } from './migrations.ts';
 import { openReplica, type ReplicaPlan } from './open-replica.ts';
 import { checkDatabaseOptions } from './options.ts';
+import { connectDatabase } from './remote/remote-database.ts';
 import { loadDriver } from './sql/driver.ts';
 import type { Database, DatabaseOptions, Transactions } from './types.ts';
 
 /**
  * Starts a replica of a database, imports `importFrom` into a new one, and applies new migrations.
  * With `app`, it shares the application's node. With only `dataDir`, it is a single node without a
- * network.
+ * network. With the `app` of `connectToCluster`, it starts no replica, and runs its SQL on one.
  *
  * @throws SqlError DRIVER_MISSING, MIGRATION_CHANGED, or the error of a migration
  * @throws ClusterError BAD_OPTIONS, also for an unusable `importFrom`; as `Cluster.start`
@@ -23,6 +25,8 @@ export async function openDatabase<T extends Transactions = Transactions>(
     importFrom: options.importFrom ?? undefined,
     signal: options.signal,
   };
+  const host: object = plan.placement.app?.groupHost ?? {};
+  if ('connect' in host) return connectDatabase(host as RemoteGroupHost, plan);
   loadDriver();
   return createDatabase(await openReplica(plan), plan);
 }

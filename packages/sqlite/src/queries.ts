@@ -15,7 +15,14 @@ import { transactionCommand, type Command } from './sql/commands.ts';
 import { parametersOf } from './sql/parameters.ts';
 import { toRunResult } from './sql/rows.ts';
 import type { Outcome } from './sql/writer.ts';
-import type { Queries, QueryOptions, ResultSet, SqlArguments, Statement } from './types.ts';
+import type {
+  Queries,
+  QueryOptions,
+  ResultSet,
+  SqlArguments,
+  SqlParameters,
+  Statement,
+} from './types.ts';
 
 const QUERY_OPTIONS: KnownOptions<QueryOptions> = {
   ...CALL_OPTIONS,
@@ -29,53 +36,68 @@ const runResultsOf = (outcome: Outcome) => setsOf(outcome).map((set) => toRunRes
 const rowsOf = (outcome: Outcome) => runResultOf(outcome).rows;
 const firstRowOf = (outcome: Outcome) => rowsOf(outcome)[0];
 
-/**
- * Returns the calls of a database with the given options. They need no `this`.
- *
- * @param current throws if the database is closed
- */
-export function createQueries(
-  current: () => OpenReplica,
-  options: QueryOptions = NO_OPTIONS,
-): Queries {
+export type ReadMethod = 'all' | 'get' | 'execute';
+
+/** Runs statements, on this process's replica or on another's. Its methods may throw at once. */
+export interface Runner {
+  read(
+    method: ReadMethod,
+    sql: string,
+    params: SqlParameters | undefined,
+    options: QueryOptions,
+  ): Promise<unknown>;
+  write(command: Command, options: CallOptions): Promise<Outcome>;
+  transaction(name: string, args: unknown[], options: CallOptions): Promise<Outcome>;
+}
+
+/** @param current throws if the database is closed */
+export function localRunner(current: () => OpenReplica): Runner {
+  return {
+    read: (method, sql, params, options) =>
+      current().cluster.read(({ reader }) => reader[method](sql, params), options as ReadOptions),
+    write: (command, options) => current().cluster.propose(command, options),
+    transaction: (name, args, options) => proposeTransaction(current(), name, args, options),
+  };
+}
+
+/** Returns the calls of a database with the given options. They need no `this`. */
+export function createQueries(runner: Runner, options: QueryOptions = NO_OPTIONS): Queries {
   const { signal, timeoutMs } = options;
   const writing =
     signal === undefined && timeoutMs === undefined ? NO_OPTIONS : { signal, timeoutMs };
-  const reading = options as ReadOptions;
-  const write = (command: Command) => current().cluster.propose(command, writing);
+  const write = (command: Command) => runner.write(command, writing);
   const writeOne = (sql: string, args: SqlArguments) =>
     write(statementCommand({ sql, params: parametersOf(args) }));
   const calls = {
     run: rejecting((sql: string, ...args: SqlArguments) => writeOne(sql, args).then(runResultOf)),
     all: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(rowsOf);
-      return current().cluster.read(({ reader }) => reader.all(sql, parametersOf(args)), reading);
+      return runner.read('all', sql, parametersOf(args), options);
     }),
     get: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(firstRowOf);
-      return current().cluster.read(({ reader }) => reader.get(sql, parametersOf(args)), reading);
+      return runner.read('get', sql, parametersOf(args), options);
     }),
     execute: rejecting((statement: Statement) => {
       if (!classify(statement?.sql).isQuery) return write(statementCommand(statement)).then(setOf);
-      const { sql, params } = statement;
-      return current().cluster.read(({ reader }) => reader.execute(sql, params), reading);
+      return runner.read('execute', statement.sql, statement.params, options);
     }),
     batch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(runResultsOf)),
     executeBatch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(setsOf)),
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
     transaction: rejecting((name: string, ...args: unknown[]) =>
-      proposeTransaction(current(), name, args, writing).then(valueOf),
+      runner.transaction(name, args, writing).then(valueOf),
     ),
     with(more: QueryOptions): Queries {
       checkCall(more, QUERY_OPTIONS);
       const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      return createQueries(current, { ...options, ...Object.fromEntries(given) });
+      return createQueries(runner, { ...options, ...Object.fromEntries(given) });
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
 }
 
-function proposeTransaction(
+export function proposeTransaction(
   { cluster, gate }: OpenReplica,
   name: string,
   args: unknown[],

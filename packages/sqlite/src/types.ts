@@ -123,7 +123,7 @@ export interface Database<T extends Transactions = Transactions>
   extends Queries<T>, EventEmitter<DatabaseEvents> {
   /** The same calls with stale reads, which contact no other replica. */
   readonly stale: Queries<T>;
-  /** The underlying node, for its status, leadership, members and certificates. */
+  /** The underlying node, for its status, leadership, members and certificates. Throws in a script. */
   readonly cluster: Omit<Cluster<never>, 'propose' | 'read'>;
   /** Writes an ordinary SQLite file that contains every write acknowledged before the call. */
   backup(file: string, options?: CallOptions): Promise<{ index: number; bytes: number }>;
@@ -156,9 +156,9 @@ interface GroupSettings {
 
 /** The ports, the secret and the directory are the application's. */
 interface AppSettings extends Omit<AppGroupOptions, 'checkSnapshots'> {
-  /** The result of `joinCluster`. */
+  /** The result of `joinCluster` or `connectToCluster`. */
   readonly app: { readonly name: string; readonly groupHost: object };
-  /** The database's name in the application. It is created if it does not exist. */
+  /** The database's name in the application. A replica creates it if it does not exist. */
   readonly name: string;
 }
 

@@ -6,6 +6,8 @@ export interface ReplicaIdentity {
   readonly id: string;
   /** A label for logs and dashboards. Default: the host name. */
   readonly name: string;
+  /** Set for the process of `connectToCluster`, which is not in `app.members`. */
+  readonly isScript?: true;
 }
 
 /** What singletons, maps and the other objects of an application are built on. */

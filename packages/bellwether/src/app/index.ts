@@ -1,5 +1,6 @@
 /** The public names of the application layer. */
-export { joinCluster } from './join-cluster.ts';
+export { connectToCluster, joinCluster } from './join-cluster.ts';
+export type { ConnectToClusterOptions } from './scripts/options.ts';
 export type { AppLogger } from './log.ts';
 export type { JoinOptions } from './options.ts';
 export type { App, AppEvents } from './app.ts';

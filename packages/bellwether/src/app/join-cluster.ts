@@ -4,12 +4,16 @@ import { NO_OPTIONS } from '@bellwether/basics';
 import type { Logger } from '../common/log/logger.ts';
 import { openApp, type App } from './app.ts';
 import type { Backend } from './backend.ts';
+import type { ReplicaIdentity } from './context.ts';
 import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
 import { pm2Warning } from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
+import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
+
+type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 
 /**
  * Makes this process a replica of a highly available application, and resolves when it is ready.
@@ -27,21 +31,53 @@ export async function joinCluster<Metadata = unknown>(
   options: JoinOptions<Metadata> = NO_OPTIONS,
 ): Promise<App<Metadata>> {
   const settings = settingsOf(options);
+  const log = loggerFor(settings.log);
+  const open: OpenBackend = (signal) => openBackend({ ...settings, signal }, log);
+  return start(settings, log, open, warnOfDuplicate(settings, log));
+}
+
+/**
+ * Connects a script or a worker to the replicas of an application, with the options and variables
+ * of `joinCluster`. It has the same objects, but no port, no vote and no files, and may exit at any
+ * moment. It needs the replicas' `secret` or `tls`, unless it uses `servers`.
+ *
+ * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, UNREACHABLE, VERSION_NOT_SUPPORTED or ABORTED
+ * @throws ClientError `cannotConnect`, with `servers`
+ */
+export async function connectToCluster<Metadata = unknown>(
+  options: ConnectToClusterOptions<Metadata> = NO_OPTIONS,
+): Promise<App<Metadata>> {
+  const settings = scriptSettingsOf(options);
+  const { servers } = settings;
+  const log = loggerFor(settings.log);
+  const script = { ...newIdentity(settings), isScript: true } as const;
+  return start(settings, log, async (signal) => {
+    if (servers !== undefined) return connectToServers(servers, { ...settings, signal }, script);
+    const { connectToReplicas } = await import('./scripts/script/script-backend.ts');
+    return connectToReplicas({ ...settings, signal }, script, log);
+  });
+}
+
+/** @param forget called when the application has closed, or has failed to start */
+async function start<Metadata>(
+  settings: AppSettings<Metadata>,
+  log: Logger,
+  open: OpenBackend,
+  forget?: () => void,
+): Promise<App<Metadata>> {
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, ...(settings.signal ? [settings.signal] : [])]);
   const close = async (): Promise<void> => {
     stopping.abort();
     await (await joining).close();
   };
-  const log = loggerFor(settings.log);
   const warn = (message: string): void => log.warn(message);
-  const forget = warnOfDuplicate(settings, log);
   const stop = settings.closeOnSignals === false ? undefined : closeOnStopSignals({ close, warn });
   const onClosed = (): void => {
-    forget();
+    forget?.();
     stop?.onClosed();
   };
-  const joining = join({ ...settings, signal }, log, stop?.onClosing);
+  const joining = open(signal).then((backend) => join(backend, settings, log, stop?.onClosing));
   try {
     return (await joining).once('close', onClosed);
   } catch (error) {
@@ -53,12 +89,12 @@ export async function joinCluster<Metadata = unknown>(
 }
 
 async function join<Metadata>(
+  backend: Backend,
   settings: AppSettings<Metadata>,
   log: Logger,
   onClosing: (() => void) | undefined,
 ): Promise<App<Metadata>> {
   const { name, metadata, dashboard } = settings;
-  const backend = await openBackend(settings, log);
   try {
     return await openApp<Metadata>(backend, { name, metadata, dashboard, log, onClosing });
   } catch (error) {
@@ -67,8 +103,12 @@ async function join<Metadata>(
   }
 }
 
+function newIdentity({ replicaName }: AppSettings): ReplicaIdentity {
+  return { id: randomBytes(8).toString('hex'), name: replicaName ?? hostname() };
+}
+
 async function openBackend(settings: AppSettings, log: Logger): Promise<Backend> {
-  const replica = { id: randomBytes(8).toString('hex'), name: settings.replicaName ?? hostname() };
+  const replica = newIdentity(settings);
   if (settings.servers !== undefined) return connectToServers(settings.servers, settings, replica);
   if (settings.discovery === undefined && process.env['NODE_ENV'] === 'production') {
     log.warn(

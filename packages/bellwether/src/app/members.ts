@@ -3,6 +3,7 @@ import { NO_OPTIONS, type CallOptions } from '@bellwether/basics';
 import type { DataAndStat } from '@bellwether/client';
 import { withDeadline } from '@bellwether/client/internal';
 import { ChildrenCache, PersistentEphemeral } from '@bellwether/client/recipes';
+import { ClusterError } from '@bellwether/cluster';
 import { decodeName, decodeRecord, encodeName } from '../common/app-znodes.ts';
 import type { AppContext, ReplicaIdentity } from './context.ts';
 import { encodeJson } from './json.ts';
@@ -42,7 +43,8 @@ interface Entry<Metadata> {
  */
 export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvents<Metadata>> {
   readonly #context: AppContext;
-  readonly #own: PersistentEphemeral;
+  /** A script only reads the list. */
+  readonly #own: PersistentEphemeral | undefined;
   readonly #cache: ChildrenCache;
   /** The data that this replica last asked to publish. */
   #latest: Buffer;
@@ -55,12 +57,13 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     const data = encodeMember(replica, metadata);
     this.#context = context;
     this.#latest = data;
-    this.#own = new PersistentEphemeral(client, `${root}/members/${encodeName(replica.id)}`, data);
+    const path = `${root}/members/${encodeName(replica.id)}`;
+    this.#own = replica.isScript ? undefined : new PersistentEphemeral(client, path, data);
     this.#cache = new ChildrenCache(client, `${root}/members`);
     context.onClose(() => {
       this.#cache.close();
       // Not awaited: the end of the session deletes the znode too.
-      this.#own.close().catch(() => undefined);
+      this.#own?.close().catch(() => undefined);
     });
   }
 
@@ -70,7 +73,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     metadata: unknown,
   ): Promise<AppMembers<Metadata>> {
     const members = new AppMembers<Metadata>(context, metadata);
-    await members.#own.ready;
+    await members.#own?.ready;
     await members.#untilListed();
     members.#follow().catch((error: unknown) => context.reportError(error, 'members'));
     return members;
@@ -97,10 +100,14 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
    */
   async setMetadata(metadata: Metadata, options: CallOptions = NO_OPTIONS): Promise<void> {
     const { client, replica } = this.#context;
+    const own = this.#own;
+    if (own === undefined) {
+      throw new ClusterError('BAD_OPTIONS', 'setMetadata: a script is not a member; use a map');
+    }
     const data = encodeMember(replica, metadata);
     await withDeadline(client.runtime, options, async (signal) => {
       this.#latest = data;
-      await this.#own.setData(data, { signal });
+      await own.setData(data, { signal });
       await this.#untilListed(signal);
     }).catch(rethrowPaced);
   }
@@ -114,7 +121,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     const name = encodeName(this.#context.replica.id);
     for await (const children of this.#cache.changes(signal === undefined ? {} : { signal })) {
       this.#update();
-      if (children.get(name)?.data.equals(this.#latest) === true) return;
+      if (this.#own === undefined || children.get(name)?.data.equals(this.#latest) === true) return;
     }
   }
 

@@ -144,8 +144,8 @@ export class ZookeeperServer implements ProtocolService {
   }
 
   /** Moves this percentage of the clients to other servers, and returns their number. */
-  shed(percentage: number): number {
-    return this.#maintenance.shedding.shed(percentage);
+  shed(percentage: number, withinMs?: number): number {
+    return this.#maintenance.shedding.shed(percentage, withinMs);
   }
 
   /** The sessions stay open, and their clients reconnect to other servers. */

@@ -1,6 +1,6 @@
 /* The interface through which a database or a state machine joins the node of an application. */
-import type { Duplex } from 'node:stream';
 import type { KnownOptions } from '@bellwether/basics';
+import type { CallHandler } from '../service/formation/scripts.ts';
 import type { GroupKind } from '../service/groups/catalogue.ts';
 import type { AnyGroup, AnyGroupOptions } from './machine-groups.ts';
 import { CLUSTER_OPTIONS } from './options-check.ts';
@@ -42,8 +42,8 @@ export interface AttachRequest {
 
 /** What the application can ask of an open group, besides its `Cluster`. */
 export interface GroupFeatures {
-  /** Serves the calls of one script, until either side closes the stream. */
-  readonly serve?: (stream: Duplex) => void;
+  /** Runs the calls of scripts. */
+  readonly serve?: CallHandler;
   /** Attaches the group again, because the replica has moved to another directory. */
   readonly reopen?: () => Promise<void>;
 }

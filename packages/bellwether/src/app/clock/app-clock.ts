@@ -164,12 +164,13 @@ export class AppClock {
         .find((offsetMs) => offsetMs !== undefined) ??
       beforeMs ??
       // The log may still have the time of a clock that was corrected. The earlier deletes nothing.
-      (witnesses.length > 1 ? Math.min(logOffsetMs, localMs) : localMs);
+      (witnesses.some(({ isSelf }) => !isSelf) ? Math.min(logOffsetMs, localMs) : localMs);
     const readings = [{ name: this.#context.replica.name, offsetMs: localMs }, ...answers.values()];
     if (this.#options.hasServers) readings.push({ name: 'the servers', offsetMs: logOffsetMs });
     // Absent replicas keep a single clock from changing the time, but do not outvote several.
     const isUnconfirmed = (isAnyMissing || isLeftAlone) && readings.length === 1;
-    const agreedMs = isUnconfirmed ? establishedMs : vote(readings, establishedMs);
+    const votes = this.#context.replica.isScript && answers.size > 0 ? readings.slice(1) : readings;
+    const agreedMs = isUnconfirmed ? establishedMs : vote(votes, establishedMs);
     this.#agreedOffsetMs = agreedMs;
     this.#localOffsetMs = localMs;
     // Without an answer, the log is the only sign that the local clock may be behind.

@@ -33,23 +33,26 @@ export interface Survey {
 export class ClockExchange {
   readonly #context: AppContext;
   readonly #path: string;
-  readonly #own: PersistentEphemeral;
+  /** A script only asks. */
+  readonly #own: PersistentEphemeral | undefined;
 
   constructor(context: AppContext) {
     this.#context = context;
     this.#path = `${context.root}/clocks`;
+    if (context.replica.isScript) return;
     this.#own = new PersistentEphemeral(context.client, this.#pathOf(context.replica));
     // Not awaited: the end of the session deletes the znode too.
-    context.onClose(() => void this.#own.close().catch(() => undefined));
+    context.onClose(() => void this.#own?.close().catch(() => undefined));
   }
 
   /** Resolves when other replicas wait for this one's answers. */
   get ready(): Promise<void> {
-    return this.#own.ready;
+    return this.#own?.ready ?? Promise.resolve();
   }
 
   /** Answers questions until the context closes, except while `read` returns undefined. */
   async answer(read: () => Times | undefined): Promise<void> {
+    if (this.#own === undefined) return;
     const questions = new NodeCache(this.#context.client, this.#path);
     this.#context.onClose(() => questions.close());
     for await (const znode of questions.changes()) {

@@ -18,6 +18,8 @@ import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS } from '../limits.ts';
 import type { AppSettings } from '../options.ts';
+import { scriptsMarkOf } from '../scripts/mark.ts';
+import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
 import { SessionLease } from './session-lease.ts';
@@ -37,10 +39,12 @@ export class EmbeddedBackend implements Backend {
   readonly #node: ReplicaNode;
   readonly #leaseMs: number;
   readonly #lease: SessionLease;
+  readonly #scripts: ScriptGate;
   #client: Client | undefined;
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
   #isAccepting = false;
+  #isClosing = false;
   /** The latest server that has been ready. Until then, a write may get too few copies. */
   #admitted: EmbeddedServer | undefined;
   /** True if the next server must not start from the state of `#server`. */
@@ -65,13 +69,31 @@ export class EmbeddedBackend implements Backend {
         : new AppGroups(log, (error, source) => this.#report(error, source));
     this.#leaseMs = settings.leaseMs ?? LEASE_MS;
     this.#lease = new SessionLease(this.#leaseMs, platform.processNowMs);
+    this.#scripts = new ScriptGate(
+      {
+        settings,
+        log,
+        groups: this.groups,
+        server: () => (this.#isAccepting && !this.#isClosing ? this.#server : undefined),
+        problem: () => this.#node.problem,
+      },
+      platform.processLimits,
+    );
+    const cutOffMs = (): number =>
+      this.#hasHadScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
     this.#node = platform.createNode({
       name,
       options: settings,
       dataDir,
       product: 'app',
       recoverAfterMs,
-      holdMs: { connected: sessionTimeoutMs, cutOff: Math.min(this.#leaseMs, sessionTimeoutMs) },
+      holdMs: {
+        connected: sessionTimeoutMs,
+        get cutOff() {
+          return cutOffMs();
+        },
+      },
+      scripts: this.#scripts,
       startNode: (setup, voters) => this.#startServer(setup, voters),
       stopNode: () => this.#discardServer(),
       onEvent: (text, level) => log[level](text),
@@ -137,7 +159,9 @@ export class EmbeddedBackend implements Backend {
 
   async close(): Promise<void> {
     this.#expiry?.close();
+    this.#isClosing = true;
     await this.#client?.close();
+    await this.#scripts.server?.leave(this.#server);
     await this.#node.leave();
     await this.groups?.leave();
     await this.#stopLastServer();
@@ -148,6 +172,11 @@ export class EmbeddedBackend implements Backend {
     this.#lease.fail();
     this.#node.fail(error);
     return this.#stopLastServer();
+  }
+
+  get #hasHadScripts(): boolean {
+    const { coordinator } = this.#server?.replica.service ?? {};
+    return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
   }
 
   #connect(): Client {
@@ -191,7 +220,10 @@ export class EmbeddedBackend implements Backend {
     await server.listen();
     this.#isAccepting = true;
     if (voters !== undefined) this.groups?.onServerStarted(new GroupNode(server.node, voters));
-    const onStatus = (): void => this.#replaceOutdatedSession(server);
+    const onStatus = (): void => {
+      this.#replaceOutdatedSession(server);
+      this.#scripts.server?.dropOutdated(server);
+    };
     return managedNodeOf(server.consensus, {
       tokens: server.tokens,
       promotionChecks: PROMOTION_CHECKS,

@@ -177,8 +177,9 @@ function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> 
   const budgets = limits && replicaBudgets(limits, settings.memoryQuotaBytes);
   const ofService = {
     settings: config,
+    // A script leaves a replica without a leader by itself.
     isOnlyServer: true,
-    // A client that connects to the port may have any timeout.
+    // A client that connects to the port may have any timeout. A script has at least this one.
     contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
   };
   return new AssembledNode({
@@ -206,7 +207,8 @@ function configOf(setup: NodeSetup, { clientPort, zone }: AppSettings): ServerCo
     peerListen: port === 0 ? undefined : { address: host, port },
     client: { address: '127.0.0.1', port: clientPort },
     timing: TIMING,
-    limits: { containerCheckMs: CONTAINER_CHECK_MS },
+    // Scripts have a limit of their own, and those on this machine must not lock out the replica.
+    limits: { containerCheckMs: CONTAINER_CHECK_MS, connectionsPerAddressMax: 0 },
   });
 }
 

@@ -70,6 +70,13 @@ export interface DiscoveredNodeOptions extends Pick<
 
 const RESTORED_IDS_END = 2 ** 27;
 
+const IN_USE_ADVICE: Readonly<Record<DataOwner['product'], string>> = {
+  app: 'A script beside a running replica needs no port: call connectToCluster() instead of joinCluster()',
+  durable:
+    'Beside joinCluster(), share its node with the option `app`: openDatabase({ app, name })',
+  other: 'Beside joinCluster(), share its node with app.group(name, stateMachine)',
+};
+
 const ALONE: Address = { host: '127.0.0.1', port: 0 };
 
 /** Runs a `Formation` with the real network, clock and disk. */
@@ -252,6 +259,7 @@ export class DiscoveredNode {
       preferredPort: this.#directory?.number,
       listener: this.#port,
       onWaiting,
+      inUseAdvice: IN_USE_ADVICE[this.#options.product],
     });
   }
 

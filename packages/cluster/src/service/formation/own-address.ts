@@ -14,6 +14,8 @@ interface Search {
   readonly preferredPort: number | undefined;
   readonly listener: DiscoveryPort;
   readonly onWaiting: (reason: string) => void;
+  /** A sentence for the error, if the port is in use. */
+  readonly inUseAdvice?: string | undefined;
 }
 
 /**
@@ -115,15 +117,15 @@ async function listenOnFirst(
     if (outcome === 'inUse') inUse.push(address);
     else foreignHosts.add(address.host);
   }
-  if (inUse.length > 0) throw inUseError(inUse);
+  if (inUse.length > 0) throw inUseError(inUse, search.inUseAdvice);
   return undefined;
 }
 
-function inUseError(addresses: readonly Address[]): ClusterError {
+function inUseError(addresses: readonly Address[], advice: string | undefined): ClusterError {
   const first = addressText(addresses[0]!);
   const what = addresses.length === 1 ? `${first} is` : `all ports from ${first} on are`;
   const hint = "Choose another `port`, or use discovery 'local' for processes on one machine";
-  return new ClusterError('LISTEN_FAILED', `${what} in use. ${hint}`);
+  return new ClusterError('LISTEN_FAILED', `${what} in use. ${hint}${advice ? `. ${advice}` : ''}`);
 }
 
 async function tryListen(

@@ -26,18 +26,19 @@ export interface IncomingCall {
   reply(value: unknown): void;
 }
 
-/** Replies to a call, or rejects. STOPPED sends the script to another replica. */
+/** Replies to a call, or rejects. */
 export type CallHandler = (request: unknown, call: IncomingCall) => Promise<void>;
 
 /** A script's connection to a `CallHandler`, on whichever replica has one. */
 export interface CallLink {
   /**
-   * A read is repeated on another replica if the connection is lost. A write then rejects.
+   * A read is repeated on another replica if the connection is lost. A write then rejects. A watch
+   * is a read that `close` does not wait for.
    *
    * @throws ClusterError of the handler; UNREACHABLE, NO_GROUP, STOPPED, ABORTED, TIMED_OUT.
    *   Indeterminate: OUTCOME_UNKNOWN
    */
-  call(kind: 'read' | 'write', request: unknown, options: CallOptions): Promise<unknown>;
+  call(kind: 'read' | 'write' | 'watch', request: unknown, options: CallOptions): Promise<unknown>;
   /**
    * Makes a call that sends chunks. `use` is called again if the replica is lost meanwhile.
    *

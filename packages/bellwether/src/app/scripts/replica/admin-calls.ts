@@ -1,0 +1,40 @@
+import { type CallHandler, ClusterError, type IncomingCall } from '@bellwether/cluster/internal';
+import type { EmbeddedServer } from '../../embedded/embedded-server.ts';
+import type { GroupHost } from '../../groups/group-host.ts';
+import type { AdminRequest } from '../protocol.ts';
+
+const HEALTH_MS_MAX = 60_000;
+
+/** The calls of the command line, and of a script's `backup` and `removeGroup`. */
+export function adminCalls(server: EmbeddedServer, groups: GroupHost): CallHandler {
+  const answer = async (request: AdminRequest, call: IncomingCall): Promise<unknown> => {
+    switch (request.type) {
+      case 'health':
+        return server.routes.health(Math.min(request.timeoutMs || 1, HEALTH_MS_MAX));
+      case 'backup':
+        return server.backups.read(async (chunks) => {
+          for await (const chunk of chunks) await call.send(chunk);
+        });
+      case 'locks':
+        return locksOf(server, new URLSearchParams(request.query));
+      case 'databases':
+        return databasesOf(server);
+      case 'removeGroup':
+        return groups.remove(request.name, { signal: call.signal });
+      default:
+        throw new ClusterError('VERSION_NOT_SUPPORTED', 'unknown request: upgrade the replicas');
+    }
+  };
+  return async (request, call) => call.reply(await answer(request as AdminRequest, call));
+}
+
+/** The names of the application's databases, whether or not they are open here. */
+export function databasesOf({ node }: EmbeddedServer): readonly string[] {
+  const groups = [...node.groups.keeper.catalogue.groups.values()];
+  return groups.flatMap(({ kind, name }) => (kind === 'sqlite' ? [name] : [])).sort();
+}
+
+async function locksOf({ replica }: EmbeddedServer, query: URLSearchParams): Promise<object> {
+  const { recipeReport } = await import('../../../zookeeper/recipes/recipe-reports.ts');
+  return recipeReport(replica.service, { report: 'locks', identities: [], query, isPolled: false });
+}

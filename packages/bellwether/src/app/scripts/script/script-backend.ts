@@ -1,0 +1,60 @@
+import { retry, withDeadline } from '@bellwether/client/internal';
+import { ClusterError } from '@bellwether/cluster';
+import type { Logger } from '../../../common/log/logger.ts';
+import type { Backend } from '../../backend.ts';
+import type { ReplicaIdentity } from '../../context.ts';
+import { SCRIPT_LIMITS } from '../limits.ts';
+import type { ScriptSettings } from '../options.ts';
+import { scriptsMarkOf } from '../mark.ts';
+import { remoteBackups } from './remote-backups.ts';
+import { RemoteGroups } from './remote-groups.ts';
+import { Replicas } from './replicas.ts';
+import { findReplica } from './search.ts';
+import { sessionClient } from './session-client.ts';
+
+/** Resolves when the script has a session. @throws ClusterError as `connectToCluster` */
+export async function connectToReplicas(
+  settings: ScriptSettings,
+  replica: ReplicaIdentity,
+  log: Logger,
+): Promise<Backend> {
+  const { signal, connectTimeoutMs = SCRIPT_LIMITS.connectMs } = settings;
+  const replicas = new Replicas({ ...settings, connectTimeoutMs, warn: (text) => log.warn(text) });
+  const first = await findReplica(replicas, { service: 'session', sessionId: 0 }, signal);
+  first.socket.destroy();
+  // The replicas pace their session reports by their own timeout. Without a disk, they also wait
+  // no longer than that before they restart the cluster and hand out its locks again.
+  const { sessionTimeoutMs: ofReplicas, isDurable } = first.welcome;
+  const sessionTimeoutMs = Math.max(ofReplicas, isDurable ? (settings.ownTimeoutMs ?? 0) : 0);
+  if (sessionTimeoutMs !== (settings.ownTimeoutMs ?? sessionTimeoutMs)) {
+    log.warn(`sessionTimeoutMs: this script uses that of the replicas, ${sessionTimeoutMs}`);
+  }
+  const client = sessionClient(replicas, first, { ...settings.client, sessionTimeoutMs });
+  try {
+    await withDeadline(client.runtime, { signal, timeoutMs: connectTimeoutMs }, async (within) => {
+      await client.connected({ signal: within });
+      if (isDurable) return;
+      const path = scriptsMarkOf(settings.name);
+      await retry(client, () => client.ensurePath(path, { signal: within }), within);
+    });
+  } catch (cause) {
+    await client.close();
+    const message = `the replicas of "${settings.name}" gave no session: ${(cause as Error).message}`;
+    throw new ClusterError(signal?.aborted ? 'ABORTED' : 'UNREACHABLE', message, { cause });
+  }
+  const groups = new RemoteGroups(replicas);
+  return {
+    client,
+    replica,
+    groups,
+    backups: remoteBackups(groups.admin),
+    get problem() {
+      return client.state === 'connected'
+        ? undefined
+        : 'this script has no connection to a replica';
+    },
+    onError: undefined,
+    renewCertificates: (material) => replicas.renewCertificates(material),
+    close: () => groups.close().then(() => client.close()),
+  };
+}
