@@ -21,6 +21,7 @@ import { bareProgram } from './run-program.ts';
 import { addServe } from './serve/serve-command.ts';
 import { addTls, serverOption } from './server-option.ts';
 import { simulate } from './simulate.ts';
+import { addSql } from './sql/sql-command.ts';
 import { addFailovers } from './status/failovers-command.ts';
 import { addHealth } from './status/health-command.ts';
 import type { StatusOptions } from './status/status.ts';
@@ -39,6 +40,7 @@ Examples:
 Select servers with --server, or for all commands with BELLWETHER_SERVER=host:port,...
 --tls or --ca FILE connects over TLS, as do BELLWETHER_TLS=1 and BELLWETHER_TLS_CA=FILE.
 On a node, --config FILE or BELLWETHER_CONFIG=FILE uses its own address and keys.
+With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, backup and sql reach an application.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments or configuration, 70 a node stopped
 because it was unsafe to continue. "bellwether health" has its own codes.`;
@@ -67,6 +69,7 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   addServe(program, onExitCode);
   addKeys(program);
   addShell(program, onExitCode);
+  addSql(program, onExitCode);
   addHealth(program, onExitCode);
   addRecipes(program, onExitCode);
   addStatus(program, onExitCode);

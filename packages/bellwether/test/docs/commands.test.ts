@@ -64,6 +64,7 @@ function sharedSet(title: string, commandName: string, flags: readonly string[])
 
 const SHARED: readonly SharedSet[] = [
   sharedSet('Server', 'get', ['--server']),
+  sharedSet('Application', 'sql', ['--discovery', '--name']),
   sharedSet('Login', 'get', ['--auth', '--sasl']),
   sharedSet('TLS', 'get', ['--tls', '--ca', '--cert', '--key']),
   sharedSet('Admin server', 'backup', ['--admin', '--timeout']),

@@ -1,6 +1,7 @@
 import { zxidOfText } from '@bellwether/zookeeper-files';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { withCluster } from '../admin/admin-options.ts';
+import { withApp } from '../app/app-options.ts';
 import { directoryArgument, memberIdArgument } from '../arguments.ts';
 import { withPointInTime, withSubtree } from '../history/history-command.ts';
 import type { BackupOptions } from './backup.ts';
@@ -19,6 +20,7 @@ or snapshot.<zxid> for one tree.
 
 The command uses a node's admin server, which accepts only local requests unless admin.snapshot
 allows others. You need all five permissions on / and read on every znode of each group, or a super user.
+An application needs only its secret or a certificate, and its backup always includes its databases.
 See docs/operating/backup.md.`;
 
 const RESTORE_HELP = `
@@ -44,7 +46,7 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         'read stopped nodes instead: the data directories of a majority',
       ).conflicts('admin'),
     );
-  withCluster(withPointInTime(backup))
+  withApp(withCluster(withPointInTime(backup)))
     .addHelpText('after', BACKUP_HELP)
     .action(async (file: string, options: BackupOptions) => {
       const { runBackup } = await import('./backup.ts');

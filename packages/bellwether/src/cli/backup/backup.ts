@@ -16,12 +16,13 @@ import type { PointInTime } from '../../zookeeper/history/point-in-time.ts';
 import { AdminLink } from '../admin/admin-link.ts';
 import type { ClusterOptions } from '../admin/admin-options.ts';
 import { findAdmin } from '../admin/find-admin.ts';
+import type { AppOptions } from '../app/app-options.ts';
 import { withPastTree } from '../history/past-tree.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { backUpAll, keptNotes, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
 
-export interface BackupOptions extends ClusterOptions {
+export interface BackupOptions extends ClusterOptions, AppOptions {
   readonly from?: readonly string[];
   readonly all: boolean;
   readonly at?: PointInTime;
@@ -45,11 +46,11 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
     throw new UserError("--group needs --at; name a group's port with --server", EXIT_USAGE);
   }
   const progress = new ProgressLine();
-  const report = await withFileErrors(async () =>
-    options.all
-      ? await backUpAll(wanted, options, progress)
-      : reportOf(await backUp(wanted, options, progress)),
-  ).finally(() => progress.end());
+  const report = await withFileErrors(async () => {
+    if (options.isForApp === true) return await backUpApp(wanted, options, progress);
+    if (options.all) return await backUpAll(wanted, options, progress);
+    return reportOf(await backUp(wanted, options, progress));
+  }).finally(() => progress.end());
   const out = isStandardOutput(wanted) ? process.stderr : process.stdout;
   out.write(`${options.json ? JSON.stringify(report.fields, undefined, 2) : report.text}\n`);
   const exitCode = report.isPartial === true ? EXIT_FAILED : EXIT_DONE;
@@ -57,6 +58,16 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
   if (options.json && out === process.stderr) return exitCode;
   for (const warning of report.warnings) process.stderr.write(`warning: ${warning}\n`);
   return exitCode;
+}
+
+async function backUpApp(
+  wanted: string,
+  options: BackupOptions,
+  progress: Progress,
+): Promise<Report> {
+  const { downloadAppBackup } = await import('../app/download-backup.ts');
+  const { saved, from } = await downloadAppBackup(wanted, options, progress);
+  return 'fields' in saved ? saved : reportOf({ ...saved, from, notes: [] });
 }
 
 function reportOf(report: BackupReport): Report {

@@ -25,6 +25,13 @@ export function nameForTerminal(name: string): string {
   return escaped(name, /\p{C}/gu);
 }
 
+/** JSON that also escapes the control characters above U+001F, which `JSON.stringify` keeps. */
+export function jsonForTerminal(value: unknown, indent?: number): string {
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const json = JSON.stringify(value, undefined, indent);
+  return json.replaceAll(/[^\P{C}\n]/gu, (char) => char.split('').map(escape).join(''));
+}
+
 /** `\p{C}` includes control characters and bidirectional marks. */
 function escaped(text: string, pattern: RegExp): string {
   return text.replaceAll(pattern, (char) => {

@@ -2,7 +2,7 @@ import { EXIT_DONE } from '../../common/exit-codes.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ContenderRow } from '../../zookeeper/recipes/contenders.ts';
 import type { LockRow, LocksReport } from '../../zookeeper/recipes/locks.ts';
-import { nameForTerminal } from '../keys/text.ts';
+import { jsonForTerminal, nameForTerminal } from '../keys/text.ts';
 import { ageText, readPages, type RecipeOptions, whereText } from './pages.ts';
 
 const KINDS: Readonly<Record<LockRow['kind'], string>> = {
@@ -17,7 +17,7 @@ export async function showLocks(path: string, options: RecipeOptions): Promise<n
   const { pages, ...report } = await readPages<LocksReport>('locks', path, options);
   const locks = pages.flatMap((page) => page.locks);
   const text = options.json
-    ? JSON.stringify({ ...report, locks }, undefined, 2)
+    ? jsonForTerminal({ ...report, locks }, 2)
     : locks.map((lock) => textOf(lock, report.atMs)).join('\n\n');
   process.stdout.write(`${text || `No lock is held${whereText(path)}.`}\n`);
   return EXIT_DONE;

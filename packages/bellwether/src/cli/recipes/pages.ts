@@ -1,7 +1,8 @@
 import { formatDuration } from '../../common/text/duration.ts';
 import { type GroupOptions, linkToGroup } from '../admin/group-link.ts';
+import type { AppOptions } from '../app/app-options.ts';
 
-export interface RecipeOptions extends GroupOptions {
+export interface RecipeOptions extends GroupOptions, AppOptions {
   readonly json: boolean;
 }
 
@@ -26,17 +27,27 @@ export async function readPages<Page extends ReportPage>(
   path: string,
   options: RecipeOptions,
 ): Promise<WholeReport<Page>> {
-  const link = await linkToGroup(options, '');
+  const link = await (options.isForApp === true ? linkToApp(options) : linkToGroup(options, ''));
   const pages: Page[] = [];
   for (let after: string | null = ''; after !== null; after = pages.at(-1)!.next) {
     const fields = await link.report(report, new URLSearchParams({ path, after }));
-    pages.push(fields as unknown as Page);
+    pages.push(fields as Page);
   }
   const complete = pages.every((page) => page.complete);
   if (!complete) {
     process.stderr.write(`The tree is too large to search completely: ${report} may be missing.\n`);
   }
   return { from: link.name, atMs: pages.at(-1)!.atMs, complete, pages };
+}
+
+async function linkToApp(options: RecipeOptions) {
+  const { askReplica, replicasOf, rethrowForUser, titleOf } = await import('../app/app-link.ts');
+  const replicas = await replicasOf(options);
+  const report = (_report: string, query: URLSearchParams): Promise<unknown> =>
+    askReplica(replicas, { type: 'locks', query: query.toString() }, options.timeout).catch(
+      rethrowForUser,
+    );
+  return { name: titleOf(replicas), report };
 }
 
 export function ageText(timeMs: number, nowMs: number): string {

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { withCluster } from '../admin/admin-options.ts';
+import { withApp } from '../app/app-options.ts';
 import { znodeArgument } from '../arguments.ts';
 import type { RecipeOptions } from './pages.ts';
 
@@ -8,7 +9,8 @@ const RIGHTS = 'It shows what your user may read, and needs the admin server of 
 const LOCKS_HELP = `
 Lists the locks, elections and semaphores of Bellwether's client, Curator and kazoo that are held:
 the holders first, then the waiters in order. SINCE is when a holder acquired the lock, or when a
-waiter asked for it. ${RIGHTS}`;
+waiter asked for it. ${RIGHTS}
+For an application, it needs only the secret or a certificate.`;
 
 const SERVICES_HELP = `
 Lists the instances that Bellwether's client or Curator's service discovery has registered.
@@ -16,7 +18,9 @@ A service without ephemeral instances is found beside other services, or directl
 or PATH. ${RIGHTS}`;
 
 export function addRecipes(program: Command, onExitCode: (code: number) => void): void {
-  report(program, 'locks', 'show who holds each lock or leads each election, and who waits')
+  withApp(
+    report(program, 'locks', 'show who holds each lock or leads each election, and who waits'),
+  )
     .addHelpText('after', LOCKS_HELP)
     .action(async (path: string, options: RecipeOptions) => {
       const { showLocks } = await import('./locks.ts');

@@ -3,9 +3,10 @@ import { UserError } from '../../common/user-error.ts';
 import { type ClusterHealth, clusterHealth } from '../../remote/cluster-check/cluster-health.ts';
 import { healthText } from '../../remote/cluster-check/health-text.ts';
 import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
+import type { AppOptions } from '../app/app-options.ts';
 import type { ServerOptions } from '../server-option.ts';
 
-export interface HealthOptions extends ServerOptions {
+export interface HealthOptions extends ServerOptions, AppOptions {
   readonly group?: string;
   readonly json: boolean;
   /** For the whole command, milliseconds. */
