@@ -31,7 +31,11 @@ Without --to, it replaces all znodes of the running cluster, each group's in one
 end. Groups that the cluster lacks are added. The command shows what will be lost, asks for
 confirmation, and backs up the current state first. See docs/operating/backup.md.
 
+An application with databases or groups is restored with --to, while its replicas are stopped.
+
 With --subtree, it restores only that subtree, and no session ends. See docs/operating/point-in-time.md.`;
+
+const STATE_MACHINES = "a module that exports stateMachineFor(name), for an application's groups";
 
 export function addBackup(program: Command, onExitCode: (code: number) => void): void {
   const backup = program
@@ -45,7 +49,8 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         '--from <dir...>',
         'read stopped nodes instead: the data directories of a majority',
       ).conflicts('admin'),
-    );
+    )
+    .option('--state-machines <file>', `with --all --from: ${STATE_MACHINES}`);
   withApp(withCluster(withPointInTime(backup)))
     .addHelpText('after', BACKUP_HELP)
     .action(async (file: string, options: BackupOptions) => {
@@ -82,6 +87,12 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
     )
     .addOption(
       new Option('--group <name>', 'only this group of a whole-cluster backup').conflicts('to'),
+    )
+    .addOption(
+      new Option(
+        '--database <name>',
+        "write this database of an application's backup to the SQLite file that --to names",
+      ).conflicts(['group', 'subtree', 'clusterId', 'above']),
     );
   withCluster(withSubtree(restore))
     .addHelpText('after', RESTORE_HELP)
@@ -135,6 +146,7 @@ export function addRecover(program: Command, onExitCode: (code: number) => void)
       zxidArgument,
     )
     .option('--cluster-id <id>', 'the clusterId of the new nodes (default: the old one)')
+    .option('--state-machines <file>', STATE_MACHINES)
     .option('--json', 'print JSON', false)
     .addHelpText('after', RECOVER_HELP)
     .action(async (paths: readonly string[], options: RecoverOptions) => {
