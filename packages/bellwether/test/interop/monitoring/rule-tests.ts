@@ -14,9 +14,9 @@ export const firingAt = (time: string, ...alerts: readonly string[]) => ({
 });
 
 /** Runs promtool's unit tests on the shipped alerts, with one sample a minute. */
-export function expectRules(cases: readonly object[]): void {
+export function expectRules(cases: readonly object[], files = ['alerts.yaml']): void {
   const tests = cases.map((each) => ({ interval: '1m', ...each }));
-  const plan = JSON.stringify({ rule_files: [join(DEPLOY, 'alerts.yaml')], tests });
+  const plan = JSON.stringify({ rule_files: files.map((name) => join(DEPLOY, name)), tests });
   const file = join(scratchDirectory({ 'tests.yaml': plan }), 'tests.yaml');
   const outcome = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   expect(outcome.status, outcome.stdout + outcome.stderr).toBe(0);

@@ -1,0 +1,64 @@
+import { it } from 'vitest';
+import { prometheus, titleOf } from '../requirements.ts';
+import { expectRules, firingAt } from './rule-tests.ts';
+
+const HEALTHY: Readonly<Record<string, string>> = {
+  'up{}': '1x30',
+  'bellwether_app_ready{}': '1x30',
+  'bellwether_app_failures_tolerated{}': '1x30',
+  'bellwether_app_errors_total{}': '3x30',
+  'bellwether_peer_connected{peer="2"}': '1x30',
+  'bellwether_groups{state="healthy"}': '1x30',
+  'bellwether_groups{state="unknown"}': '0x30',
+  'bellwether_group_is_down{group="db"}': '0x30',
+  'bellwether_group_is_serving{group="db"}': '1x30',
+  'bellwether_group_failures_tolerated{group="db"}': '1x30',
+  'bellwether_group_voters{group="db"}': '3x30',
+  'bellwether_group_voters_wanted{group="db"}': '2x30',
+};
+
+/** With these series changed, exactly these alerts fire after 20 minutes. `_` removes a series. */
+const after = (changes: typeof HEALTHY, ...alerts: readonly string[]) => ({
+  input_series: Object.entries({ ...HEALTHY, ...changes }).map(([series, values]) => ({
+    series: series.replace('{', '{job="shop",instance="a",').replace(',}', '}'),
+    values,
+  })),
+  promql_expr_test: [firingAt('20m', ...alerts.map((name) => `Bellwether${name}`))],
+});
+
+const FRAGILE_GROUP = { 'bellwether_group_failures_tolerated{group="db"}': '0x30' };
+const FRAGILE = { ...FRAGILE_GROUP, 'bellwether_app_failures_tolerated{}': '0x30' };
+const NO_APP = { 'bellwether_app_ready{}': '_', 'bellwether_app_failures_tolerated{}': '_' };
+const UNKNOWN = { 'bellwether_groups{state="unknown"}': '1x30' };
+
+const FAULTS = [
+  after({ 'up{}': '1 0x30', 'bellwether_app_ready{}': '1 stale' }, 'ReplicaDown'),
+  after({ 'bellwether_app_ready{}': '0x30' }, 'ReplicaNotReady'),
+  after({ ...NO_APP, 'bellwether_ready{}': '0x30' }, 'ReplicaNotReady'),
+  after(FRAGILE, 'NoFailureTolerated'),
+  after({ ...NO_APP, 'bellwether_failures_tolerated{}': '0x30' }, 'NoFailureTolerated'),
+  after(FRAGILE_GROUP, 'GroupNoFailureTolerated'),
+  after({ 'bellwether_group_voters{group="db"}': '1x30' }, 'GroupLacksCopies'),
+  after(UNKNOWN, 'GroupNotOpen'),
+  after({ 'bellwether_app_errors_total{}': '0x15 1x15' }, 'AppErrors'),
+  after(
+    {
+      'bellwether_group_is_down{group="db"}': '1x30',
+      'bellwether_group_is_serving{group="db"}': '0x30',
+    },
+    'GroupDown',
+  ),
+];
+
+const HARMLESS = {
+  healthy: after({}),
+  alone: after({ ...FRAGILE, 'bellwether_peer_connected{peer="2"}': '_' }),
+  anotherProgram: after({ ...NO_APP, 'up{}': '0x30' }),
+  deploy: after({ 'bellwether_group_voters{group="db"}': '_x15 1x8 3x8' }),
+  openElsewhere: after({ ...UNKNOWN, 'bellwether_group_voters{group="other"}': '3x30' }),
+};
+
+it.skipIf(prometheus.missing !== undefined)(
+  `${titleOf(prometheus)} alerts on the faults of an application, and not on a deploy`,
+  () => expectRules([...FAULTS, ...Object.values(HARMLESS)], ['alerts.yaml', 'app-alerts.yaml']),
+);
