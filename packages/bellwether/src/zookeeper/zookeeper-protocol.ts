@@ -6,7 +6,7 @@ import { zookeeperCommands } from './admin/admin-commands.ts';
 import { AuditLog } from './audit/audit-log.ts';
 import { ClusterBackups } from './backups/cluster-backups.ts';
 import { Dashboard } from './dashboard/dashboard.ts';
-import type { Predict } from './dashboard/outlook.ts';
+import type { Predict } from './dashboard/tree-view.ts';
 import { serverHosting } from './dashboard/server-hosting.ts';
 import { zookeeperMetricsText } from './metrics/zookeeper-metrics.ts';
 import type { ServerConfig } from './server-config.ts';

@@ -6,10 +6,10 @@ import express from 'express';
 import fastify from 'fastify';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { App } from '../../src/app/app.ts';
-import { targetAtEnd } from '../../src/app/handler/target.ts';
+import { targetAtEnd } from '../../src/node/handler/target.ts';
 import { joinCluster } from '../../src/app/join-cluster.ts';
 import type { JoinOptions } from '../../src/app/options.ts';
-import type { ClusterSeen } from '../../src/zookeeper/dashboard/cluster-watch.ts';
+import type { ClusterSeen } from '../../src/node/dashboard/cluster-watch.ts';
 import { useReplicas } from './replicas.ts';
 
 const OPEN = { authorize: () => true };

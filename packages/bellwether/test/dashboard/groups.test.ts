@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GroupHealth } from '../../src/remote/cluster-check/group-health.ts';
-import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
-import { groupRows, groupsPage, sortedByName } from '../../src/zookeeper/dashboard/groups.ts';
+import { ClusterWatch } from '../../src/node/dashboard/cluster-watch.ts';
+import { groupRows, groupsPage, sortedByName } from '../../src/node/dashboard/groups.ts';
 
 function group(name: string, more: Partial<GroupHealth> = {}): GroupHealth {
   return { name, state: 'healthy', applied: 10, sessions: 0, ...more } as GroupHealth;

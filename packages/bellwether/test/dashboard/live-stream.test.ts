@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { ClusterWatch } from '../../src/zookeeper/dashboard/cluster-watch.ts';
-import { DASHBOARD_LIMITS } from '../../src/zookeeper/dashboard/limits.ts';
-import { type LiveNode, LiveStream } from '../../src/zookeeper/dashboard/live-stream.ts';
+import { ClusterWatch } from '../../src/node/dashboard/cluster-watch.ts';
+import { DASHBOARD_LIMITS } from '../../src/node/dashboard/limits.ts';
+import { type LiveNode, LiveStream } from '../../src/node/dashboard/live-stream.ts';
 import { serverHosting } from '../../src/zookeeper/dashboard/server-hosting.ts';
 import { TestServer } from '../server/support/test-server.ts';
 

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { GROUP_METRICS } from '../../src/node/metrics/group-metrics.ts';
+import { STANDALONE_METRICS } from '../../src/node/handler/standalone-metrics.ts';
+import { GROUP_METRICS, MACHINE_METRICS } from '../../src/node/metrics/group-metrics.ts';
 import { NODE_METRICS } from '../../src/node/metrics/node-metrics.ts';
 import { ZOOKEEPER_GROUP_DETAILS } from '../../src/zookeeper/metrics/zookeeper-group-details.ts';
 import {
@@ -32,7 +33,12 @@ describe('the metrics that public ZooKeeper dashboards and alerts query', () => 
 
 it('every metric is in the metrics reference', () => {
   const page = readFileSync(join(ROOT, 'docs', 'reference', 'metrics.md'), 'utf8');
-  const ofGroups = [...GROUP_METRICS, ...ZOOKEEPER_GROUP_DETAILS];
+  const ofGroups = [
+    ...GROUP_METRICS,
+    ...MACHINE_METRICS,
+    ...STANDALONE_METRICS,
+    ...ZOOKEEPER_GROUP_DETAILS,
+  ];
   const all = [...ZOOKEEPER_METRICS, ...NODE_METRICS, ...SERVICE_METRICS, ...ofGroups].map(
     ({ name }) => name,
   );

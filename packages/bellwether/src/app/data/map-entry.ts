@@ -15,7 +15,7 @@ export interface Entry {
   readonly expiresAtMs: number;
 }
 
-const EXPIRY = /^@(\d+) /;
+export const EXPIRY = /^@(\d+) /;
 
 export function parseEntry(text: string): Entry {
   const expiry = text.startsWith('@') ? EXPIRY.exec(text) : null;

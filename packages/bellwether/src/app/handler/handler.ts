@@ -1,38 +1,14 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Refusal } from '../../common/refusal.ts';
-import { send, sendJson, TEXT } from '../../node/http/bodies.ts';
-import { checkMethod, targetOf, type Exchange } from '../../node/http/http-listener.ts';
-import { isFromOtherSite } from '../../node/http/origin-rule.ts';
-import { PROMETHEUS_TYPE, prometheusText } from '../../node/metrics/prometheus-text.ts';
+import { type Handler, handlerOf } from '../../node/handler/handler.ts';
+import { prometheusText } from '../../node/metrics/prometheus-text.ts';
 import type { Backend } from '../backend.ts';
 import type { DashboardOptions } from './options.ts';
 import { REPLICA_METRICS } from './replica-metrics.ts';
-import { targetAtEnd, targetBelowMount, type Target } from './target.ts';
 
-/** The part of a Fastify request that the handler uses. */
-export interface WrappedRequest {
-  readonly raw: IncomingMessage;
-  readonly body?: unknown;
-}
+/** Serves `live`, `ready`, `metrics` and `dashboard/` of one replica. */
+export type AppHandler = Handler;
 
-/** The part of a Fastify reply that the handler uses. */
-export interface WrappedResponse {
-  readonly raw: ServerResponse;
-  hijack(): unknown;
-}
-
-/**
- * Serves `live`, `ready`, `metrics` and `dashboard/`. With `next`, it is middleware: the paths are
- * relative to where it is mounted, and other requests are passed on. Without, it looks at the end
- * of the path, and answers other requests with 404.
- */
-export type AppHandler = (
-  request: IncomingMessage | WrappedRequest,
-  response: ServerResponse | WrappedResponse,
-  next?: () => void,
-) => void;
-
-export interface HandlerParts {
+interface AppParts {
   readonly backend: Backend;
   readonly dashboard: DashboardOptions | undefined;
   readonly isClosing: () => boolean;
@@ -40,83 +16,25 @@ export interface HandlerParts {
   readonly reportError: (error: unknown, source: string) => void;
 }
 
-/** HAProxy checks with OPTIONS by default. */
-const METHODS = ['GET', 'HEAD', 'OPTIONS'];
-const NOT_FOUND = 'not found: the paths end in /live, /ready, /metrics or /dashboard/\n';
-
-export function createHandler(parts: HandlerParts): AppHandler {
-  return (givenRequest, givenResponse, next) => {
-    const { request, response } = unwrap(givenRequest, givenResponse);
-    const { path, query } = targetOf(request);
-    const isMiddleware = typeof next === 'function';
-    const target = isMiddleware ? targetBelowMount(path) : targetAtEnd(path);
-    if (target === undefined) return isMiddleware ? next() : send(response, 404, TEXT, NOT_FOUND);
-    serve(parts, target, { request, response, path, query }).catch((error: unknown) => {
-      if (!(error instanceof Refusal)) parts.reportError(error, 'handler');
-      const refusal = error instanceof Refusal ? error : new Refusal(500, 'internal error');
-      if (response.headersSent) response.destroy();
-      else sendJson(response, refusal.httpStatus, { error: refusal.message });
-    });
-  };
-}
-
-function unwrap(
-  request: IncomingMessage | WrappedRequest,
-  response: ServerResponse | WrappedResponse,
-): Pick<Exchange, 'request' | 'response'> {
-  if (!('hijack' in response)) return { request: request as IncomingMessage, response };
-  const { raw, body } = request as WrappedRequest;
-  response.hijack();
-  // Fastify has read the body already. Express's parsers leave it in the same place.
-  return {
-    request: body === undefined ? raw : Object.assign(raw, { body }),
-    response: response.raw,
-  };
-}
-
-async function serve(parts: HandlerParts, target: Target, exchange: Exchange): Promise<void> {
-  if (target.route === 'dashboard') return await serveDashboard(parts, target.path, exchange);
-  checkMethod(exchange, METHODS);
-  const { backend, isClosing, counts } = parts;
-  const { response } = exchange;
-  const problem = isClosing() ? 'this replica is leaving' : backend.problem;
-  if (target.route === 'ready') return sendProbe(response, problem, 'this replica is ready');
-  if (target.route === 'live') {
-    return sendProbe(response, backend.failure?.message, 'this replica is running');
-  }
-  const { failuresTolerated } = backend;
-  const report = { isReady: problem === undefined, failuresTolerated, ...counts() };
-  const own = prometheusText(REPLICA_METRICS, report, '');
-  send(response, 200, PROMETHEUS_TYPE, own + ((await backend.routes?.metrics()) ?? ''));
-}
-
-function sendProbe(response: ServerResponse, problem: string | undefined, success: string): void {
-  if (problem === undefined) send(response, 200, TEXT, `yes: ${success}\n`);
-  else send(response, 503, TEXT, `no: ${problem}\n`);
-}
-
-async function serveDashboard(
-  { backend, dashboard }: HandlerParts,
-  path: string,
-  exchange: Exchange,
-): Promise<void> {
-  const { request, response } = exchange;
-  if (dashboard === undefined) {
-    throw new Refusal(404, 'the dashboard is disabled: set the "dashboard" option of joinCluster');
-  }
-  const verdict: unknown = await dashboard.authorize(request, response);
-  if (response.headersSent) return;
-  if (verdict !== true) {
-    throw new Refusal(response.hasHeader('WWW-Authenticate') ? 401 : 403, 'not authorized');
-  }
-  // The application's CORS rules and cookies must not give other sites access to the data.
-  if (path.startsWith('/api/') && isFromOtherSite(request)) {
-    throw new Refusal(403, 'another site has sent this request');
-  }
-  // The pages use relative URLs, so their own must end in a slash.
-  if (path === '') return void response.writeHead(308, { Location: 'dashboard/' }).end();
-  const { routes, problem } = backend;
-  if (routes !== undefined) return await routes.serveDashboard({ ...exchange, path });
-  if (problem !== undefined) throw new Refusal(503, problem);
-  throw new Refusal(404, 'this application uses external servers: open their dashboard');
+export function createHandler(parts: AppParts): AppHandler {
+  const { backend, dashboard, isClosing, counts, reportError } = parts;
+  const problem = () => (isClosing() ? 'this replica is leaving' : backend.problem);
+  return handlerOf({
+    subject: 'this replica',
+    creator: 'joinCluster',
+    dashboard,
+    problem,
+    failure: () => backend.failure,
+    metrics: async () => {
+      const { failuresTolerated, routes } = backend;
+      const report = { isReady: problem() === undefined, failuresTolerated, ...counts() };
+      return prometheusText(REPLICA_METRICS, report, '') + ((await routes?.metrics()) ?? '');
+    },
+    serveDashboard: async (exchange) => {
+      if (backend.routes !== undefined) return await backend.routes.serveDashboard(exchange);
+      if (backend.problem !== undefined) throw new Refusal(503, backend.problem);
+      throw new Refusal(404, 'this application uses external servers: open their dashboard');
+    },
+    onError: (error) => reportError(error, 'handler'),
+  });
 }

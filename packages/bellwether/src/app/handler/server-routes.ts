@@ -1,5 +1,3 @@
-import { existsSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { Refusal } from '../../common/refusal.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
 import type { PeerCheck } from '../../node/handler/peer-check.ts';
@@ -8,16 +6,11 @@ import { NODE_METRICS } from '../../node/metrics/node-metrics.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
 import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
-import type { Predict } from '../../zookeeper/dashboard/outlook.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { appNodeOf, figuresOfApp } from './app-node.ts';
 
 const HEALTH_MS = 2_000;
-
-const NO_PAGES =
-  "the dashboard's pages are files of the package bellwether, which this program cannot find: " +
-  'if it is bundled, install the package next to the bundle';
 
 /** The metrics, the health check and the dashboard of one embedded server. */
 export class ServerRoutes {
@@ -72,41 +65,7 @@ export class ServerRoutes {
   }
 
   async #load(): Promise<Dashboard> {
-    const pagesDirectory = findPages();
-    if (pagesDirectory === undefined) throw new Refusal(501, NO_PAGES);
-    const [{ Dashboard }, check] = await Promise.all([
-      import('../../zookeeper/dashboard/dashboard.ts'),
-      this.#loadCheck(),
-    ]);
-    return new Dashboard(this.#parts.node.defaultGroup.service, predict, {
-      pagesDirectory,
-      observe: (_replica, timeoutMs) => check.observe(timeoutMs),
-      embedding: { allowChanges: this.#parts.settings.dashboard?.allowChanges === true },
-    });
+    const { appDashboard } = await import('./app-dashboard.ts');
+    return appDashboard(this.#parts, this.#node, await this.#loadCheck());
   }
-}
-
-const predict: Predict = async (node) => {
-  const { predictFor } = await import('../../tools/plan/predict.ts');
-  return predictFor(node);
-};
-
-/** A bundled module does not know where it came from, so the search starts at the program. */
-function findPages(): string | undefined {
-  for (const start of [process.argv[1], join(process.cwd(), 'package.json')]) {
-    try {
-      const from = existsSync(start ?? '') ? realpathSync(start!) : start!;
-      const pages = join(dirname(resolveFrom(from, 'bellwether/launch')), '..', 'pages');
-      if (existsSync(pages)) return pages;
-    } catch {
-      // The package is not installed there.
-    }
-  }
-  return undefined;
-}
-
-/** Indirect, because bundlers and file tracers would follow a call that they recognize. */
-function resolveFrom(file: string, specifier: string): string {
-  const { createRequire } = process.getBuiltinModule('node:module');
-  return createRequire(file).resolve.call(undefined, specifier);
 }

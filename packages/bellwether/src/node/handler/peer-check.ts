@@ -2,8 +2,8 @@ import { realTime } from '@bellwether/basics';
 import { hasLeft } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { Server } from '../../remote/ask-word.ts';
-import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import { nameOf, type Server } from '../../remote/ask-word.ts';
+import { healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import {
   embeddedProblems,
   lacksCopies,
@@ -16,6 +16,7 @@ import { type Observation, observeWith } from '../../remote/cluster-check/observ
 import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
 import { NoAnswer } from '../../remote/no-answer.ts';
 import { answerFromView, type ServerAnswer, silentAnswer } from '../../remote/server-answer.ts';
+import type { Assessment } from '../dashboard/cluster-watch.ts';
 import type { EmbeddedNode } from './embedded-node.ts';
 
 const NO_ANSWER = new NoAnswer('no answer', 'check whether it is running');
@@ -24,18 +25,17 @@ const NO_ANSWER = new NoAnswer('no answer', 'check whether it is running');
 const NAMES_MAX = 256;
 const NAME_LENGTH_MAX = 100;
 
-export interface Assessment {
-  readonly health: ClusterHealth;
-  readonly answers: readonly ServerAnswer[];
-  /** Present in an application. */
-  readonly names?: ReplicaNames | undefined;
+interface Known {
+  readonly server: Server;
+  /** Undefined if it has never answered, or runs an earlier release. */
+  readonly name: string | undefined;
 }
 
 /** The cluster check of a node inside a program. It asks over the peer connections. */
 export class PeerCheck {
   readonly #node: EmbeddedNode;
-  /** By server id, the most recently heard last. */
-  readonly #names = new Map<number, string>();
+  /** By server id, the most recently asked last. */
+  readonly #names = new Map<number, Known>();
 
   constructor(node: EmbeddedNode) {
     this.#node = node;
@@ -95,26 +95,32 @@ export class PeerCheck {
     const id = serverIdOf(nodeId);
     const askedMs = realTime.nowMs();
     const answer = await this.#node.views.ask(nodeId, {}, timeoutMs);
+    this.#remember(id, server, answer?.name);
     if (answer === undefined) return { ...silentAnswer(server), id, failure: NO_ANSWER };
-    const { view, version, groups, name } = answer;
+    const { view, version, groups } = answer;
     const answerMs = realTime.nowMs() - askedMs;
-    if (name !== undefined) this.#remember(id, name);
     return { ...answerFromView(server, view), groups, version, answerMs };
   }
 
-  #remember(id: number, name: string): void {
+  #remember(id: number, server: Server, name = this.#names.get(id)?.name): void {
     this.#names.delete(id);
-    this.#names.set(id, name.slice(0, NAME_LENGTH_MAX));
+    this.#names.set(id, { server, name: name?.slice(0, NAME_LENGTH_MAX) });
     if (this.#names.size > NAMES_MAX) this.#names.delete(this.#names.keys().next().value!);
   }
 
-  /** Replicas on one machine have the same name by default, so those also get their ids. */
   #namesAmong(answers: readonly ServerAnswer[]): ReplicaNames | undefined {
     if (this.#node.product !== 'app') return undefined;
-    const entries = [...this.#names].map(([id, name]) => {
-      const isShared = answers.some((it) => it.id !== id && this.#names.get(it.id!) === name);
-      return [id, isShared ? `${name} #${id}` : name] as const;
-    });
-    return Object.fromEntries(entries);
+    const members = answers.flatMap(({ id }) => this.#names.get(id!) ?? []);
+    return Object.fromEntries([...this.#names].map(([id, it]) => [id, labelOf(it, members)]));
   }
+}
+
+/** Replicas on one machine have the same name by default. */
+function labelOf(replica: Known, members: readonly Known[]): string {
+  const { name, server } = replica;
+  if (name === undefined) return nameOf(server);
+  const alike = members.filter((it) => it.name === name && nameOf(it.server) !== nameOf(server));
+  if (alike.length === 0) return name;
+  const isOneHost = alike.every((it) => it.server.host === server.host);
+  return isOneHost ? `${name}:${server.port}` : `${name} (${nameOf(server)})`;
 }

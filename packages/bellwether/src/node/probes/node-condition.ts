@@ -5,7 +5,13 @@ import { withServerIds } from '../../common/server-id.ts';
 import type { NodeGroups } from '../groups/node-groups.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
-import { type Condition, type Phase, PHASE_TEXTS, ReplicaCondition } from './replica-condition.ts';
+import {
+  type Condition,
+  isCurrent,
+  type Phase,
+  PHASE_TEXTS,
+  ReplicaCondition,
+} from './replica-condition.ts';
 
 /**
  * The node's liveness and readiness, for load balancers, orchestrators and systemd. It is ready when
@@ -98,10 +104,4 @@ export class NodeCondition implements Condition {
     assert(this.#defaultGroup !== undefined, 'a running node is observed');
     return this.#defaultGroup;
   }
-}
-
-/** Whether the commit index of the leader's last heartbeat has been applied here. */
-function isCurrent({ leadership, status, service }: Replica): boolean {
-  const leader = status?.peers.find(({ nodeId }) => nodeId === leadership.leaderId);
-  return service.appliedIndex >= (leader?.vitals?.vitals.commit ?? Infinity);
 }

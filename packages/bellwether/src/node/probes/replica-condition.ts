@@ -44,18 +44,27 @@ export interface Condition {
   serves(as: 'leader' | 'follower'): boolean;
 }
 
+/** The state from which readiness follows. A state machine's replica has it too. */
+export interface ProbedReplica extends Pick<
+  Replica,
+  'leadership' | 'status' | 'isRestoring' | 'isIsolated'
+> {
+  readonly settings: Pick<Replica['settings'], 'groupName'>;
+  readonly service: Pick<Replica['service'], 'isOutOfTouch' | 'appliedIndex'>;
+}
+
 /**
  * The readiness of an open replica. It stays ready for as long as a failover may take, because
  * requests wait for the next leader.
  */
-export class ReplicaCondition implements Condition {
-  readonly replica: Replica;
+export class ReplicaCondition<R extends ProbedReplica = Replica> {
+  readonly replica: R;
   readonly #isCurrent: () => boolean;
   /** The replica has caught up since it started, or since it last lost its state or its leader. */
   #hasCaughtUp = false;
 
   /** @param isCurrent whether a follower has applied what its leader had committed */
-  constructor(replica: Replica, isCurrent: () => boolean) {
+  constructor(replica: R, isCurrent: () => boolean) {
     this.replica = replica;
     this.#isCurrent = isCurrent;
   }
@@ -95,8 +104,14 @@ export class ReplicaCondition implements Condition {
   }
 }
 
-function outageOf({ isRestoring, isIsolated, status, service }: Replica): Phase | undefined {
+function outageOf({ isRestoring, isIsolated, status, service }: ProbedReplica): Phase | undefined {
   if (isRestoring) return 'restoring';
   if (status?.isMember === false) return 'noMember';
   return isIsolated || service.isOutOfTouch === true ? 'leaderless' : undefined;
+}
+
+/** Whether the commit index of the leader's last heartbeat has been applied here. */
+export function isCurrent({ leadership, status, service }: ProbedReplica): boolean {
+  const leader = status?.peers.find(({ nodeId }) => nodeId === leadership.leaderId);
+  return service.appliedIndex >= (leader?.vitals?.vitals.commit ?? Infinity);
 }

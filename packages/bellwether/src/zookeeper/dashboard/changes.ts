@@ -14,7 +14,7 @@ import {
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { edit, readEdit } from './edits.ts';
 import { asClientOf } from './inner-client.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 import type { Visit } from './visit.ts';
 
 type Change = (server: ZookeeperServer, visit: Visit, body: unknown) => Promise<object>;

@@ -1,27 +1,25 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CHANGE_HEADER } from '../../common/admin-headers.ts';
 import { Refusal, refusalFrom } from '../../common/refusal.ts';
-import { serverIdOf } from '../../common/server-id.ts';
 import type { AdminPages } from '../../node/admin/admin-server.ts';
+import { type Assess, ClusterWatch, type Observe } from '../../node/dashboard/cluster-watch.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
+import {
+  type DashboardContent,
+  NodeDashboard,
+  noSuchCall,
+} from '../../node/dashboard/node-dashboard.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import { jsonBody, send, sendJson } from '../../node/http/bodies.ts';
 import { checkMethod, type Exchange, type Route } from '../../node/http/http-listener.ts';
-import { checkIntended } from '../../node/http/origin-rule.ts';
 import type { Replica } from '../../node/replica.ts';
 import { callerOf } from '../admin/caller.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
-import type { Observe } from './cluster-watch.ts';
-import { GroupView } from './group-view.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
-import type { GroupElsewhere } from './live-stream.ts';
-import type { Predict } from './outlook.ts';
-import { answerPreflight, OwnPages } from './own-pages.ts';
-import { Pages } from './pages.ts';
+import { OwnPages } from './own-pages.ts';
 import { QUESTIONS } from './questions.ts';
+import { type Predict, TreeView } from './tree-view.ts';
 import { type Embedding, Visit } from './visit.ts';
 import { dataOf } from './znodes.ts';
-
-const API = '/api/';
 
 /** Loaded on first use, so that a node starts without the schemas and the client. */
 const loadChanges = () => import('./changes.ts');
@@ -32,26 +30,35 @@ export interface Hosting {
   readonly observe: (replica: Replica, timeoutMs: number) => ReturnType<Observe>;
   readonly groups?: NodeGroups<ZookeeperServer> | undefined;
   readonly embedding?: Embedding;
+  readonly assess?: Assess;
+  /** Takes the place of `groups` in an application. */
+  readonly content?: DashboardContent;
 }
 
-/** The dashboard's pages and their API; see docs/operating/dashboard.md. */
+/** The dashboard of a node that has trees; see docs/operating/dashboard.md. */
 export class Dashboard implements AdminPages {
   readonly #predict: Predict;
   readonly #hosting: Hosting;
-  readonly #pages: Pages;
+  readonly #base: NodeDashboard;
   readonly #ownPages: OwnPages;
-  readonly #views = new WeakMap<ZookeeperServer, GroupView>();
-  readonly #defaultView: GroupView;
-  /** The live streams of all groups. */
-  readonly #viewers = new Map<ServerResponse, GroupView>();
+  readonly #views = new WeakMap<ZookeeperServer, TreeView>();
+  readonly #defaultView: TreeView;
 
   /** @param server the default group */
   constructor(server: ZookeeperServer, predict: Predict, hosting: Hosting) {
     this.#predict = predict;
     this.#hosting = hosting;
-    this.#pages = new Pages(hosting.pagesDirectory);
     this.#defaultView = this.#viewOf(server, () => true);
     this.#ownPages = new OwnPages(server.inspection, this.#defaultView.cluster);
+    this.#base = new NodeDashboard({
+      pagesDirectory: hosting.pagesDirectory,
+      defaultView: this.#defaultView,
+      records: () => hosting.groups?.records,
+      viewOf: (group) => this.#find(group),
+      fallbacks: (headers) => this.#ownPages.fallbacks(headers),
+      answer: (name, exchange) => this.#answer(name, exchange),
+      ...hosting.content,
+    });
     // The first visitor sees the load of the hour before.
     server.clusterLoad.local();
   }
@@ -59,9 +66,7 @@ export class Dashboard implements AdminPages {
   /** `/` is a page only for browsers: programs get 404 there, as from ZooKeeper. */
   routeOf({ path, request }: Exchange): Route | undefined {
     const isOwn =
-      path === '/'
-        ? (request.headers.accept ?? '').includes('text/html')
-        : path.startsWith(API) || this.#pages.has(path);
+      path === '/' ? (request.headers.accept ?? '').includes('text/html') : this.#base.has(path);
     return isOwn ? { hosts: 'known', serve: (exchange) => this.serve(exchange) } : undefined;
   }
 
@@ -71,16 +76,14 @@ export class Dashboard implements AdminPages {
   }
 
   close(): void {
-    for (const view of new Set(this.#viewers.values())) view.live.close();
+    this.#base.close();
   }
 
   /** Serves a request that has passed the Host and Origin rule. @throws Refusal */
   async serve(exchange: Exchange): Promise<void> {
-    const { path, request, response } = exchange;
+    const { path } = exchange;
     try {
-      if (path.startsWith(API)) return await this.#answer(path.slice(API.length), exchange);
-      checkMethod(exchange, ['GET', 'HEAD']);
-      await this.#pages.serve(path, this.#ownPages.policy(request.headers), request, response);
+      await this.#base.serve(exchange);
     } catch (error) {
       const refusal = refusalFrom(error);
       const { log } = this.#defaultView.server.options;
@@ -92,61 +95,37 @@ export class Dashboard implements AdminPages {
 
   async #answer(name: string, exchange: Exchange): Promise<void> {
     const { request, response, query } = exchange;
-    // The origin rule admits links, and a link could start a search of the whole tree.
-    if (request.headers['sec-fetch-mode'] === 'navigate') checkIntended(request);
-    if (request.method === 'OPTIONS') return answerPreflight(response);
     const { CHANGES } = await loadChanges();
     const isChange = Object.hasOwn(CHANGES, name);
     checkMethod(exchange, [isChange ? 'POST' : 'GET']);
-    const view = this.#find(query.get('group') ?? '');
-    if (name === 'live') return this.#addViewer(view, response);
-    if (!(view instanceof GroupView)) throw new Refusal(404, whyElsewhere(view));
+    const view = this.#base.viewFor(query);
+    if (!(view instanceof TreeView)) throw noSuchCall(name);
     const { server } = view;
-    const { embedding, groups } = this.#hosting;
+    const { embedding } = this.#hosting;
     const visit = new Visit(request, query, server.inspection.settings, embedding);
     if (isChange) return await this.#change(name, server, visit, response);
     if (name === 'data') {
       return sendData(dataOf(server.coordinator, visit.person.identities, visit.path), response);
     }
-    if (!Object.hasOwn(QUESTIONS, name)) throw new Refusal(404, `there is no ${API}${name}`);
-    const answer = await QUESTIONS[name]!({ view, server, groups }, visit);
+    if (!Object.hasOwn(QUESTIONS, name)) throw noSuchCall(name);
+    const answer = await QUESTIONS[name]!({ view, server }, visit);
     const json = typeof answer === 'string' ? answer : JSON.stringify(answer);
     send(response, 200, 'application/json', json);
   }
 
-  /** @param group '' for the default group */
-  #find(group: string): GroupView | GroupElsewhere {
-    if (group === '') return this.#defaultView;
+  #find(group: string): TreeView | undefined {
     const { groups } = this.#hosting;
     const replica = groups?.replicaOf(group);
-    if (replica !== undefined) {
-      return this.#viewOf(replica.service, () => groups?.replicaOf(group) === replica);
-    }
-    const record = groups?.records.get(group);
-    const members = this.#defaultView.server.inspection.members.map(({ id }) => id);
-    return {
-      group,
-      nodes: record === undefined ? null : (record.nodes ?? members).map(serverIdOf),
-    };
+    return replica && this.#viewOf(replica.service, () => groups?.replicaOf(group) === replica);
   }
 
-  #viewOf(server: ZookeeperServer, isOpen: () => boolean): GroupView {
+  #viewOf(server: ZookeeperServer, isOpen: () => boolean): TreeView {
     const observe: Observe = (timeoutMs) => this.#hosting.observe(server.replica, timeoutMs);
-    const view = this.#views.get(server) ?? new GroupView(server, this.#predict, observe, isOpen);
+    const view =
+      this.#views.get(server) ??
+      new TreeView(server, this.#predict, new ClusterWatch(observe, this.#hosting.assess), isOpen);
     this.#views.set(server, view);
     return view;
-  }
-
-  #addViewer(wanted: GroupView | GroupElsewhere, response: ServerResponse): void {
-    const { size } = this.#viewers;
-    if (size >= DASHBOARD_LIMITS.viewersMax) {
-      throw new Refusal(503, `${size} dashboards are already open on this node: close some`);
-    }
-    if (response.destroyed) return;
-    const [view, elsewhere] = wanted instanceof GroupView ? [wanted] : [this.#defaultView, wanted];
-    this.#viewers.set(response, view);
-    response.on('close', () => this.#viewers.delete(response));
-    view.live.add(response, elsewhere);
   }
 
   async #change(
@@ -175,11 +154,6 @@ export class Dashboard implements AdminPages {
       throw refusalOfChange(error);
     }
   }
-}
-
-function whyElsewhere({ group, nodes }: GroupElsewhere): string {
-  if (nodes === null) return `there is no group ${JSON.stringify(group)}`;
-  return `group ${group} is not open on this node: its nodes are ${nodes.join(', ')}`;
 }
 
 /** Sends the data as a download, so that a browser never renders it. */

@@ -4,7 +4,7 @@ import type { Client, Runtime, Transport, TransportHandlers } from '@bellwether/
 import type { Identity } from '@bellwether/protocol';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { InnerSocket } from './inner-socket.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 
 /** The user on whose behalf an in-process client acts. */
 export interface User {

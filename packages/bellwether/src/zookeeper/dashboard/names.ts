@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChildList } from '@bellwether/coordination';
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 
 /** A page of a znode's children. */
 export interface NamesWanted {

@@ -1,8 +1,7 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { CHANGE_HEADER } from '../../common/admin-headers.ts';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { nameIn } from '../../node/http/origin-rule.ts';
 import type { Inspection } from '../reports/inspection.ts';
-import type { ClusterWatch, PagesAddress } from './cluster-watch.ts';
+import type { ClusterWatch, PagesAddress } from '../../node/dashboard/cluster-watch.ts';
 
 /**
  * The dashboards of this cluster's nodes: the only pages that may make cross-origin requests here.
@@ -16,25 +15,12 @@ export class OwnPages {
     this.#cluster = cluster;
   }
 
-  /**
-   * The Content-Security-Policy. Pages may connect to this node, and to the others in case it
-   * fails.
-   */
-  policy({ host = '' }: IncomingHttpHeaders): string {
+  /** The origins to which a page may connect in case this node fails. */
+  fallbacks({ host = '' }: IncomingHttpHeaders): readonly string[] {
     const hosts = new Set([nameIn(host), ...this.#inspection.members.map((one) => one.host)]);
     // The policy's syntax has no IPv6 addresses.
     const others = [...hosts].filter((one) => /^[\w.-]+$/.test(one));
-    const nodes = others.flatMap((one) => [`http://${one}:*`, `https://${one}:*`]);
-    return [
-      "default-src 'none'",
-      "script-src 'self'",
-      "style-src 'self'",
-      "img-src 'self'",
-      `connect-src 'self' ${nodes.join(' ')}`,
-      "base-uri 'none'",
-      "form-action 'none'",
-      "frame-ancestors 'none'",
-    ].join('; ');
+    return others.flatMap((one) => [`http://${one}:*`, `https://${one}:*`]);
   }
 
   /**
@@ -53,16 +39,6 @@ export class OwnPages {
     await this.#cluster.look();
     return isAmong(this.#cluster.pages);
   }
-}
-
-/** Allows the requests that the page of another node sends. */
-export function answerPreflight(response: ServerResponse): void {
-  response.writeHead(204, {
-    'Access-Control-Allow-Methods': 'GET, POST',
-    'Access-Control-Allow-Headers': `authorization, content-type, ${CHANGE_HEADER}`,
-    'Access-Control-Max-Age': '600',
-  });
-  response.end();
 }
 
 /** Whether a page's host is the one that the cluster knows, or the one under which this node was reached. */

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Coordinator, ZnodeView } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 import { found } from './znodes.ts';
 
 export interface SearchResult {

@@ -4,7 +4,7 @@ import { serverIdOf } from '../../common/server-id.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { SessionClient } from '../reports/session-clients.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 
 export interface SessionRow {
   readonly id: number;

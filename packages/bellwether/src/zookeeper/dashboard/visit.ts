@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Refusal } from '../../common/refusal.ts';
 import { whyNoChanges } from '../../node/admin/access.ts';
+import { wholeIn } from '../../node/dashboard/questions.ts';
 import { isConfidential } from '../../node/http/origin-rule.ts';
 import type { Replica } from '../../node/replica.ts';
 import { callerOf, checkAccess, passwordsIn, type ZookeeperCaller } from '../admin/caller.ts';
@@ -89,9 +90,6 @@ export class Visit {
 
   /** @throws Refusal unless the parameter is a whole number */
   whole(name: string, otherwise: number): number {
-    const text = this.text(name);
-    if (text === '') return otherwise;
-    if (!/^\d{1,15}$/.test(text)) throw new Refusal(400, `${name} must be a whole number`);
-    return Number(text);
+    return wholeIn(this.query, name, otherwise);
   }
 }

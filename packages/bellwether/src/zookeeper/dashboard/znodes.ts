@@ -3,7 +3,7 @@ import { type Acl, ErrorCode, type Identity } from '@bellwether/protocol';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
 import { asClientsSee } from '../members/configuration-view.ts';
-import { DASHBOARD_LIMITS } from './limits.ts';
+import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 import { type NamesWanted, nextNames } from './names.ts';
 
 export interface ChildRow {

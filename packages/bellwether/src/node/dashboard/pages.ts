@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { send, TEXT } from '../../node/http/bodies.ts';
+import { send, TEXT } from '../http/bodies.ts';
 
 const INDEX = 'index.html';
 const NOT_BUILT = 'the pages are not built: run "npm run build"\n';

@@ -1,16 +1,22 @@
 import type { ServerResponse } from 'node:http';
-import { healthJson, type HealthJson } from '../../node/reports/health-report.ts';
+import { healthJson, type HealthJson } from '../reports/health-report.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
-import type { ZookeeperServer } from '../zookeeper-server.ts';
+import type { Reporter } from '../reports/node-report.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import { DASHBOARD_LIMITS } from './limits.ts';
+
+/** One group on this node. Only a tree records its load. */
+export interface LiveSource {
+  readonly replica: Reporter;
+  readonly clusterLoad?: { local(): { readonly newest: readonly number[] } };
+}
 
 /**
  * Live updates as server-sent events. Each is built once for all viewers, and none while there are
  * no viewers. `node` carries this node's view, and `cluster` the answers of all nodes.
  */
 export class LiveStream {
-  readonly #server: ZookeeperServer;
+  readonly #source: LiveSource;
   readonly #isOpen: () => boolean;
   readonly #cluster: ClusterWatch;
   readonly #viewers = new Set<ServerResponse>();
@@ -19,11 +25,11 @@ export class LiveStream {
   #newestCluster: Buffer | undefined;
 
   /** @param isOpen false once the group has been removed from this node */
-  constructor(server: ZookeeperServer, cluster: ClusterWatch, isOpen: () => boolean) {
-    this.#server = server;
+  constructor(source: LiveSource, cluster: ClusterWatch, isOpen: () => boolean) {
+    this.#source = source;
     this.#cluster = cluster;
     this.#isOpen = isOpen;
-    server.replica.onLeadershipChange(() => this.#onChange());
+    source.replica.onLeadershipChange(() => this.#onChange());
   }
 
   /** @param elsewhere set if the viewer has asked for a group that is not open on this node */
@@ -94,13 +100,13 @@ export class LiveStream {
   }
 
   #nodeEvent(): Buffer {
-    const { replica, clusterLoad } = this.#server;
+    const { replica, clusterLoad } = this.#source;
     const { status, failovers } = replica.report();
     const node: LiveNode = {
       atMs: Date.now(),
       view: replica.view(),
       health: status === undefined ? null : healthJson(status),
-      load: clusterLoad.local().newest,
+      load: clusterLoad?.local().newest ?? [],
       failovers: failovers?.recent.at(-1)?.number ?? 0,
     };
     return eventOf('node', node);

@@ -1,11 +1,13 @@
 import type { Failover } from '@bellwether/cluster/internal';
 import { timingFigures } from '../../node/admin/node-commands.ts';
+import type { ClusterWatch } from '../../node/dashboard/cluster-watch.ts';
+import { GroupView, type MeasuredOutlook } from '../../node/dashboard/group-view.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import { monitorJson } from '../admin/server-commands.ts';
-import type { Inspection } from '../reports/inspection.ts';
+import type { ZookeeperServer } from '../zookeeper-server.ts';
 
 /** The predicted availability (as `bellwether plan --measured`) beside the measured one. */
-export interface OutlookReport {
+export interface OutlookReport extends MeasuredOutlook {
   /** The failover time by kind of failure; empty for a cluster that cannot fail over. */
   readonly failovers: readonly {
     readonly kind: 'crash' | 'silence' | 'handover';
@@ -15,42 +17,40 @@ export interface OutlookReport {
   }[];
   /** The fraction of time in which writes are answered. */
   readonly plannedAvailability: number;
-  readonly measuredAvailability: number;
-  /** The time since this node started. */
-  readonly measuredMs: number;
-  /** The part of that time in which no leader served. */
-  readonly downMs: number;
 }
 
 /** The prediction changes slowly and takes a few milliseconds, so it is cached. */
 const KEPT_MS = 60_000;
 
-export class Outlook {
-  readonly #inspection: Inspection;
+/** The view of a tree, whose figures allow a prediction. */
+export class TreeView extends GroupView {
+  readonly server: ZookeeperServer;
   readonly #predict: Predict;
   #made: { readonly planned: Planned; readonly atMs: number } | undefined;
 
-  constructor(inspection: Inspection, predict: Predict) {
+  constructor(
+    server: ZookeeperServer,
+    predict: Predict,
+    cluster: ClusterWatch,
+    isOpen: () => boolean,
+  ) {
+    super(server, cluster, isOpen);
+    this.server = server;
     this.#predict = predict;
-    this.#inspection = inspection;
   }
 
-  async report(): Promise<OutlookReport> {
-    const planned = await this.#planned();
-    const { uptimeMs: measuredMs, failovers } = this.#inspection.replica.report();
-    const downMs = failovers?.totalMs.sumMs ?? 0;
-    const measuredAvailability = measuredMs === 0 ? 1 : 1 - Math.min(1, downMs / measuredMs);
-    return { ...planned, measuredAvailability, measuredMs, downMs };
+  override async outlook(): Promise<OutlookReport> {
+    return { ...(await this.#planned()), ...(await super.outlook()) };
   }
 
   async #planned(): Promise<Planned> {
     const made = this.#made;
     if (made !== undefined && performance.now() - made.atMs < KEPT_MS) return made.planned;
-    const report = this.#inspection.replica.report();
+    const report = this.server.replica.report();
     const planned = await this.#predict({
       figures: timingFigures(report),
       failovers: failoversJson(report).failovers,
-      monitor: monitorJson(this.#inspection),
+      monitor: monitorJson(this.server.inspection),
     });
     this.#made = { planned, atMs: performance.now() };
     return planned;

@@ -1,6 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { ownConfigFile } from '../../common/printed-commands.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import type { ReplicaNames } from '../../remote/cluster-check/embedded-problems.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
@@ -29,14 +30,31 @@ export interface ClusterSeen {
   readonly nodes: readonly NodeSeen[];
   /** This node's configuration, if the client ports accept only TLS: commands need its keys. */
   readonly configFile?: string;
+  /** Present in an application. */
+  readonly names?: ReplicaNames;
 }
 
 /** Asks all nodes. Resolves with undefined while this node is starting. */
 export type Observe = (timeoutMs: number) => Promise<Observation | undefined>;
 
+export interface Assessment {
+  readonly health: ClusterHealth;
+  readonly answers: readonly ServerAnswer[];
+  /** Present in an application. */
+  readonly names?: ReplicaNames | undefined;
+}
+
+export type Assess = (observation: Observation) => Promise<Assessment | undefined>;
+
+const assessServers: Assess = async (observation) => ({
+  health: await healthIn(observation),
+  answers: observation.answers,
+});
+
 /** Queries the whole cluster. Concurrent callers share one query. */
 export class ClusterWatch {
   readonly #observe: Observe;
+  readonly #assess: Assess;
   #asking: Promise<ClusterSeen | undefined> | undefined;
   /**
    * By node. The entry of a node that is down stays, because its page may still be open and call
@@ -46,7 +64,8 @@ export class ClusterWatch {
   /** The named groups of the last two queries that had them, newest first. */
   #groups: readonly (GroupsSeen | undefined)[] = [];
 
-  constructor(observe: Observe) {
+  constructor(observe: Observe, assess = assessServers) {
+    this.#assess = assess;
     this.#observe = observe;
   }
 
@@ -76,14 +95,15 @@ export class ClusterWatch {
   async #ask(): Promise<ClusterSeen | undefined> {
     try {
       const observation = await this.#observe(DASHBOARD_LIMITS.clusterMsMax);
-      if (observation === undefined) return undefined;
-      const { groups, ...health } = await healthIn(observation);
+      const assessment = observation && (await this.#assess(observation));
+      if (assessment === undefined) return undefined;
+      const { answers, names } = assessment;
+      const { groups, ...health } = assessment.health;
       if (groups) this.#groups = [{ atMs: realTime.nowMs(), groups }, this.#groups[0]];
-      const nodes = observation.answers.flatMap(nodeSeen);
+      const nodes = answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
-      const configFile =
-        observation.answers.some(({ server }) => 'tls' in server) && ownConfigFile();
-      return { health, nodes, ...(configFile && { configFile }) };
+      const configFile = answers.some(({ server }) => 'tls' in server) && ownConfigFile();
+      return { health, nodes, ...(configFile && { configFile }), ...(names && { names }) };
     } catch {
       // The key files are being replaced.
       return undefined;
