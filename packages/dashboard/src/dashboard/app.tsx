@@ -1,6 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { Notice, Top } from '../ui/index.ts';
 import { ClusterTab } from './cluster/cluster-tab.tsx';
+import { DatabasesTab } from './databases/databases-tab.tsx';
 import { FailoversTab } from './failovers/failovers-tab.tsx';
 import { GroupElsewhereNotice, GroupSelector } from './groups/group-selector.tsx';
 import { GroupsTab } from './groups/groups-tab.tsx';
@@ -8,45 +9,57 @@ import type { Parts } from './link/parts.ts';
 import { useStore } from './link/store.ts';
 import { LoadTab } from './load/load-tab.tsx';
 import { Login } from './login.tsx';
+import { MapsTab } from './maps/maps-tab.tsx';
+import { NamingContext, namingOf, useNaming } from './naming.ts';
 import { OperateTab } from './operate/operate-tab.tsx';
 import { JobsTab } from './recipes/jobs-tab.tsx';
 import { LocksTab } from './recipes/locks-tab.tsx';
 import { ServicesTab } from './recipes/services-tab.tsx';
-import { hrefOf, type Route, type Tab, TABS, useRoute } from './route.ts';
+import { hrefOf, type Route, showsOneGroup, type Tab, tabsOf, useRoute } from './route.ts';
 import { SessionsTab } from './sessions/sessions-tab.tsx';
 import { ViewFrom } from './view-from.tsx';
 import { ZnodesTab } from './znodes/znodes-tab.tsx';
 
 export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   const state = useStore(link.state);
-  const route = useRoute();
-  // An application has its own login and no named groups, and its replicas manage their members themselves.
-  const isEmbedded = useStore(api.who)?.embedded === true;
-  const tabs = TABS.filter(([tab]) => !isEmbedded || (tab !== 'operate' && tab !== 'groups'));
+  const wanted = useRoute();
+  const who = useStore(api.who);
+  // A replica of an earlier release names no product.
+  const product = who?.product ?? (who?.embedded && 'app');
+  const tabs = tabsOf(product);
+  const isOffered = who === undefined || tabs.some(([tab]) => tab === wanted.tab);
+  const route: Route = isOffered ? wanted : { ...wanted, tab: 'cluster' };
   const { address } = state;
+  const isRetryDue = who === undefined && state.phase === 'live';
   useEffect(() => {
     // The user may have a different identity on another node.
     api.loadIdentity().catch(() => undefined);
   }, [api, address]);
+  useEffect(() => {
+    if (isRetryDue) api.loadIdentity().catch(() => undefined);
+  }, [api, isRetryDue]);
   const parts = { link, api, state };
   return (
-    <>
+    <NamingContext.Provider value={namingOf(product, state.cluster?.names)}>
       <Top page="dashboard">
-        {route.tab !== 'groups' && <GroupSelector {...parts} tab={route.tab} />}
+        {showsOneGroup(route.tab, product) && <GroupSelector {...parts} tab={route.tab} />}
         <ViewFrom link={link} state={state} />
-        {!isEmbedded && <Login api={api} />}
+        {product === undefined && <Login api={api} />}
       </Top>
-      <Tabs tabs={tabs} current={route.tab} />
+      <Tabs tabs={who === undefined ? [] : tabs} current={route.tab} />
       <main class="page" tabIndex={-1}>
         {state.phase === 'searching' && (
           <Notice tone="bad" live>
             <strong>No response from {new URL(address).host}.</strong>
-            <span>Trying the other nodes. The data below may be out of date.</span>
+            <span>
+              {product ? 'Trying again' : 'Trying the other nodes'}. The data below may be out of
+              date.
+            </span>
           </Notice>
         )}
         <CurrentTab key={state.group} route={route} parts={parts} />
       </main>
-    </>
+    </NamingContext.Provider>
   );
 }
 
@@ -56,16 +69,22 @@ interface TabsProps {
 }
 
 function Tabs({ tabs, current }: TabsProps) {
+  const { product } = useNaming();
+  const keepsGroup = (tab: Tab): boolean => product === undefined || showsOneGroup(tab, product);
   const links = useRef<HTMLElement>(null);
   useEffect(() => {
     // On a phone, the current tab may be scrolled out of view.
     const link = links.current?.querySelector('[aria-current]');
     link?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [current]);
+  }, [current, tabs.length]);
   return (
     <nav ref={links} class="tabs" aria-label="Views">
       {tabs.map(([tab, text]) => (
-        <a key={tab} href={hrefOf(tab)} aria-current={tab === current ? 'page' : undefined}>
+        <a
+          key={tab}
+          href={keepsGroup(tab) ? hrefOf(tab) : hrefOf(tab, '', '')}
+          aria-current={tab === current ? 'page' : undefined}
+        >
           {text}
         </a>
       ))}
@@ -86,6 +105,10 @@ function CurrentTab({ route, parts }: { readonly route: Route; readonly parts: P
       return <ServicesTab {...parts} path={path} />;
     case 'jobs':
       return <JobsTab {...parts} path={path} />;
+    case 'maps':
+      return <MapsTab key={path} {...parts} path={path} />;
+    case 'databases':
+      return <DatabasesTab {...parts} />;
     case 'cluster':
       return <ClusterTab {...parts} />;
     case 'failovers':

@@ -1,18 +1,67 @@
 import { useEffect, useState } from 'preact/hooks';
+import type { Who } from './link/messages.ts';
 
-export const TABS = [
-  ['cluster', 'Cluster'],
-  ['locks', 'Locks'],
-  ['services', 'Services'],
-  ['jobs', 'Jobs'],
-  ['znodes', 'Znodes'],
-  ['sessions', 'Sessions'],
-  ['groups', 'Groups'],
-  ['load', 'Load'],
-  ['failovers', 'Failovers'],
-  ['operate', 'Operate'],
-] as const;
-export type Tab = (typeof TABS)[number][0];
+const TITLES = {
+  cluster: 'Cluster',
+  locks: 'Locks',
+  services: 'Services',
+  jobs: 'Jobs',
+  maps: 'Maps',
+  databases: 'Databases',
+  znodes: 'Znodes',
+  sessions: 'Sessions',
+  groups: 'Groups',
+  load: 'Load',
+  failovers: 'Failovers',
+  operate: 'Operate',
+} as const;
+export type Tab = keyof typeof TITLES;
+
+type Product = NonNullable<Who['product']> | 'server';
+
+const TABS: Readonly<Record<Product, readonly Tab[]>> = {
+  server: [
+    'cluster',
+    'locks',
+    'services',
+    'jobs',
+    'znodes',
+    'sessions',
+    'groups',
+    'load',
+    'failovers',
+    'operate',
+  ],
+  app: [
+    'cluster',
+    'jobs',
+    'locks',
+    'maps',
+    'databases',
+    'groups',
+    'load',
+    'failovers',
+    'services',
+    'sessions',
+    'znodes',
+  ],
+  database: ['cluster', 'databases', 'failovers'],
+  cluster: ['cluster', 'failovers'],
+  host: ['cluster', 'groups', 'databases', 'failovers'],
+};
+
+const RENAMED: Partial<Record<Product, Partial<Record<Tab, string>>>> = {
+  app: { cluster: 'Replicas' },
+  database: { databases: 'Database' },
+};
+
+/** The tabs with their titles. */
+export const tabsOf = (product: Product = 'server'): readonly (readonly [Tab, string])[] =>
+  TABS[product].map((tab) => [tab, RENAMED[product]?.[tab] ?? TITLES[tab]]);
+
+/** Whether the tab can show a named group. Only a server's groups have znodes and sessions. */
+export const showsOneGroup = (tab: Tab, product: Who['product']): boolean =>
+  product === undefined ? tab !== 'groups' : tab === 'cluster' || tab === 'failovers';
 
 /** The current view. It is kept in the URL, so that links can be shared. */
 export interface Route {
@@ -31,7 +80,7 @@ export function hrefOf(tab: Tab, rest = '', group = parseRoute(location.hash).gr
 
 export function parseRoute(hash: string): Route {
   const [, name = '', rest = '', query] = /^#\/(\w+)([^?]*)(.*)$/.exec(hash) ?? [];
-  const tab = TABS.find(([each]) => each === name)?.[0] ?? 'cluster';
+  const tab = Object.hasOwn(TITLES, name) ? (name as Tab) : 'cluster';
   const group = new URLSearchParams(query).get('group') ?? '';
   try {
     return { tab, rest: decodeURIComponent(rest), group };

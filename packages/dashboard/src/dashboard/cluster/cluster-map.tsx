@@ -2,6 +2,7 @@ import { useRef } from 'preact/hooks';
 import { Detour, Lane, laneBetween, placesFor, sizesFor, Tag, useWidth } from '../../ui/index.ts';
 import { count } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeSeen } from '../link/messages.ts';
+import { useNaming } from '../naming.ts';
 import { HEARD_MS_MAX } from './connectivity-table.tsx';
 import { roleOf, rowsOf, toneOf } from './nodes-table.tsx';
 
@@ -12,6 +13,7 @@ interface MapProps {
 
 /** Draws the nodes in a ring, with each direction of each link. The tables have the same facts. */
 export function ClusterMap({ cluster, live }: MapProps) {
+  const { title } = useNaming();
   const element = useRef<HTMLDivElement>(null);
   const rows = rowsOf(cluster, live).filter(({ health }) => health.node !== null);
   const { card, stage } = sizesFor(useWidth(element), rows.length);
@@ -53,8 +55,8 @@ export function ClusterMap({ cluster, live }: MapProps) {
             top: `${centres[at]!.y - card.height / 2}px`,
           }}
         >
-          <strong>
-            Node {row.health.node}
+          <strong title={title(row.health.node!)}>
+            {title(row.health.node!)}
             {relays.includes(row.health.node!) && <small class="relay"> relay</small>}
           </strong>
           <Tag tone={toneOf(row)}>{roleOf(row)}</Tag>

@@ -2,6 +2,7 @@ import { Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
 import { count, duration } from '../format.ts';
 import type { ClusterSeen, LiveNode } from '../link/messages.ts';
+import { useNaming } from '../naming.ts';
 import { Facts } from '../parts/facts.tsx';
 import { ClusterMap } from './cluster-map.tsx';
 import { ConnectivityTable } from './connectivity-table.tsx';
@@ -9,6 +10,7 @@ import { NodesTable } from './nodes-table.tsx';
 
 export function ClusterTab({ state }: Parts) {
   const { live, cluster } = state;
+  const { heading } = useNaming();
   if (live === undefined) return <p class="muted">Connecting …</p>;
   return (
     <>
@@ -25,7 +27,7 @@ export function ClusterTab({ state }: Parts) {
               </div>
             </Panel>
           )}
-          <Panel title="Nodes">
+          <Panel title={`${heading}s`}>
             <NodesTable cluster={cluster} live={live} />
           </Panel>
         </>
@@ -44,14 +46,16 @@ interface Known {
  */
 function Headline({ live, cluster }: Known) {
   const { leader, term } = live.view;
+  const { title } = useNaming();
   const health = cluster?.health;
   const problems = health?.problems ?? [];
   const sinceMs = health?.leader?.node === leader ? health?.leader?.sinceMs : undefined;
-  const tone = leader === null ? 'bad' : problems.length > 0 ? 'warn' : 'good';
+  const isDown = leader === null || (health?.status === 'down' && health.leader !== null);
+  const tone = isDown ? 'bad' : problems.length > 0 ? 'warn' : 'good';
   return (
     <section class="headline" data-tone={tone} aria-label="Cluster status">
-      <h1 aria-live="polite">
-        {leader === null ? 'No leader: writes are blocked' : `Node ${leader} is the leader`}
+      <h1 class="user-text" aria-live="polite">
+        {leader === null ? 'No leader: writes are blocked' : `${title(leader)} is the leader`}
         {leader !== null && <small>{summaryOf(problems.length)}</small>}
       </h1>
       <Facts

@@ -1,15 +1,17 @@
 import { duration } from '../format.ts';
 import type { ClusterSeen, NodeSeen } from '../link/messages.ts';
+import { useNaming } from '../naming.ts';
 
 /** Healthy nodes exchange messages many times a second. */
 export const HEARD_MS_MAX = 1_000;
 
 /** Shows, for each pair of nodes, how long ago the row's node last heard from the column's. */
 export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }) {
+  const { noun, short, name } = useNaming();
   const ids = cluster.health.nodes.flatMap(({ node }) => (node === null ? [] : [node]));
   return (
     <>
-      <p class="muted">Time since each node last received a message from each peer.</p>
+      <p class="muted">Time since each {noun} last received a message from each peer.</p>
       <div class="scrolls" tabIndex={0} role="group" aria-label="Connectivity">
         <table class="connectivity">
           <thead>
@@ -17,7 +19,7 @@ export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }
               <td />
               {ids.map((id) => (
                 <th key={id} scope="col">
-                  from {id}
+                  from {short(id)}
                 </th>
               ))}
             </tr>
@@ -27,7 +29,7 @@ export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }
               const seen = cluster.nodes.find(({ node }) => node === id);
               return (
                 <tr key={id}>
-                  <th scope="row">node {id}</th>
+                  <th scope="row">{name(id)}</th>
                   {ids.map((other) => (
                     <ConnectivityCell key={other} seen={seen} other={other} isSelf={other === id} />
                   ))}
@@ -48,12 +50,18 @@ interface CellProps {
 }
 
 function ConnectivityCell({ seen, other, isSelf }: CellProps) {
+  const { noun, short } = useNaming();
   if (isSelf) return <td class="muted">·</td>;
   if (seen === undefined) return <td class="muted">?</td>;
   const peer = seen.view.peers.find(({ node }) => node === other);
   if (peer?.connected !== true) return <td data-tone="bad">no connection</td>;
   const { silentMs, link } = peer;
-  if (link?.state === 'relayed') return <td data-tone="warn">via node {link.via.join(', ')}</td>;
+  if (link?.state === 'relayed')
+    return (
+      <td data-tone="warn">
+        via {noun} {link.via.map(short).join(', ')}
+      </td>
+    );
   if (silentMs === null) return <td data-tone="warn">no messages yet</td>;
   return <td data-tone={silentMs > HEARD_MS_MAX ? 'warn' : 'good'}>{duration(silentMs)}</td>;
 }

@@ -1,6 +1,7 @@
 import { Tag, type Tone } from '../../ui/index.ts';
 import { count, duration, size } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeHealth, NodeSeen } from '../link/messages.ts';
+import { type Naming, useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 
 interface Row {
@@ -12,9 +13,11 @@ interface Row {
 }
 
 export function rowsOf(cluster: ClusterSeen, live: LiveNode): readonly Row[] {
+  // Heartbeats carry the index of the default group.
+  const heard = live.view.group === undefined ? live.health?.nodes : undefined;
   return cluster.health.nodes.map((health): Row => {
     const seen = cluster.nodes.find(({ node }) => node === health.node);
-    const reported = live.health?.nodes.find(({ node }) => node === health.node);
+    const reported = heard?.find(({ node }) => node === health.node);
     const isLeader = health.node !== null && health.node === live.view.leader;
     const isThere = health.state !== 'silent';
     return {
@@ -33,23 +36,24 @@ export function NodesTable({
   readonly cluster: ClusterSeen;
   readonly live: LiveNode;
 }) {
+  const naming = useNaming();
   return (
     <Table
-      label="Nodes"
-      columns={COLUMNS}
+      label={`${naming.heading}s`}
+      columns={columnsOf(naming)}
       rows={rowsOf(cluster, live)}
-      keyOf={({ health }) => health.clients ?? ''}
+      keyOf={({ health }) => `${health.node} ${health.clients}`}
     />
   );
 }
 
-const COLUMNS: readonly Column<Row>[] = [
+const columnsOf = ({ heading, short }: Naming): readonly Column<Row>[] => [
   {
-    title: 'Node',
+    title: heading,
     cell: ({ health }) => (
       <span class="node-name">
-        <strong>{health.node ?? '?'}</strong>
-        <span class="muted mono">{health.clients}</span>
+        <strong class="user-text">{health.node === null ? '?' : short(health.node)}</strong>
+        <span class="muted mono">{health.clients?.endsWith(':0') ? '' : health.clients}</span>
       </span>
     ),
   },

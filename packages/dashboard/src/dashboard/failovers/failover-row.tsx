@@ -1,5 +1,6 @@
 import { duration, time } from '../format.ts';
 import type { Failover, Outlook } from '../link/messages.ts';
+import { useNaming } from '../naming.ts';
 import { PhaseBar } from './phases.tsx';
 
 const CAUSES: Readonly<Record<Failover['cause'], string>> = {
@@ -23,7 +24,7 @@ const REASONS: Readonly<Record<NonNullable<Failover['reason']>, string>> = {
   latency: 'leadership was moved to a node with a faster disk or links',
 };
 
-type Kind = Outlook['failovers'][number]['kind'];
+type Kind = NonNullable<Outlook['failovers']>[number]['kind'];
 
 const KINDS: Readonly<Partial<Record<Failover['cause'], Kind>>> = {
   'connection closed': 'crash',
@@ -43,15 +44,16 @@ interface RowProps {
 
 export function FailoverRow({ failover, outlook, noLeader }: RowProps) {
   const { beganAtMs, cause, oldLeaderId, newLeaderId, newTerm, phasesMs, totalMs } = failover;
-  const predicted = outlook?.failovers.find(({ kind }) => kind === KINDS[cause]);
+  const { name } = useNaming();
+  const predicted = outlook?.failovers?.find(({ kind }) => kind === KINDS[cause]);
   const scaleMs = Math.max(totalMs, predicted?.meanMs ?? 0, 0.1);
-  const old = oldLeaderId === noLeader ? 'none' : `node ${oldLeaderId}`;
+  const old = oldLeaderId === noLeader ? 'none' : name(oldLeaderId);
   const why = failover.reason === undefined ? CAUSES[cause] : REASONS[failover.reason];
   return (
     <li class="failover">
       <div class="failover-what">
         <strong>
-          {old} → node {newLeaderId}
+          {old} → {name(newLeaderId)}
         </strong>
         <span class="muted">
           {time(beganAtMs)} · term {newTerm} · {why}

@@ -3,6 +3,7 @@ import type { Parts } from '../link/parts.ts';
 import { availability, duration } from '../format.ts';
 import type { Failover, Failovers, Outlook } from '../link/messages.ts';
 import { useQuery } from '../link/use-query.ts';
+import { useNaming } from '../naming.ts';
 import { Facts } from '../parts/facts.tsx';
 import { FailoverRow } from './failover-row.tsx';
 import { PhaseLegend } from './phases.tsx';
@@ -35,13 +36,14 @@ export function FailoversTab({ api, state }: Parts) {
 /** Shows placeholders while loading, to avoid a layout shift. */
 function Availability({ outlook }: { readonly outlook: Outlook | undefined }) {
   const shown = (field: Exclude<keyof Outlook, 'failovers'>, format: (value: number) => string) =>
-    outlook === undefined ? '…' : format(outlook[field]);
+    outlook?.[field] === undefined ? '…' : format(outlook[field]);
+  const isPlanned = outlook === undefined || outlook.plannedAvailability !== undefined;
   return (
     <Panel title="Availability">
       <Facts
         facts={[
           ['Measured', shown('measuredAvailability', availability)],
-          ['Planned', shown('plannedAvailability', availability)],
+          ...(isPlanned ? [['Planned', shown('plannedAvailability', availability)] as const] : []),
           ['Without a leader', shown('downMs', duration)],
           ['Measured over', shown('measuredMs', duration)],
         ]}
@@ -59,8 +61,9 @@ interface ListProps {
 }
 
 function FailoverList({ failovers, outlook, noLeader, node }: ListProps) {
+  const { title } = useNaming();
   if (failovers.length === 0) {
-    return <p class="muted">Node {node} has seen no failovers since it started.</p>;
+    return <p class="muted">{title(node)} has seen no failovers since it started.</p>;
   }
   return (
     <ol class="failovers">

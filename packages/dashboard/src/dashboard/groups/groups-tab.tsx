@@ -1,21 +1,17 @@
 import { useState } from 'preact/hooks';
-import { Button, Notice, Panel, Tag, type Tone } from '../../ui/index.ts';
+import { Notice, Panel, Tag } from '../../ui/index.ts';
 import { count, figure } from '../format.ts';
 import type { GroupRow, GroupsPage } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
 import { useQuery } from '../link/use-query.ts';
+import { type Naming, useNaming } from '../naming.ts';
 import { Filter } from '../parts/filter.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { hrefOf } from '../route.ts';
+import { type GroupListProps, GroupState, Members, Paging, TONES } from './group-parts.tsx';
 
 const REFRESH_MS = 2_000;
 
-const TONES: Readonly<Record<GroupRow['state'], Tone>> = {
-  down: 'bad',
-  degraded: 'warn',
-  unknown: 'plain',
-  healthy: 'good',
-};
 const ORDERS = {
   state: 'Problems first',
   name: 'By name',
@@ -24,6 +20,8 @@ const ORDERS = {
 };
 
 export function GroupsTab({ api, state }: Parts) {
+  const { product } = useNaming();
+  const orders = Object.entries(ORDERS).filter(([order]) => !product || order !== 'sessions');
   const [query, setQuery] = useState({ text: '', order: 'state', offset: 0 });
   const ask = () => api.get<GroupsPage>('groups', { ...query, group: '' });
   const { answer, error } = useQuery(ask, [state.address, query], REFRESH_MS);
@@ -39,7 +37,7 @@ export function GroupsTab({ api, state }: Parts) {
             value={query.order}
             onChange={({ currentTarget }) => change({ order: currentTarget.value })}
           >
-            {Object.entries(ORDERS).map(([order, text]) => (
+            {orders.map(([order, text]) => (
               <option key={order} value={order}>
                 {text}
               </option>
@@ -53,10 +51,16 @@ export function GroupsTab({ api, state }: Parts) {
       {isEmpty && (
         <div class="panel empty">
           <h2>There are no named groups</h2>
-          <p>
-            A group is an independent tree with its own leader, sessions and port. Create one with{' '}
-            <code>bellwether groups add NAME</code>.
-          </p>
+          {product ? (
+            <p>
+              Databases and the state machines of <code>{product}.group()</code> appear here.
+            </p>
+          ) : (
+            <p>
+              A group is an independent tree with its own leader, sessions and port. Create one with{' '}
+              <code>bellwether groups add NAME</code>.
+            </p>
+          )}
         </div>
       )}
       {answer !== undefined && !isEmpty && <GroupList page={answer} moveTo={change} />}
@@ -64,13 +68,10 @@ export function GroupsTab({ api, state }: Parts) {
   );
 }
 
-interface GroupListProps {
-  readonly page: GroupsPage;
-  readonly moveTo: (position: { readonly offset: number }) => void;
-}
-
 function GroupList({ page, moveTo }: GroupListProps) {
   const { counts, matching, offset, pageSize, groups } = page;
+  const naming = useNaming();
+  const columns = columnsOf(naming).filter(({ title }) => !naming.product || title !== 'Sessions');
   const end = offset + groups.length;
   const summary = (
     <span class="row" aria-label="Groups by state">
@@ -88,23 +89,14 @@ function GroupList({ page, moveTo }: GroupListProps) {
     >
       {matching === 0 && <p class="muted">Nothing matches the filter.</p>}
       {matching > 0 && (
-        <Table label="Groups" columns={COLUMNS} rows={groups} keyOf={({ name }) => name} />
+        <Table label="Groups" columns={columns} rows={groups} keyOf={({ name }) => name} />
       )}
-      {matching > pageSize && (
-        <div class="row">
-          {offset > 0 && (
-            <Button onClick={() => moveTo({ offset: Math.max(0, offset - pageSize) })}>
-              Previous page
-            </Button>
-          )}
-          {end < matching && <Button onClick={() => moveTo({ offset: end })}>Next page</Button>}
-        </div>
-      )}
+      <Paging page={page} moveTo={moveTo} />
     </Panel>
   );
 }
 
-const COLUMNS: readonly Column<GroupRow>[] = [
+const columnsOf = (naming: Naming): readonly Column<GroupRow>[] => [
   {
     title: 'Group',
     width: 24,
@@ -118,11 +110,13 @@ const COLUMNS: readonly Column<GroupRow>[] = [
   {
     title: 'State',
     width: 14,
-    cell: ({ state, isMoving }) => (
-      <Tag tone={TONES[state]}>{isMoving ? `${state}, moving` : state}</Tag>
-    ),
+    cell: (group) => <GroupState group={group} />,
   },
-  { title: 'Leader', width: 10, cell: ({ leader }) => (leader === null ? '–' : `node ${leader}`) },
+  {
+    title: 'Leader',
+    width: 10,
+    cell: ({ leader }) => (leader === null ? '–' : naming.name(leader)),
+  },
   { title: 'Members', isWide: true, cell: (group) => <Members group={group} /> },
   { title: 'Lag', kind: 'number', width: 10, cell: lagOf },
   {
@@ -138,29 +132,6 @@ const COLUMNS: readonly Column<GroupRow>[] = [
     cell: ({ sessions }) => (sessions === null ? '–' : count(sessions)),
   },
 ];
-
-function Members({ group }: { readonly group: GroupRow }) {
-  return (
-    <span class="row">
-      {group.members.map((member) => {
-        const [tone, note] = conditionOf(member, group.leader);
-        return (
-          <span key={member.node} title={member.reason ?? undefined}>
-            <Tag tone={tone}>{note === '' ? member.node : `node ${member.node} ${note}`}</Tag>
-          </span>
-        );
-      })}
-    </span>
-  );
-}
-
-function conditionOf(member: GroupRow['members'][number], leader: number | null): [Tone, string] {
-  if (member.state === 'silent') return ['bad', 'down'];
-  if (member.state === 'waiting') return ['warn', 'waiting'];
-  if ((member.behind ?? 0) > 0) return ['warn', 'behind'];
-  if (member.node === leader) return ['accent', ''];
-  return ['plain', member.role === 'learner' ? 'learner' : ''];
-}
 
 /** The entries that the slowest reachable member lacks. */
 function lagOf({ members }: GroupRow): string {

@@ -1,5 +1,5 @@
 // The JSON that a node sends to the page. Only types are imported, so no server code is bundled.
-import type { FailoversJson, ZnodeShown } from 'bellwether/internal';
+import type { FailoversJson, OutlookReport, ZnodeShown } from 'bellwether/internal';
 
 export type {
   ChildrenPage,
@@ -7,6 +7,8 @@ export type {
   ClusterLoadReport,
   ClusterSeen,
   ContenderRow,
+  DatabaseRow,
+  DatabasesPage,
   FailoversJson as Failovers,
   GroupElsewhere,
   GroupRow,
@@ -17,9 +19,11 @@ export type {
   LiveNode,
   LockRow,
   LocksReport,
+  MapEntryRow,
+  MapRow,
+  MapsPage,
   NodeHealth,
   NodeSeen,
-  OutlookReport as Outlook,
   SearchResult,
   ServiceRow,
   ServicesReport,
@@ -29,6 +33,8 @@ export type {
   ZnodeShown,
 } from 'bellwether/internal';
 
+/** Only a tree has a prediction. */
+export type Outlook = Partial<OutlookReport>;
 export type Acl = NonNullable<ZnodeShown['acls']>[number];
 export type Failover = FailoversJson['failovers'][number];
 export type PhasesMs = Failover['phasesMs'];

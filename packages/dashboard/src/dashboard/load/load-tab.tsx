@@ -4,6 +4,7 @@ import { figure } from '../format.ts';
 import type { ClusterLoadReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
 import { useQuery } from '../link/use-query.ts';
+import { useNaming } from '../naming.ts';
 import { Chart } from './chart.tsx';
 import { CHARTS, type ChartKind, colorAt, inOneUnit, type Line } from './charts.ts';
 
@@ -14,13 +15,14 @@ const RANGES = [
 type Range = (typeof RANGES)[number]['value'];
 
 export function LoadTab({ api, state }: Parts) {
+  const { name } = useNaming();
   const [span, setSpan] = useState<Range>('recent');
   const { spanMs, refreshMs } = RANGES.find(({ value }) => value === span)!;
   const ask = () => api.get<ClusterLoadReport>('cluster-load', { span });
   const { answer, error } = useQuery(ask, [state.address, span], refreshMs);
   if (error !== undefined) return <Notice tone="bad">{error}</Notice>;
   if (answer === undefined) return <p class="muted">Loading …</p>;
-  const silent = answer.nodes.filter(({ rows }) => rows === null).map(({ node }) => `node ${node}`);
+  const silent = answer.nodes.filter(({ rows }) => rows === null).map(({ node }) => name(node));
   return (
     <>
       <div class="row spread">
@@ -45,6 +47,7 @@ interface ChartPanelProps {
 
 /** The legend has each node's current value, which screen readers cannot get from the chart. */
 function ChartPanel({ kind, report, spanMs }: ChartPanelProps) {
+  const { name } = useNaming();
   const { unit, lines } = useMemo(() => inOneUnit(kind, linesOf(kind, report)), [kind, report]);
   return (
     <Panel title={kind.title} actions={<span class="muted">{unit}</span>}>
@@ -57,7 +60,7 @@ function ChartPanel({ kind, report, spanMs }: ChartPanelProps) {
       <ul class="legend">
         {lines.map(({ node, values }, at) => (
           <li key={node} style={{ '--dot': `var(${colorAt(at)})` }}>
-            node {node} <strong>{values.length === 0 ? '–' : figure(values.at(-1)!)}</strong>
+            {name(node)} <strong>{values.length === 0 ? '–' : figure(values.at(-1)!)}</strong>
           </li>
         ))}
       </ul>

@@ -2,6 +2,7 @@ import { Panel, Tag, type Tone } from '../../ui/index.ts';
 import { count, duration } from '../format.ts';
 import type { JobRow, JobsReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
+import { useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { When } from '../parts/when.tsx';
 import { hrefOf } from '../route.ts';
@@ -11,6 +12,8 @@ import { ReportPage, useReport } from './report-page.tsx';
 export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
   const report = useReport<JobsReport>('jobs', parts, path);
   const { jobs = [], atMs = 0 } = report.answer ?? {};
+  // Every replica is a client of its own node, so its address says nothing.
+  const hasAddresses = useNaming().product === undefined;
   const empty = (
     <>
       <h2>No job is declared</h2>
@@ -31,7 +34,11 @@ export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
   };
   return (
     <ReportPage title="Jobs" {...{ path, report, empty }} isEmpty={jobs.length === 0}>
-      {table('Singletons', 'singleton', singletonColumns(atMs))}
+      {table(
+        'Singletons',
+        'singleton',
+        singletonColumns(atMs).filter(({ title }) => hasAddresses || title !== 'Address'),
+      )}
       {table('Cron jobs', 'cron', cronColumns(atMs))}
     </ReportPage>
   );

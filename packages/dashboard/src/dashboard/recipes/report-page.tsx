@@ -25,15 +25,16 @@ export interface ReportState<Report> extends QueryState<Report & { readonly scop
 
 /** Polls one page of a report. Two answers with the same `scope` can be compared. */
 export function useReport<Report extends Paged>(
-  name: 'locks' | 'services' | 'jobs',
+  name: 'locks' | 'services' | 'jobs' | 'maps' | 'map-entries',
   { api, state }: Parts,
   path: string,
+  refreshMs = REFRESH_MS,
 ): ReportState<Report> {
   const [position, moveTo] = useState<Position>({ text: '', after: '' });
   const who = useStore(api.who);
   const scope = JSON.stringify([path, position, who?.identities]);
   const ask = async () => ({ ...(await api.get<Report>(name, { path, ...position })), scope });
-  return { ...useQuery(ask, [state.address, scope], REFRESH_MS), position, moveTo };
+  return { ...useQuery(ask, [state.address, scope], refreshMs), position, moveTo };
 }
 
 interface ReportPageProps {
@@ -44,11 +45,13 @@ interface ReportPageProps {
   /** Shown instead of the children if the unfiltered report is empty. */
   readonly empty: ComponentChildren;
   readonly isEmpty: boolean;
+  readonly filterBy?: string;
   readonly children: ComponentChildren;
 }
 
 /** The title, filter, errors and paging of a report. */
-export function ReportPage({ title, path, report, empty, isEmpty, children }: ReportPageProps) {
+export function ReportPage(props: ReportPageProps) {
+  const { title, path, report, empty, isEmpty, filterBy = 'path', children } = props;
   const { answer, error, position, moveTo } = report;
   const { text, after } = position;
   const next = answer?.next ?? null;
@@ -57,7 +60,7 @@ export function ReportPage({ title, path, report, empty, isEmpty, children }: Re
       <div class="row spread">
         <h1 class="user-text">{path === '/' ? title : `${title} in ${path}`}</h1>
         <Filter
-          label="Filter by path"
+          label={`Filter by ${filterBy}`}
           value={text}
           onChange={(to) => moveTo({ text: to, after: '' })}
         />

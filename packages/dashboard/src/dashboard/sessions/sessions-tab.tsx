@@ -4,12 +4,14 @@ import type { Parts } from '../link/parts.ts';
 import { count, duration, figure } from '../format.ts';
 import type { SessionRow, SessionsPage } from '../link/messages.ts';
 import { useQuery } from '../link/use-query.ts';
+import { type Naming, useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { type SessionToClose, useSessionCloser } from './close-session.tsx';
 
 const REFRESH_MS = 2_000;
 
 export function SessionsTab({ api, state }: Parts) {
+  const shown = columnsOf(useNaming());
   const [after, setAfter] = useState(0);
   const { answer, error, reload } = useQuery(
     () => api.get<SessionsPage>('sessions', { after }),
@@ -20,7 +22,7 @@ export function SessionsTab({ api, state }: Parts) {
   if (error !== undefined) return <Notice tone="bad">{error}</Notice>;
   if (answer === undefined) return <p class="muted">Loading …</p>;
   const { sessions, total, more } = answer;
-  const columns = close === undefined ? COLUMNS : [...COLUMNS, closingColumn(close)];
+  const columns = close === undefined ? shown : [...shown, closingColumn(close)];
   return (
     <Panel title={`Sessions: ${count(total)}`}>
       <div class="stack">
@@ -45,14 +47,14 @@ export function SessionsTab({ api, state }: Parts) {
 
 const nameOf = (id: number): string => `0x${id.toString(16)}`;
 
-const COLUMNS: readonly Column<SessionRow>[] = [
+const columnsOf = ({ heading, short }: Naming): readonly Column<SessionRow>[] => [
   { title: 'Session', cell: ({ id }) => <span class="mono">{nameOf(id)}</span> },
   {
     title: 'Client',
     isWide: true,
     cell: ({ client }) => <span class="mono">{client?.address ?? 'unknown'}</span>,
   },
-  { title: 'Node', kind: 'number', cell: ({ node }) => node },
+  { title: heading, kind: 'number', cell: ({ node }) => short(node) },
   { title: 'Ephemerals', kind: 'number', cell: ({ ephemerals }) => count(ephemerals) },
   {
     title: 'Watches',

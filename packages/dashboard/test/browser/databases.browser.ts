@@ -1,0 +1,122 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { titled } from '@bellwether/testbed';
+import { type App, createHandler } from 'bellwether';
+import { openDatabase } from 'bellwether/sqlite';
+import { startTestApp, type TestApp } from 'bellwether/testing';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { NO_CHROMIUM } from './chromium.ts';
+import { picture } from './pictures.ts';
+import { expectToFit, PHONE, Viewer, type ViewOptions } from './viewer.ts';
+
+const MARKUP = '<img src=x class=injected>';
+const dashboard = { authorize: () => true };
+const migrations = [
+  { name: 'orders and carts', sql: 'CREATE TABLE orders (item); CREATE TABLE carts (item)' },
+  { name: MARKUP, sql: `CREATE TABLE "${MARKUP}" (n)` },
+];
+
+let viewer: Viewer;
+let shop: TestApp;
+
+async function visit(handler: RequestListener, hash = '', options?: ViewOptions): Promise<Page> {
+  const server = createServer(handler).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const page = await viewer.newPage(options);
+  await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/dashboard/${hash}`);
+  await tabsOf(page).first().waitFor();
+  return page;
+}
+
+const tabsOf = (page: Page) => page.getByRole('navigation', { name: 'Views' }).getByRole('link');
+const follow = (page: Page, name: string) => page.getByRole('link', { name, exact: true }).click();
+
+describe.skipIf(NO_CHROMIUM)(titled('the dashboard inside a program', NO_CHROMIUM), () => {
+  beforeAll(async () => {
+    const setup = async (app: App) => ({
+      db: await openDatabase({ app, name: 'sales', migrations }),
+    });
+    viewer = await Viewer.launch();
+    shop = await startTestApp({ name: 'shop', dashboard, setup });
+  }, 60_000);
+  afterEach(() => viewer.closePages());
+  afterAll(() => Promise.all([viewer.close(), shop.stop()]));
+
+  test('names the replicas, and lists znodes last', async () => {
+    const page = await visit(shop.node(1).app.handler);
+    for (const { app } of shop.nodes) {
+      await page.getByRole('table', { name: 'Replicas' }).getByText(app.replica.name).waitFor();
+    }
+    expect((await tabsOf(page).allTextContents()).join()).toMatch(/^Replicas,Jobs,.*,Znodes$/);
+    expect(await page.getByRole('main').innerText()).not.toMatch(/\bnode/i);
+    await picture(page, 'app-replicas');
+  });
+
+  test('shows maps and their entries as text', async () => {
+    const { app } = shop.node(1);
+    const map = app.map(`a/${MARKUP}`);
+    await map.set(MARKUP, MARKUP, { ttlMs: 3_600_000 });
+    await map.set('größe', 'x'.repeat(5_000));
+    const page = await visit(app.handler, '#/maps');
+    await follow(page, `a/${MARKUP}`);
+    const row = page.getByRole('row', { name: `${MARKUP} "${MARKUP}"` });
+    await row.getByText(/^in /).waitFor();
+    expect(await page.locator('.injected').count()).toBe(0);
+    await picture(page, 'app-map');
+    await page.getByLabel('Filter by key').fill('GRÖ');
+    await row.waitFor({ state: 'detached' });
+    await page.getByRole('row', { name: /^größe "x{199}…/ }).waitFor();
+  });
+
+  test('shows a database, and the loss of a copy', async () => {
+    const page = await visit(shop.node(1).app.handler, '#/databases');
+    const panel = page.getByRole('region', { name: 'sales' });
+    const { name } = shop.node(3).app.replica;
+    await panel.getByText('3 of 3').waitFor();
+    expect(await panel.getByLabel('Tables').getByRole('listitem').allTextContents()).toEqual([
+      MARKUP,
+      'carts',
+      'orders',
+    ]);
+    await panel.getByText(`2. ${MARKUP}`).waitFor();
+    await shop.kill(3);
+    await panel.getByText(`${name} down`).waitFor();
+    await picture(page, 'app-databases');
+    await follow(page, 'Details');
+    await page.getByText(`${name}: no answer`).waitFor();
+    expect(await page.getByLabel('Group', { exact: true }).inputValue()).toBe('sales');
+    const indexes = async () => new Set(await page.getByText(/^index \d+$/).allTextContents()).size;
+    await expect.poll(indexes, { timeout: 15_000 }).toBe(1);
+    await picture(page, 'app-database');
+    await follow(page, 'Failovers');
+    await page.getByText(/%/).first().waitFor();
+    await follow(page, 'Groups');
+    await page.getByRole('row', { name: /^sales degraded/ }).waitFor();
+    await picture(page, 'app-groups');
+    await follow(page, 'Jobs');
+    await page.getByText('No job is declared').waitFor();
+  });
+
+  test('shows a standalone database on a phone, until it is closed', async () => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'bellwether-pages-'));
+    const db = await openDatabase({ dataDir, migrations });
+    onTestFinished(() => db.close().then(() => rmSync(dataDir, { recursive: true })));
+    const page = await visit(createHandler(db, { dashboard }), '', PHONE);
+    await page.getByRole('heading', { name: /^Node \d+ is the leader/ }).waitFor();
+    expect(await tabsOf(page).allTextContents()).toEqual(['Cluster', 'Database', 'Failovers']);
+    await follow(page, 'Database');
+    await page.getByText('1. orders and carts').waitFor();
+    await expectToFit(page);
+    await picture(page, 'standalone-database');
+    await follow(page, 'Failovers');
+    await page.getByText(/has seen no failovers/).waitFor();
+    await db.close();
+    await page.getByText(/^No response from/).waitFor();
+  });
+});
