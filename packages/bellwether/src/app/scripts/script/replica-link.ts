@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type CallOptions, onceAborted } from '@bellwether/basics';
+import { type CallOptions, onceAborted, realTime } from '@bellwether/basics';
 import {
   type CallLink,
   ClusterError,
@@ -40,6 +40,7 @@ export class ReplicaLink implements CallLink {
   #waiting = new Set<Call>();
   #socket: Socket | undefined;
   #isRunning = false;
+  #isSendDue = false;
   #lastId = 0;
   #closing: Promise<void> | undefined;
   #onIdle: (() => void) | undefined;
@@ -55,7 +56,7 @@ export class ReplicaLink implements CallLink {
     return withTimeout<unknown>(KINDS[kind], options, (waiter) => {
       const call = { kind, body: this.#admit(request), waiter, losses: 0, isForgotten: false };
       this.#waiting.add(call);
-      if (this.#isRunning) this.#send();
+      if (this.#isRunning) this.#sendSoon();
       else void this.#run(undefined);
       return () => {
         call.isForgotten = true;
@@ -150,7 +151,7 @@ export class ReplicaLink implements CallLink {
   async #use(accepted: Accepted): Promise<void> {
     if (this.closed.aborted) return void accepted.socket.destroy();
     this.#socket = accepted.socket;
-    this.#send();
+    this.#sendSoon();
     try {
       for await (const frame of repliesOf(accepted, this.#replicas)) {
         if (frame.type === FRAME.goodbye) {
@@ -163,7 +164,14 @@ export class ReplicaLink implements CallLink {
     }
   }
 
+  /** Once for many calls, because each pass over the set also skips its deleted entries. */
+  #sendSoon(): void {
+    if (!this.#isSendDue) realTime.nextTick(() => this.#send());
+    this.#isSendDue = true;
+  }
+
   #send(): void {
+    this.#isSendDue = false;
     for (const call of this.#waiting) {
       if (!this.#socket?.writable || this.#sent.size >= SCRIPT_LIMITS.runningCallsMax) return;
       this.#lastId = (this.#lastId + 1) >>> 0;
@@ -179,7 +187,7 @@ export class ReplicaLink implements CallLink {
     if (frame.type === FRAME.reply) waiter?.resolve(bodyCodec.decode(frame.body));
     else waiter?.reject(errorIn(frame));
     this.#sent.delete(frame.id);
-    this.#send();
+    this.#sendSoon();
     this.#checkIdle();
   }
 

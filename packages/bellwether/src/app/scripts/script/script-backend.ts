@@ -29,7 +29,12 @@ export async function connectToReplicas(
   if (sessionTimeoutMs !== (settings.ownTimeoutMs ?? sessionTimeoutMs)) {
     log.warn(`sessionTimeoutMs: this script uses that of the replicas, ${sessionTimeoutMs}`);
   }
-  const client = sessionClient(replicas, first, { ...settings.client, sessionTimeoutMs });
+  const client = sessionClient(replicas, first, {
+    // A replica shares its event loop with the program, and leaving fails the writes in flight.
+    failoverTimeoutMs: ofReplicas / 2,
+    ...settings.client,
+    sessionTimeoutMs,
+  });
   try {
     await withDeadline(client.runtime, { signal, timeoutMs: connectTimeoutMs }, async (within) => {
       await client.connected({ signal: within });
