@@ -128,8 +128,8 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');
     this.#crons = new Roles(context, 'cron');
-    watchFormat(context, (error) => {
-      context.reportError(error, 'cluster');
+    watchFormat(context, (refusal) => {
+      context.reportError(refusal, 'cluster');
       this.close().catch((cause: unknown) => context.reportError(cause, 'close'));
     });
     keepSessionMargin(

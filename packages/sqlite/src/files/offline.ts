@@ -59,7 +59,12 @@ export function summarizeDatabase(file: string): DatabaseSummary {
 
 /** Saves a replica's snapshot as a file like that of `db.backup`. @throws as `makeStandalone` */
 export async function saveDatabase(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
-  const verify = (copy: string): Promise<void> =>
-    makeStandalone(copy).finally(() => removeJournals(copy));
+  const verify = async (copy: string): Promise<void> => {
+    try {
+      await makeStandalone(copy);
+    } finally {
+      await removeJournals(copy);
+    }
+  };
   await writeOutput(file, bytes, { readTag, verify });
 }

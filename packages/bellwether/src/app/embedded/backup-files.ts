@@ -44,11 +44,15 @@ export function backupFilesOf({ node, settings: { dataDir } }: ServerParts): Bac
         else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir });
       }).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
     read: (use) =>
-      take((backup) => {
+      take(async (backup) => {
         if (!('parts' in backup)) return use(backup.chunks);
         const chunks = encodeArchive(backup);
-        // A reader that gives up must not leave a database pinned.
-        return use(chunks).finally(() => chunks.return(undefined));
+        try {
+          return await use(chunks);
+        } finally {
+          // A reader that gives up must not leave a database pinned.
+          await chunks.return(undefined);
+        }
       }).catch((cause: unknown) => fail('cannot take a backup', cause)),
     restore: (file, options) =>
       restore(defaultGroup, file, options).catch((cause: unknown) =>

@@ -1,6 +1,6 @@
 /* Describes databases and state machines, and changes none of their files. */
-import { existsSync, readdirSync } from 'node:fs';
-import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
+import { createReadStream, existsSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -69,10 +69,8 @@ async function contentsOfReplica(directory: string, id: number | undefined): Pro
 
 /** Reads a copy if SQLite would create or change the files next to it. @throws DataError */
 export async function contentsOfFile(file: string): Promise<Contents> {
-  const handle = await open(file);
-  const { buffer } = await handle
-    .read(Buffer.alloc(1), 0, 1, WRITE_VERSION_AT)
-    .finally(() => handle.close());
+  const range = { start: WRITE_VERSION_AT, end: WRITE_VERSION_AT };
+  const buffer = Buffer.concat(await createReadStream(file, range).toArray());
   if (buffer[0] === 1 && !existsSync(`${file}-journal`)) return await contents(file);
   return await contents(file, (copy, sqlite) => sqlite.copyWithJournals(file, copy));
 }
@@ -96,7 +94,7 @@ async function contents(
     const copy = join(scratch, DATABASE_FILE);
     return await removingOnSignal(scratch, () => writeCopy(copy, sqlite))
       .then(() => sqlite.summarizeDatabase(copy))
-      .finally(() => rm(scratch, { recursive: true, force: true }));
+      .finally(() => rmSync(scratch, { recursive: true, force: true }));
   } catch (error) {
     if (error instanceof DriverMissing) return { note: error.message };
     const { message, syscall } = error as NodeJS.ErrnoException;

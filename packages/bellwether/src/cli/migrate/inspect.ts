@@ -9,7 +9,7 @@ import { someNames } from '../../tools/migrate/group-names.ts';
 import { withStreamsRead } from '../../tools/migrate/input-file.ts';
 import { inspect, type InspectionReport } from '../../tools/migrate/inspect.ts';
 import type { PathEvent } from '../../tools/migrate/path-history.ts';
-import { findSources, ownIn, type Source } from '../../tools/migrate/sources.ts';
+import { findSources, ownIn, replicaFoldersIn, type Source } from '../../tools/migrate/sources.ts';
 import { type InputFile, kindOfInput } from '../../zookeeper/backup-format/file-content.ts';
 import {
   clusterBackupAmong,
@@ -111,6 +111,8 @@ function printedStates(
     throw new UserError('--path needs znodes, and these files have none', EXIT_USAGE);
   const notes =
     states.length === 0 ? ['the data of a program, which only its state machine can read'] : [];
+  const folders = system === 'Bellwether' && replicaFoldersIn(source);
+  if (folders) notes.push(`other replicas, or an application, have their data in ${folders}`);
   if (json) return JSON.stringify({ system, source, states, notes }, undefined, 2);
   const rows = [[system, source], ...notes.map((note) => ['note', note])];
   return [...textTable(rows), ...statesLines(states)].join('\n');

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { findStoredReplicas } from '@bellwether/cluster/internal';
+import { findStoredReplicas, StateDirectory } from '@bellwether/cluster/internal';
 import { dataFileOf } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { describeFileError } from '../../common/file-errors.ts';
@@ -153,14 +153,21 @@ export function ownTargetIn(path: string): string {
   return isBare ? join(directory, OWN_SUBDIRECTORY) : directory;
 }
 
-/** @throws DataError for a `dataDir` that has only the folders of the replicas on one machine */
-export function checkIsNotShared(directory: string): void {
-  if (ownIn(directory) !== undefined) return;
+/** The folders of the replicas that share a `dataDir`, as arguments of a command. */
+export function replicaFoldersIn(directory: string): string {
   const folders = findStoredReplicas(directory).filter(({ number }) => number !== undefined);
-  if (folders.length === 0) return;
-  const paths = folders.map(({ path }) => shellWord(path)).join(' ');
+  return folders.map(({ path }) => shellWord(path)).join(' ');
+}
+
+/** @throws DataError for a `dataDir` in which only such folders can have a tree */
+export function checkIsNotShared(directory: string): void {
+  // A database that has moved into an application leaves its old files around that one's folder.
+  const isDurable = existsSync(new StateDirectory(directory, undefined).path);
+  if (ownIn(directory) !== undefined && !isDurable) return;
+  const folders = replicaFoldersIn(directory);
+  if (folders === '') return;
   throw new DataError(
-    `${directory} has a folder for each replica. Name a folder instead: ${paths}`,
+    `${directory} has a folder for each replica. Name a folder instead: ${folders}`,
   );
 }
 

@@ -77,7 +77,8 @@ const WRITERS: Readonly<Record<BackupKind, string>> = {
   server: 'a server: use "bellwether restore FILE"',
   cluster: "a program's Cluster: use restoreBackup() of the library",
   host: "a program's ClusterHost: use restoreBackup() of the library",
-  app: 'an application with databases or groups: stop its replicas, and use "bellwether restore FILE --to DIR"',
+  // In double quotes, the command would be printed with the flags of a running cluster.
+  app: 'an application with databases or groups: stop its replicas, and use `bellwether restore FILE --to DIR`',
 };
 
 /** @throws ClusterError BAD_BACKUP for a backup of any other kind */
