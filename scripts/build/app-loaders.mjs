@@ -13,6 +13,16 @@ export function importChunk(file) {
 /** The functions that lead to lazy imports. */
 const STARTERS = ['joinCluster', 'connectToCluster'];
 
+/** For Node.js. `createHandler` has no lazy parts, so bundlers take its module as it is. */
+const HANDLER_ON_DEMAND = `import { createRequire } from 'node:module';
+
+// This function is never called. It names the file, so that file tracers deploy it.
+void (() => import('./handler.js'));
+
+export const createHandler = (source, options) =>
+  createRequire(import.meta.url)('./handler.js').createHandler(source, options);
+`;
+
 /** A rolldown plugin that redirects the lazy imports, and writes the targets of `#app`. */
 export const APP_LOADERS = {
   name: 'loaders of the application layer',
@@ -37,6 +47,7 @@ export const APP_LOADERS = {
     }
     const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
     emit('import-chunk.js', IMPORT_CHUNK);
+    emit('handler-on-demand.js', HANDLER_ON_DEMAND);
     emit('app-whole.js', wholeSource([...parts], starters, others));
     emit('app-on-demand.js', onDemandSource([...parts], starters, others));
   },

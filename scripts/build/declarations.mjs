@@ -49,7 +49,10 @@ export async function buildDeclarations() {
     minifyInternalExports: false,
   });
   const exportAll = (path) => `export * from './${path}.js';\n`;
-  writeFileSync(join(BUNDLE, 'types', 'index.d.ts'), exportAll('cluster') + exportAll('app'));
+  writeFileSync(
+    join(BUNDLE, 'types', 'index.d.ts'),
+    ['cluster', 'app', 'handler'].map(exportAll).join(''),
+  );
   // Tools look for the declarations of a `#name` beside the module that it resolves to.
   const { imports } = manifestOf(HOME);
   for (const name of Object.keys(modules)) {

@@ -62,6 +62,19 @@ describe('its chunks', () => {
     expect(others.filter((entry) => reaches(entry, /^\w.*"\.\/(.*)";$/gm))).toEqual([]);
   });
 
+  it('load no ZooKeeper code for a standalone database and its handler', () => {
+    const reached = new Set(['sqlite.js', 'handler.js']);
+    const modules: string[] = [];
+    for (const file of reached) {
+      const text = readFileSync(join(bundle, file), 'utf8');
+      for (const [, next] of text.matchAll(/^\w.*"\.\/(.*)";$/gm)) reached.add(next!);
+      modules.push(...(text.match(/(?<=^\/\/ )\S+\.js$/gm) ?? []));
+    }
+    expect(modules).toContain('bellwether/dist/node/dashboard/node-dashboard.js');
+    const isOfZookeeper = /^(protocol|coordination|client)\/|zookeeper/;
+    expect(modules.filter((name) => isOfZookeeper.test(name))).toEqual([]);
+  });
+
   it('have readable stack traces', async () => {
     project.write(
       'fails.mjs',
