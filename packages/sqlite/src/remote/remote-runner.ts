@@ -46,7 +46,7 @@ export class RemoteRunner implements Runner {
 
   async write(command: Command, options: CallOptions): Promise<Outcome> {
     const request = { type: 'write', command: commandCodec.encode(command) } as const;
-    return { ok: true, value: await this.call('write', request, options) } as Outcome;
+    return { ok: true, value: await this.call('write', request, options) };
   }
 
   transaction(name: string, args: unknown[], options: CallOptions): Promise<Outcome> {

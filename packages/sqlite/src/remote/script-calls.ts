@@ -116,7 +116,7 @@ export class ScriptCalls {
           signal: undefined,
           onEvent,
         });
-        return { ok: true, value: undefined } as Outcome;
+        return { ok: true, value: undefined };
       }
       default:
         throw unknownCall();

@@ -59,7 +59,11 @@ export async function askReplica(
 ): Promise<unknown> {
   const link = new ReplicaLink(replicas, { service });
   const options = { timeoutMs: replicas.options.connectTimeoutMs + timeoutMs };
-  return link.call('read', request, options).finally(() => link.close());
+  try {
+    return await link.call('read', request, options);
+  } finally {
+    await link.close();
+  }
 }
 
 /** A replica's message may quote stored text. */

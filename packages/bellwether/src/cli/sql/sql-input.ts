@@ -66,10 +66,11 @@ export class SqlInput {
   }
 }
 
-/** Reads UTF-8, or UTF-16 with a byte order mark. A carriage return stays, as it may be data. */
+/** Reads UTF-8, or UTF-16 with a byte order mark. CRLF stays, as it may be in a string. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   let rest = '';
+  let hasNewline = false;
   for await (const chunk of chunks) {
     const encoding = chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8';
     decoder ??= new TextDecoder(encoding, { fatal: true });
@@ -77,9 +78,12 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     lines[0] = rest + lines[0]!;
     rest = lines.pop()!;
     checkLength(rest);
+    hasNewline ||= lines.length > 0;
     yield* lines;
   }
-  if (decoder !== undefined) yield rest + decoded(decoder, undefined);
+  if (decoder !== undefined) rest += decoded(decoder, undefined);
+  // With only carriage returns, a first comment would hide the whole script.
+  yield* hasNewline ? [rest] : rest.split('\r');
 }
 
 function decoded(decoder: TextDecoder, chunk: Uint8Array | undefined): string {

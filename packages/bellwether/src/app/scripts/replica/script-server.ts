@@ -38,7 +38,7 @@ export class ScriptServer {
   readonly #calls = new Map<Socket, ServedCalls>();
   /** With the highest token when each was admitted, oldest first. */
   readonly #sessions = new Map<Socket, number>();
-  #timer: NodeJS.Timeout | undefined;
+  #isTickDue = false;
   #reportedMs = -Infinity;
 
   constructor(replica: ServingReplica, connectionsMax: number) {
@@ -155,11 +155,13 @@ export class ScriptServer {
 
   #planTick(): void {
     const tick = (): void => {
-      this.#timer = undefined;
+      this.#isTickDue = false;
       for (const calls of this.#calls.values()) calls.tick();
       if (this.#calls.size > 0) this.#planTick();
     };
-    this.#timer ??= realTime.setTimeout(tick, SCRIPT_LIMITS.tickMs).unref();
+    if (this.#isTickDue) return;
+    this.#isTickDue = true;
+    realTime.setTimeout(tick, SCRIPT_LIMITS.tickMs).unref();
   }
 }
 

@@ -47,13 +47,14 @@ function transportOf(
     destroy();
     handlers.onClosed(reason);
   };
-  void dial(ended.signal).then((outcome) => {
+  const onOutcome = (outcome: Accepted | Refused): void => {
     if (!('socket' in outcome)) return onClosed(new Error(outcome.message));
     socket = outcome.socket;
     if (ended.signal.aborted) return destroy();
     socket.on('error', onClosed).once('close', () => onClosed(new Error('connection closed')));
     socket.on('data', (chunk: Buffer) => ended.signal.aborted || handlers.onData(chunk)).resume();
     handlers.onConnected();
-  });
+  };
+  void dial(ended.signal).then(onOutcome);
   return { write: (bytes, onWritten) => void socket!.write(bytes, () => onWritten()), destroy };
 }
