@@ -56,9 +56,13 @@ export class AppNode implements RunningNode {
     const { id, dataDir, peers } = plan;
     const late = new AbortController();
     const signal = AbortSignal.any([late.signal, ...(plan.signal ? [plan.signal] : [])]);
-    const settings = settingsOf({ ...given, port: peers[id - 1]!.port, dataDir, signal }, {});
+    const replicaName = `replica-${id}`;
+    const settings = settingsOf(
+      { ...given, replicaName, port: peers[id - 1]!.port, dataDir, signal },
+      {},
+    );
     const log = loggerFor(settings.log ?? false);
-    const replica = { id: randomBytes(8).toString('hex'), name: `replica-${id}` };
+    const replica = { id: randomBytes(8).toString('hex'), name: replicaName };
     let consensus: ConsensusClient | undefined;
     const platform = platformOf(plan, (created) => (consensus = created));
     const timer = realTime.setTimeout(() => late.abort(), WAIT_MS_MAX);
