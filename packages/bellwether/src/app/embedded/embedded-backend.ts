@@ -18,7 +18,6 @@ import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS } from '../limits.ts';
 import type { AppSettings } from '../options.ts';
-import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
@@ -79,20 +78,16 @@ export class EmbeddedBackend implements Backend {
       },
       platform.processLimits,
     );
-    const cutOffMs = (): number =>
-      this.#hasHadScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
+    // A script has no lease, so its holds last as long as its session.
+    const admitsScripts = (settings.secret ?? settings.tls) !== undefined;
+    const cutOff = admitsScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
     this.#node = platform.createNode({
       name,
       options: settings,
       dataDir,
       product: 'app',
       recoverAfterMs,
-      holdMs: {
-        connected: sessionTimeoutMs,
-        get cutOff() {
-          return cutOffMs();
-        },
-      },
+      holdMs: { connected: sessionTimeoutMs, cutOff },
       scripts: this.#scripts,
       startNode: (setup, voters) => this.#startServer(setup, voters),
       stopNode: () => this.#discardServer(),
@@ -172,11 +167,6 @@ export class EmbeddedBackend implements Backend {
     this.#lease.fail();
     this.#node.fail(error);
     return this.#stopLastServer();
-  }
-
-  get #hasHadScripts(): boolean {
-    const { coordinator } = this.#server?.replica.service ?? {};
-    return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
   }
 
   #connect(): Client {
