@@ -75,7 +75,7 @@ async function runSteps(deployment: Deployment): Promise<void> {
   } finally {
     await traffic.stop();
     const { answered, failed, acknowledgedWrites, paidBookings } = traffic;
-    const writes = `${acknowledgedWrites} writes (${paidBookings.length} in the shop)`;
+    const writes = `${acknowledgedWrites} writes (${paidBookings} in the shop)`;
     console.log(`${answered} requests answered, ${failed} failed, ${writes}`);
   }
 }

@@ -33,12 +33,12 @@ export class Traffic {
   answered = 0;
   failed = 0;
   acknowledgedWrites = 0;
-  /** The shop runs only with disks, so nothing excuses the loss of one of these. */
-  readonly paidBookings: string[] = [];
+  paidBookings = 0;
   /** The longest requests since the caller last reset this. */
   slowestMs = { write: 0, lock: 0 };
   readonly #options: TrafficOptions;
   #orders: Acknowledged<string>[] = [];
+  #bookings: Acknowledged<string>[] = [];
   #counts: Acknowledged<number>[] = [];
   readonly #inFlight = new Set<Promise<void>>();
   readonly #users: readonly Promise<void>[];
@@ -54,6 +54,7 @@ export class Traffic {
   /** Stops expecting the writes that were acknowledged from that time until now. */
   forgetSince(sinceMs: number): void {
     this.#orders = this.#orders.filter(({ atMs }) => atMs < sinceMs);
+    this.#bookings = this.#bookings.filter(({ atMs }) => atMs < sinceMs);
     this.#counts = this.#counts.filter(({ atMs }) => atMs < sinceMs);
   }
 
@@ -70,7 +71,7 @@ export class Traffic {
     const repeated = counts.find((count, at) => count === counts[at + 1]);
     if (repeated !== undefined) onProblem(`the counter returned ${repeated} twice`);
     const visitsMin = counts.at(-1) ?? 0;
-    const bookings = [...this.paidBookings];
+    const bookings = this.#bookings.map(({ value }) => value);
     const state = await replica.call<State>('GET', '/state');
     const { paid = bookings, lostSeats = 0 } = state.shop ?? {};
     const unpaid = bookings.find((id) => !paid.includes(id));
@@ -143,7 +144,8 @@ export class Traffic {
     await replica.call('POST', '/bookings', { id, show: 3, name: replica.name, seats: 1 });
     const { outcome } = await replica.call<{ outcome: string }>('POST', `/bookings/${id}/payment`);
     if (outcome !== 'paid') throw new Error(`${id} is ${outcome}`);
-    this.paidBookings.push(id);
+    this.#bookings.push({ value: id, atMs: nowMs() });
+    this.paidBookings += 1;
   }
 
   async #visit(replica: Replica): Promise<void> {
