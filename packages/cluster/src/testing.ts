@@ -16,7 +16,7 @@ export {
 } from './shared/wire/handshake.ts';
 export { readMessage, writeMessage } from './shared/wire/message-codec.ts';
 export { encodeMembers } from './shared/membership/members-codec.ts';
-export { EMBEDDING_LIMITS } from './shared/embedding-limits.ts';
+export { EMBEDDING_LIMITS } from './shared/embedding/limits.ts';
 export { StateMachineService } from './library/state-machine-service.ts';
 export { GroupHost } from './consensus/groups/group-host.ts';
 export type { HostedGroup, HostedGroupOptions } from './consensus/groups/hosted-group.ts';

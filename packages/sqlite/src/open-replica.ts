@@ -87,6 +87,8 @@ async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica
     try {
       return await startReplica(new DatabaseMachine(transactions), placement, plan);
     } catch (error) {
+      // An operator has discarded the database for which this replica was waiting.
+      if (placement.app !== undefined && isClusterError(error, 'NO_GROUP')) continue;
       if (!isClusterError(error, 'NO_MAJORITY')) throw error;
       if (placement.app === undefined) warn(placement.onEvent, error.message);
     }

@@ -214,11 +214,10 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
-   * Deletes a database or a state machine, with its data on all replicas. Where it is open, its
-   * calls reject from then on.
+   * Deletes a database or a state machine, with its data on all replicas.
    *
    * @returns true if it existed
-   * @throws ClusterError BAD_OPTIONS. Indeterminate: ABORTED, TIMED_OUT
+   * @throws ClusterError BAD_OPTIONS, also while a replica uses it. Indeterminate: ABORTED, TIMED_OUT
    */
   removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
     return this.groupHost.remove(name, options);

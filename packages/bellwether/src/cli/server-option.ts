@@ -64,8 +64,20 @@ export function addTls(program: Command): void {
     command.hook('preAction', useServices).hook('preAction', useTls);
     // The configuration of `plan` describes a cluster that need not run.
     if (command.name() !== 'plan') command.addOption(configOption()).hook('preAction', useConfig);
+    command.hook('preAction', noteIgnoredDiscovery);
     command.hook('preAction', rememberTarget).hook('postAction', () => setCommandTarget({}));
   }
+}
+
+/** In a replica's environment, a failure to reach the default server would look like an outage. */
+function noteIgnoredDiscovery(_: Command, command: Command): void {
+  const hasTarget = ['isForApp', 'admin', 'from', 'to'].some((it) => command.getOptionValue(it));
+  const isDefault = command.getOptionValueSource('server') === 'default' && !hasTarget;
+  if (!isDefault || !process.env['BELLWETHER_DISCOVERY']?.trim()) return;
+  process.stderr.write(
+    'bellwether: this command line is for servers, and ignores BELLWETHER_DISCOVERY. An ' +
+      'application takes health, locks, backup and sql, without --group, and restore --to DIR\n',
+  );
 }
 
 const configOption = (): Option =>

@@ -9,7 +9,7 @@ import {
 } from '@bellwether/storage';
 import type { ConsensusMember, ConsensusTiming } from '../shared/consensus-options.ts';
 import type { LogRetention } from '../shared/retention.ts';
-import { EMBEDDING_LIMITS } from '../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../shared/embedding/limits.ts';
 import { ENTRY_ID } from './embedding/machine-failure.ts';
 import { ClusterError } from '../shared/errors.ts';
 import { problemsInSecurity } from '../service/formation/discovery-options.ts';

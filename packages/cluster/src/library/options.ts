@@ -3,7 +3,7 @@ import type { NodeId } from '@bellwether/raft';
 import type { ScrubPace } from '@bellwether/storage';
 import { silenceBoundsFor } from '../shared/detection/limits.ts';
 import type { LogRetention } from '../shared/retention.ts';
-import { EMBEDDING_LIMITS } from '../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../shared/embedding/limits.ts';
 import type { Divergence } from './embedding/replica-comparison.ts';
 import type { ClusterError } from '../shared/errors.ts';
 import { LIMITS } from '../shared/limits.ts';

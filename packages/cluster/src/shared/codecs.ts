@@ -4,7 +4,7 @@ import { CHUNK_CHARS, EXTENDED_COMMAND_MARK } from './codecs/format.ts';
 import { Reader } from './codecs/reader.ts';
 import { SmallJson } from './codecs/small-json.ts';
 import { encodeValue } from './codecs/writer.ts';
-import { EMBEDDING_LIMITS } from './embedding-limits.ts';
+import { EMBEDDING_LIMITS } from './embedding/limits.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeReport, encodeReport } from '../../src/library/embedding/comparison-report.ts';
-import { EMBEDDING_LIMITS } from '../../src/shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../src/shared/embedding/limits.ts';
 import { ReplicaComparison } from '../../src/library/embedding/replica-comparison.ts';
 import { hashOf } from '../../src/library/embedding/structural-hash.ts';
 

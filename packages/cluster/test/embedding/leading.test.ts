@@ -2,7 +2,7 @@ import { followFakeTimers } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isClusterError, type LeaderTerm } from '@bellwether/cluster';
 import { realTime } from '@bellwether/basics';
-import { EMBEDDING_LIMITS } from '../../src/shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../src/shared/embedding/limits.ts';
 import { bank, deposit, sharedBank, type Branch, type Command } from './accounts.ts';
 
 /** Long timeouts, so that a busy machine causes no election. */

@@ -41,7 +41,18 @@ it.each([
     3,
     [1, 2, 3],
   ],
-  ['shrinks if it may', 'voter open votes, voter open leaving votes, voter without votes', 1, [1]],
+  [
+    'keeps its voters in a rollback',
+    'voter open votes, voter open leaving votes, voter without votes',
+    1,
+    [1, 2, 3],
+  ],
+  [
+    'shrinks with the cluster',
+    'voter open votes, learner open leaving votes, voter without',
+    1,
+    [1],
+  ],
 ])('a group of an application %s', (_what, nodes, votersKept, expected) => {
   expect(votersOf(...situation(nodes.split(', '), votersKept))).toEqual(expected);
 });

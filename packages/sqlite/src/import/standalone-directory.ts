@@ -93,7 +93,7 @@ function leftBehind(path: string): ClusterError {
   return new ClusterError(
     'BAD_OPTIONS',
     `${path} holds a standalone database, and the application's would start empty. To keep its ` +
-      `data, stop it and add importFrom: ${JSON.stringify(path)}. For an empty database, open the ` +
-      "standalone one first, or move its files out of the application's dataDir",
+      `data, stop it and add importFrom: ${JSON.stringify(path)}. If it has been imported, ` +
+      'move its files out; "bellwether inspect" tells them apart. To use both, open it first',
   );
 }

@@ -1,6 +1,7 @@
 import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, type Transport, type TransportHandlers } from '@bellwether/client';
 import {
+  allVoters,
   failuresTolerated,
   type GroupVoters,
   managedNodeOf,
@@ -18,6 +19,7 @@ import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS } from '../limits.ts';
 import type { AppSettings } from '../options.ts';
+import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
@@ -78,16 +80,20 @@ export class EmbeddedBackend implements Backend {
       },
       platform.processLimits,
     );
-    // A script has no lease, so its holds last as long as its session.
-    const admitsScripts = (settings.secret ?? settings.tls) !== undefined;
-    const cutOff = admitsScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
+    const cutOffMs = (): number =>
+      this.#mayHaveScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
     this.#node = platform.createNode({
       name,
       options: settings,
       dataDir,
       product: 'app',
       recoverAfterMs,
-      holdMs: { connected: sessionTimeoutMs, cutOff },
+      holdMs: {
+        connected: sessionTimeoutMs,
+        get cutOff() {
+          return cutOffMs();
+        },
+      },
       scripts: this.#scripts,
       startNode: (setup, voters) => this.#startServer(setup, voters),
       stopNode: () => this.#discardServer(),
@@ -169,6 +175,16 @@ export class EmbeddedBackend implements Backend {
     return this.#stopLastServer();
   }
 
+  /** Only a replica that every write needs is sure to have the mark of the first script. */
+  get #mayHaveScripts(): boolean {
+    if ((this.#settings.secret ?? this.#settings.tls) === undefined) return false;
+    const { id = 0, membership } = this.#server?.replica.status?.raft ?? {};
+    const voters = membership === undefined ? [] : allVoters(membership);
+    if (voters.length > 2 || !voters.includes(id)) return true;
+    const { coordinator } = this.#server?.replica.service ?? {};
+    return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
+  }
+
   #connect(): Client {
     const client = new Client('localhost', {
       ...this.#settings.client,
@@ -209,7 +225,10 @@ export class EmbeddedBackend implements Backend {
     if (setup.start === 'founds') await server.seed(predecessor);
     await server.listen();
     this.#isAccepting = true;
-    if (voters !== undefined) this.groups?.onServerStarted(new GroupNode(server.node, voters));
+    if (voters !== undefined)
+      this.groups?.onServerStarted(
+        new GroupNode(server.node, voters, (name) => server.routes.usersOf(name)),
+      );
     const onStatus = (): void => {
       this.#replaceOutdatedSession(server);
       this.#scripts.server?.dropOutdated(server);

@@ -11,6 +11,7 @@ import {
   ClusterError,
   FORMATION_LIMITS,
   type GroupFeatures,
+  type GroupRecord,
   LIMITS,
   withLevels,
   withSteps,
@@ -31,6 +32,8 @@ export interface AppGroup extends AttachRequest {
   cluster?: AnyGroup;
   standing?: GroupStanding;
   features?: GroupFeatures;
+  /** True if it was removed while it was being opened. */
+  wasRemoved?: boolean;
   /** The error that stopped the open group. */
   failure?: Error;
 }
@@ -53,12 +56,8 @@ export class AppGroups implements GroupHost {
     return this.#node;
   }
 
-  /** A group that the application has removed is left out. */
   get all(): readonly Readonly<AppGroup>[] {
-    const listed = this.#node?.keeper.catalogue.groups;
-    return [...this.#groups.values()].filter(
-      ({ name, state }) => state === 'opening' || listed?.has(name) !== false,
-    );
+    return [...this.#groups.values()];
   }
 
   /** Why one of the groups cannot serve here; undefined if all can. */
@@ -116,6 +115,7 @@ export class AppGroups implements GroupHost {
 
   onServerStarted(node: GroupNode): void {
     this.#node = node;
+    node.onRemoved((record) => this.#onRemoved(record));
   }
 
   /** The replica gives up its directory, and with it its replicas of the groups. */
@@ -139,6 +139,16 @@ export class AppGroups implements GroupHost {
   close(): void {
     this.#isClosed = true;
     this.#node = undefined;
+  }
+
+  #onRemoved({ kind, name }: GroupRecord): void {
+    const group = this.#groups.get(name);
+    const error = removedError(titleOf(kind, name));
+    if (group?.state === 'open' && group.cluster?.failure === undefined)
+      return this.#fail(group, error);
+    this.#log.warn(error.message);
+    if (group?.state === 'opening') group.wasRemoved = true;
+    else this.#groups.delete(name);
   }
 
   async #reopen(group: AppGroup): Promise<void> {
@@ -167,6 +177,7 @@ export class AppGroups implements GroupHost {
       await this.#awaitCopy(group as Required<AppGroup>, node, signal);
       return { cluster, isAlone: node.isAlone };
     } catch (error) {
+      if (group.wasRemoved === true) throw removedError(group.title);
       throw this.#node === node || this.#isClosed ? error : movedError(group);
     }
   }
@@ -224,6 +235,9 @@ export function problemOf(group: Readonly<AppGroup>): string | undefined {
   const problem = standing?.problem;
   return problem && `${title} ${problem}`;
 }
+
+const removedError = (title: string): ClusterError =>
+  new ClusterError('NO_GROUP', `${title} was removed with app.removeGroup`);
 
 function movedError({ title }: AppGroup): ClusterError {
   const message = `this replica has moved to the directory of a voter: open ${title} again`;

@@ -17,6 +17,7 @@ import {
   warningsOf,
 } from '@bellwether/cluster/internal';
 import type { AssembledNode } from '../../node/assembled-node.ts';
+import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import { SERVER_GROUP_LIMITS } from '../../node/limits.ts';
 import type { ProtocolService } from '../../node/protocol-service.ts';
 import type { Replica } from '../../node/replica.ts';
@@ -25,16 +26,27 @@ import type { Replica } from '../../node/replica.ts';
 export const titleOf = (kind: GroupKind | undefined, name: string): string =>
   `${kind === 'sqlite' ? 'database' : 'group'} ${JSON.stringify(name)}`;
 
+/** The names of the replicas on which a group is open and serves. */
+type UsersOf = (name: string) => Promise<readonly string[]>;
+
 /** Runs the groups of an application on one embedded server. */
 export class GroupNode {
   readonly keeper: GroupKeeper;
   readonly machines: MachineGroups;
   readonly voters: GroupVoters;
+  readonly onRemoved: NodeGroups['onRemoved'];
   readonly #log: CatalogueLog;
+  readonly #usersOf: UsersOf;
 
-  constructor({ groups, defaultGroup }: AssembledNode<ProtocolService>, voters: GroupVoters) {
+  constructor(
+    { groups, defaultGroup }: AssembledNode<ProtocolService>,
+    voters: GroupVoters,
+    usersOf: UsersOf,
+  ) {
+    this.#usersOf = usersOf;
     this.keeper = groups.keeper;
     this.voters = voters;
+    this.onRemoved = (listener) => groups.onRemoved(listener);
     this.#log = catalogueLogOf(defaultGroup);
     this.machines = new MachineGroups(groups.keeper, this.#log);
   }
@@ -81,7 +93,15 @@ export class GroupNode {
   /** @returns whether the group existed */
   async remove(name: string, signal: AbortSignal): Promise<boolean> {
     await this.machines.currentMembers(signal);
-    if (!this.keeper.catalogue.groups.has(name)) return false;
+    const group = this.keeper.catalogue.groups.get(name);
+    if (group === undefined) return false;
+    const users = await this.#usersOf(name);
+    signal.throwIfAborted();
+    if (users.length > 0) {
+      const fault = `${titleOf(group.kind, name)} is in use on ${users.join(', ')}`;
+      const remedy = 'close it there, or deploy a release that does not open it';
+      throw new ClusterError('BAD_OPTIONS', `${fault}, and was not removed: ${remedy}`);
+    }
     await this.#log.propose({ type: 'remove', name }, { signal });
     await this.keeper.catchUp();
     return true;

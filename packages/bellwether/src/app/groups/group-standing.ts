@@ -66,15 +66,17 @@ export class GroupStanding {
   }
 
   #leaderlessText({ raft, peers }: NodeStatus): string {
+    const { catalogue, node } = this.#node.keeper;
     const voters = allVoters(raft.membership);
     // A replica that has never joined the group knows only its creator.
-    const isNeeded = (id: number): boolean => voters.length === 0 || voters.includes(id);
-    const running = this.#node.keeper.node.consensus.status.peers.filter((it) => it.connected);
-    const missing = peers
-      .filter(({ nodeId, connected }) => !connected && isNeeded(nodeId))
-      .map(({ nodeId, address }) => {
-        const peer = running.find((it) => it.nodeId === nodeId);
-        return peer ? `${peer.address} runs without opening it` : `${address} is down`;
+    const creators = catalogue.groups.get(this.#name)?.founders.map(({ id }) => id) ?? [];
+    const missing = (voters.length > 0 ? voters : creators)
+      .filter((id) => id !== raft.id && !peers.some((it) => it.nodeId === id && it.connected))
+      .map((id) => {
+        const peer = node.consensus.status.peers.find((it) => it.nodeId === id);
+        if (peer === undefined) return `node ${id} has left the cluster`;
+        if (!peer.connected) return `${peer.address} is down`;
+        return `${peer.address} ${voters.length > 0 ? 'runs without opening it' : 'created it'}`;
       });
     const found = missing.length === 0 ? '' : ` (${missing.join(', ')})`;
     return (

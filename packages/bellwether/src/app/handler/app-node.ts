@@ -24,7 +24,25 @@ function withUse(reports: readonly GroupReport[], groups: AppGroups | undefined)
   const unusable = groups?.all.filter((it) => it.state === 'closed' || it.failure !== undefined);
   const problems = new Map(unusable?.map((group) => [group.name, problemOf(group)]));
   const votersWanted = groups?.node?.voters.wanted;
-  return reports.map((report) => ({ ...report, votersWanted, problem: problems.get(report.name) }));
+  const used = new Set(groups?.all.filter((it) => !problemOf(it)).map(({ name }) => name));
+  return reports.map((report) => {
+    const { name } = report;
+    return { ...report, votersWanted, problem: problems.get(name), isInUse: used.has(name) };
+  });
+}
+
+const USERS_MS_MAX = 5_000;
+
+/** The names of the replicas that answer, and on which the program can use this group. */
+export async function usersOf(
+  { keeper, views }: EmbeddedNode,
+  group: string,
+): Promise<readonly string[]> {
+  const members = keeper?.node.consensus.status.members?.members ?? [];
+  const answers = await Promise.all(members.map(({ id }) => views.ask(id, {}, USERS_MS_MAX)));
+  return answers.flatMap((answer) =>
+    answer?.groups?.some((it) => it.name === group && it.isInUse) ? [String(answer.name)] : [],
+  );
 }
 
 /** The groups that the program has asked for. One serves if it lets the replica be ready. */

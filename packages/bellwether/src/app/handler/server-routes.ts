@@ -8,7 +8,7 @@ import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
-import { appNodeOf, figuresOfApp } from './app-node.ts';
+import { appNodeOf, figuresOfApp, usersOf } from './app-node.ts';
 
 const HEALTH_MS = 2_000;
 
@@ -51,6 +51,10 @@ export class ServerRoutes {
     const dashboard = await (this.#dashboard ??= this.#load());
     if (this.#isClosed) throw new Refusal(503, 'this replica is stopping');
     await dashboard.serve(exchange);
+  }
+
+  usersOf(group: string): Promise<readonly string[]> {
+    return usersOf(this.#node, group);
   }
 
   close(): void {

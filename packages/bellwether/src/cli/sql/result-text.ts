@@ -41,10 +41,21 @@ function cellOf(value: SqlValue): string {
 /** The rows as an array of objects, or else the effect of a write. */
 export function resultJson({ columns, rows, changes, lastInsertRowid }: ResultSet): string {
   if (columns.length === 0) return `{"changes":${changes},"lastInsertRowid":${lastInsertRowid}}`;
-  const keys = columns.map((name) => jsonForTerminal(name));
+  const keys = distinct(columns).map((name) => jsonForTerminal(name));
   const objectOf = (values: readonly SqlValue[]): string =>
     `{${values.map((value, at) => `${keys[at]}:${jsonOf(value)}`).join(',')}}`;
   return `[${rows.map(objectOf).join(',')}]`;
+}
+
+/** A parser would keep only the last of two equal keys. The suffix is that of SQLite's subqueries. */
+function distinct(columns: readonly string[]): readonly string[] {
+  const names = new Set<string>();
+  for (const column of columns) {
+    let name = column;
+    for (let count = 1; names.has(name); count++) name = `${column}:${count}`;
+    names.add(name);
+  }
+  return [...names];
 }
 
 function jsonOf(value: SqlValue): string {

@@ -26,7 +26,7 @@ export class SqlSession {
   hasExited = false;
   readonly #database: Queries;
   readonly #options: SessionOptions;
-  #transaction: { readonly steps: Step[]; characters: number } | undefined;
+  #transaction: { readonly steps: Step[]; readonly line: number; characters: number } | undefined;
   /** The pragma that has turned foreign keys off. It lasts for one write, so it precedes each. */
   #keysOff: Step | undefined;
 
@@ -52,8 +52,11 @@ export class SqlSession {
 
   /** @throws UserError if a transaction is open */
   end(): void {
-    if (this.isInTransaction)
-      throw new UserError('BEGIN has no COMMIT, so its statements were not executed');
+    if (this.#transaction === undefined) return;
+    this.line = this.#transaction.line;
+    throw new UserError(
+      'BEGIN has no COMMIT, so its statements were not executed. Is a semicolon missing?',
+    );
   }
 
   async #sql(step: Step, database: Queries): Promise<void> {
@@ -70,7 +73,7 @@ export class SqlSession {
       if (transaction.characters > INPUT_CHARACTERS_MAX)
         throw new UserError('the transaction is too large: split it');
     } else if (BEGIN.test(opening)) {
-      this.#transaction = { steps: [], characters: 0 };
+      this.#transaction = { steps: [], line: step.line, characters: 0 };
     } else if (SETS_FOREIGN_KEYS.test(opening)) {
       this.#keysOff = classify(sql).kind === 'foreignKeysOff' ? step : undefined;
     } else if (this.#keysOff !== undefined && !classify(sql).isQuery) {

@@ -55,6 +55,12 @@ function chooseDatabase(wanted: string | undefined, names: readonly string[]): s
   );
 }
 
+/** What a dump has besides the user's tables. */
+const OF_DUMP = /_bellwether_|writable_schema|sqlite_(stat|schema|master)|too large|the limit/;
+const DUMP_ADVICE =
+  'To load a whole dump, make a file of it with "sqlite3 FILE < DUMP", and pass that to ' +
+  'openDatabase as importFrom';
+
 async function runScript(
   session: SqlSession,
   lines: AsyncIterable<string> | Iterable<string>,
@@ -71,6 +77,7 @@ async function runScript(
   } catch (error) {
     const place = session.line === undefined ? '' : `line ${session.line}: `;
     process.stderr.write(`bellwether: ${place}${textOf(error)}\n`);
+    if (OF_DUMP.test(textOf(error))) process.stderr.write(`${DUMP_ADVICE}\n`);
     return EXIT_FAILED;
   }
 }

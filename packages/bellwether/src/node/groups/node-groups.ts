@@ -23,6 +23,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   readonly peers: PeerGroups;
   readonly #parts: NodeParts<S>;
   readonly #featureCheck: FeatureCheck;
+  readonly #removalListeners: ((group: GroupRecord) => void)[] = [];
   #changes: GroupChanges | undefined;
   #clientPort = 0;
   #isStopping = false;
@@ -77,6 +78,11 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
     });
   }
 
+  /** Calls `listener` when an application's group is removed, before its replica stops. */
+  onRemoved(listener: (group: GroupRecord) => void): void {
+    this.#removalListeners.push(listener);
+  }
+
   /** Undefined unless the group is open on this node. */
   replicaOf(name: string): Replica<S> | undefined {
     return this.#find(name)?.replica;
@@ -129,6 +135,8 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
       // An application opens its groups itself.
       if (after.kind === undefined && this.keeper.replicaOf(after) === undefined)
         this.#openGroup(after);
+    } else if (before?.kind !== undefined) {
+      for (const listener of this.#removalListeners) listener(before);
     } else if (before !== undefined && livesOn(before, settings.nodeId)) {
       const why = after === undefined ? 'was removed' : 'has moved to other nodes';
       log.event('groupClosed', `group ${before.name} ${why}`);

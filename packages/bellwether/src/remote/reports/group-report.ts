@@ -33,6 +33,8 @@ export interface GroupReport {
   readonly votersWanted?: number | undefined;
   /** Why the program on this node cannot use the group, as a sentence that names the group. */
   readonly problem?: string | undefined;
+  /** In an application: the program has it open, and it serves. */
+  readonly isInUse?: boolean;
 }
 
 /** Empty lists are left out, because a node may report thousands of groups. */

@@ -156,7 +156,16 @@ export function ownTargetIn(path: string): string {
 /** The folders of the replicas that share a `dataDir`, as arguments of a command. */
 export function replicaFoldersIn(directory: string): string {
   const folders = findStoredReplicas(directory).filter(({ number }) => number !== undefined);
-  return folders.map(({ path }) => shellWord(path)).join(' ');
+  const isStandalone = ({ path }: { readonly path: string }): boolean =>
+    existsSync(new StateDirectory(path, undefined).path);
+  const [standalone = '', others = ''] = [true, false].map((wanted) =>
+    folders
+      .filter((it) => isStandalone(it) === wanted)
+      .map(({ path }) => shellWord(path))
+      .join(' '),
+  );
+  if (standalone === '' || others === '') return standalone + others;
+  return `${others} (the application's), ${standalone} (a standalone database's)`;
 }
 
 /** @throws DataError for a `dataDir` in which only such folders can have a tree */

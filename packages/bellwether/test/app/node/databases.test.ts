@@ -60,8 +60,8 @@ const machineOf = (apply: () => void) => ({
 
 describe.concurrent('a database of an application', { timeout: 180_000 }, () => {
   it('is added by a rolling deploy, and keeps its copies in a rollback', async (test) => {
-    const { three, warnings } = setUp(test);
-    const startAt = await three();
+    const { three } = setUp(test);
+    const startAt = await three({ minCopies: 1 });
     const apps = await Promise.all([0, 1, 2].map(startAt));
     const redeploy = async (at: number): Promise<App> => {
       await apps[at]!.close();
@@ -72,7 +72,6 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
       db = await open(await redeploy(at));
       expect([await addRow(db), votersOf(db)]).toEqual([3 - at, 3 - at]);
     }
-    expect(warnings.filter((line) => line.includes('fewer copies'))).toHaveLength(1);
 
     await redeploy(2);
     expect(await addRow(db!)).toBe(4);
@@ -81,6 +80,23 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
     await vi.waitFor(async () => expect(await probe(apps[0]!, '/ready')).toMatch(unready), SLOW);
     expect(await probe(apps[1]!, '/ready')).toMatch(/^200/);
     expect(await addRow(await open(apps[2]!))).toBe(5);
+  });
+
+  it('names a creator that was rolled back, and starts afresh once it is removed', async (test) => {
+    const { three, warnings } = setUp(test);
+    const startAt = await three();
+    const [one, two, canary] = await Promise.all([startAt(0), startAt(1), startAt(2)]);
+    const first = await open(canary);
+    await addRow(first);
+    expect(warnings.filter((line) => line.includes('fewer copies'))).toHaveLength(1);
+    await expect(one.removeGroup('shop')).rejects.toThrow('is in use');
+    await first.cluster.stop();
+
+    const waiting = open(one);
+    const named = /has no leader \(127.0.0.1:\d+ created it\)/;
+    await vi.waitFor(async () => expect(await probe(one, '/ready')).toMatch(named), SLOW);
+    await two.removeGroup('shop');
+    expect(await addRow(await waiting)).toBe(1);
   });
 
   it('waits for the copies that minCopies demands', async (test) => {
@@ -151,7 +167,10 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
     await expect(addRow(db)).rejects.toMatchObject({ code: 'STOPPED' });
     const idle = machineOf(() => undefined);
     await expect(app.group('shop', idle)).rejects.toThrow('belongs to a database');
-    expect(await addRow(await open(app))).toBe(2);
+    const reopened = await open(app);
+    await expect(app.removeGroup('shop')).rejects.toThrow('is in use');
+    expect(await addRow(reopened)).toBe(2);
+    await reopened.close();
 
     const folder = join(dataDir, 'durable-state', '1');
     expect(existsSync(folder)).toBe(true);

@@ -88,8 +88,7 @@ describe.concurrent('a replica', { timeout: 60_000 }, () => {
       return REAL_PLATFORM.createNode(options);
     };
     await using replica = await startReplica({ secret }, { createNode });
-    // A survivor that was cut off cannot know whether a script has connected.
-    expect(holdMs?.cutOff).toBe(5000);
+    expect(holdMs?.cutOff).toBe(1100);
     await using script = await replica.connect({ sessionTimeoutMs: 60_000 });
     expect([holdMs?.cutOff, script.client.sessionTimeoutMs]).toEqual([5000, 5000]);
   });

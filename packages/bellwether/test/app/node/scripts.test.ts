@@ -136,9 +136,11 @@ describe('a script', SLOW, () => {
     expect(readFileSync(whole, 'latin1')).toContain('CREATE TABLE orders');
     const { bytes } = await db.backup(one);
     expect(readFileSync(one)).toHaveLength(bytes);
-    await openDatabase({ app: shop.node(1).app, name: 'copy', importFrom: one });
+    const held = await openDatabase({ app: shop.node(1).app, name: 'copy', importFrom: one });
     const copy = await openDatabase({ app, name: 'copy' });
     expect(await copy.all('SELECT * FROM orders')).toEqual([{ item: 'tea' }]);
+    await expect(app.removeGroup('copy')).rejects.toThrow('in use on replica-1');
+    await held.close();
     expect([await app.removeGroup('copy'), await app.removeGroup('copy')]).toEqual([true, false]);
   });
 
@@ -192,11 +194,12 @@ describe('the command line', SLOW, () => {
     const json = await bellwether([
       'sql',
       '--json',
-      'SELECT a, 1 << 60 b FROM cli; BEGIN; DROP TABLE cli',
+      'SELECT a, 1 << 60 a FROM cli; BEGIN; DROP TABLE cli',
     ]);
     expect(json).toMatchObject({
       code: 1,
-      out: '[{"a":"a;\\n.b\\u001b\\u009b","b":1152921504606846976}]\n',
+      out: '[{"a":"a;\\n.b\\u001b\\u009b","a:1":1152921504606846976}]\n',
+      errors: expect.stringContaining('line 1: BEGIN has no COMMIT'),
     });
     expect(await db.all('SELECT * FROM cli')).toHaveLength(1);
   });

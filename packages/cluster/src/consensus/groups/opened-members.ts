@@ -47,12 +47,14 @@ function votersAmong(cluster: readonly Member[], view: GroupView): readonly Memb
   const ofCluster = cluster.filter(isVoter);
   if (ofCluster.every((it) => isOpen(it) || (votes(it) && !isWithout(it)))) return ofCluster;
   const rankOf = (it: Member): number =>
-    4 * Number(!isWithout(it)) + 2 * Number(isVoter(it)) + Number(votes(it));
+    4 * Number(isVoter(it)) + 2 * Number(!isWithout(it)) + Number(votes(it));
   const ranked = cluster.toSorted((a, b) => rankOf(b) - rankOf(a));
   const present = ranked.filter((it) => isOpen(it) && isStaying(it)).slice(0, ofCluster.length);
   const others = ranked.filter((it) => votes(it) && !present.includes(it));
   if (present.length === 0) return others;
-  const count = Math.max(present.length, view.votersKept);
+  // A voter of the cluster keeps its vote until another replica takes it.
+  const seats = Math.min(ofCluster.length, present.length + others.filter(isVoter).length);
+  const count = Math.max(seats, view.votersKept);
   // Two of three voters are as many as two of two, and the third may return.
   return [...present, ...others].slice(0, count % 2 === 0 ? count + 1 : count);
 }

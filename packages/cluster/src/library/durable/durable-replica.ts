@@ -1,7 +1,7 @@
 import { realTime, sleep } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { isDiskFull, isFileLoss, isOutOfDescriptors } from '@bellwether/storage';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { machineFailure } from '../embedding/machine-failure.ts';
 import type { Applied, Machine } from '../embedding/machine.ts';
 import type { Replica } from '../embedding/replica.ts';

@@ -14,7 +14,7 @@ import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import { newIncarnation } from '../../shared/incarnation.ts';
 import { callsWith, type Calls } from './calls.ts';
 import { LeaderTermKeeper } from './leader-term.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { machineFailure, SNAPSHOT_CHECK } from './machine-failure.ts';
 import { declaredVersion } from './machine.ts';
 import { MemberChanges } from './member-changes.ts';

@@ -1,7 +1,7 @@
 import type { KnownOptions } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { ReadConsistency } from '../state-machine-service.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import type { CallKind, CallOptions } from '../../service/call-timeout.ts';
 
 /** Options of `read` and `readBarrier`. */

@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { ClusterError } from '../../shared/errors.ts';
 import type { EmbeddingLimits } from '../options.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { forgotten, type Forget, type Waiter } from '../../service/waiter.ts';
 
 export type ProposalLimits = Pick<EmbeddingLimits, 'proposalsMax' | 'proposalBytesMax'>;

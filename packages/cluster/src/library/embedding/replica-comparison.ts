@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { decodeReport, encodeReport, type Finding } from './comparison-report.ts';
 import type { Applied } from './machine.ts';
 import { hashOf } from './structural-hash.ts';

@@ -1,7 +1,7 @@
 import type { NodeId } from '@bellwether/raft';
 import { ClusterError } from '../../shared/errors.ts';
 import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import type { Divergence, ReplicaComparison } from './replica-comparison.ts';
 
 interface GuardOptions {

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { StateMachine } from '../../shared/state-machine.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { chunksOf, isThenable } from './machine.ts';
 import { hashOf } from './structural-hash.ts';
 

@@ -4,7 +4,7 @@ import { hasLeft } from '../../service/formation/standing.ts';
 import { participants, type Member } from '../../shared/membership/members.ts';
 import { FIRST_VERSION, versionOf } from '../../shared/membership/self-report.ts';
 import type { Consensus, NodeStatus } from '../../shared/service.ts';
-import { EMBEDDING_LIMITS } from '../../shared/embedding-limits.ts';
+import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import type { Proposals } from './proposals.ts';
 import { forgotten, type Forget, type Waiter } from '../../service/waiter.ts';
 

@@ -98,7 +98,8 @@ export function lostMajorityText(status: NodeStatus, isDurable: boolean): string
   const { voters } = status.raft.membership;
   if (missing.length === 0) return 'this replica cannot reach a leader';
   const remedy = isDurable
-    ? 'Start them again with their data directories. To scale down, first lower `minCopies` on all'
+    ? 'Start them again with their data directories. To scale down, first lower `minCopies` on ' +
+      'all. If the directories are lost, see docs/operating/recovery.md'
     : 'It continues if they reconnect, or restart at the same addresses. If they are gone for good, ' +
       'start one more replica with BELLWETHER_RECOVER_AFTER_MS=5000 to continue from the survivors, ' +
       'and then remove that setting. Or stop all replicas at the same time, which discards the state';

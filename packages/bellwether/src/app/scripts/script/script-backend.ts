@@ -1,9 +1,11 @@
+import { retry, withDeadline } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Backend } from '../../backend.ts';
 import type { ReplicaIdentity } from '../../context.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import type { ScriptSettings } from '../options.ts';
+import { scriptsMarkOf } from '../mark.ts';
 import { remoteBackups } from './remote-backups.ts';
 import { RemoteGroups } from './remote-groups.ts';
 import { Replicas } from './replicas.ts';
@@ -34,7 +36,12 @@ export async function connectToReplicas(
     sessionTimeoutMs,
   });
   try {
-    await client.connected({ signal, timeoutMs: connectTimeoutMs });
+    await withDeadline(client.runtime, { signal, timeoutMs: connectTimeoutMs }, async (within) => {
+      await client.connected({ signal: within });
+      if (isDurable) return;
+      const path = scriptsMarkOf(settings.name);
+      await retry(client, () => client.ensurePath(path, { signal: within }), within);
+    });
   } catch (cause) {
     await client.close();
     const message = `the replicas of "${settings.name}" gave no session: ${(cause as Error).message}`;

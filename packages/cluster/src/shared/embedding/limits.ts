@@ -1,5 +1,5 @@
-import { assert } from './assert.ts';
-import { LIMITS } from './limits.ts';
+import { assert } from '../assert.ts';
+import { LIMITS } from '../limits.ts';
 
 /** Limits of an embedded state machine and its callers. */
 export const EMBEDDING_LIMITS = {
