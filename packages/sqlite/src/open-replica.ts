@@ -62,6 +62,7 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
     if (attached && importFrom === undefined) await checkNotReplaced(replica, signal, onEvent);
     await bringUpToDate(replica, migrations, { importFrom, signal, onEvent });
     await gate.announce(signal);
+    await attached?.recordUse();
     if (cluster.failure !== undefined) throw cluster.failure;
   } catch (error) {
     await closeReplica(replica);

@@ -209,6 +209,10 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     options: AppGroupOptions = NO_OPTIONS,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     const attached = await this.groupHost.attach({ name, kind: 'machine', stateMachine, options });
+    await attached.recordUse().catch((error: unknown) => {
+      attached.onReleased();
+      throw error;
+    });
     attached.onOpened({});
     return attached.cluster as Cluster<Command, Result, Query, Answer>;
   }

@@ -55,6 +55,8 @@ export interface AttachedGroup {
   readonly isAlone: boolean;
   /** Writes to the `onEvent` option, or else to the application's log. */
   readonly log: (text: string, level: 'info' | 'warn') => void;
+  /** Await it before `onOpened`: from then on, a backup is incomplete without the group. */
+  recordUse(): Promise<void>;
   onOpened(features: GroupFeatures): void;
   /** The program has closed the group, or failed to open it. It votes until the application closes. */
   onReleased(): void;

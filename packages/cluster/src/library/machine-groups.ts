@@ -1,7 +1,7 @@
 import { sleep } from '@bellwether/basics';
 import { hasFounders, mayBootstrap } from '../service/backup/restored-groups.ts';
 import type { CatalogueCommand, GroupPlan, GroupRecord } from '../service/groups/catalogue.ts';
-import { livesOn } from '../service/groups/catalogue.ts';
+import { isUnused, livesOn, useCommand } from '../service/groups/catalogue.ts';
 import type { GroupKeeper } from '../service/groups/group-keeper.ts';
 import { checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
 import { ClusterError } from '../shared/errors.ts';
@@ -104,6 +104,11 @@ export class MachineGroups {
         return Cluster.startWithConsensus(options, consensusOf, group.id);
       })
     );
+  }
+
+  /** Call it before a program may write to a group with a `kind`. */
+  async recordUse(name: string, signal: AbortSignal): Promise<void> {
+    if (isUnused(this.recordOf(name))) await this.#log.propose(useCommand(name), { signal });
   }
 
   /** Polls for a condition that shows in status reports. */

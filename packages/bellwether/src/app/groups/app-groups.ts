@@ -90,11 +90,13 @@ export class AppGroups implements GroupHost {
     this.#groups.set(name, group);
     try {
       const call = { what: `opening ${group.title}`, afterwards: 'nothingHappens' } as const;
-      const started = await withSteps(call, { signal: options.signal }, (signal) =>
-        this.#start(group, signal),
-      );
+      const run = <T>(steps: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+        withSteps(call, { signal: options.signal }, steps);
+      const { cluster, node } = await run((signal) => this.#start(group, signal));
       return {
-        ...started,
+        cluster,
+        isAlone: node.isAlone,
+        recordUse: () => run((signal) => node.machines.recordUse(name, signal)),
         log: (text, level) => this.#write(group, text, level),
         onOpened: (features) => void Object.assign(group, { features, state: 'open' }),
         onReleased,
@@ -175,7 +177,7 @@ export class AppGroups implements GroupHost {
       group.cluster = cluster;
       group.standing = new GroupStanding(node, group.name, cluster);
       await this.#awaitCopy(group as Required<AppGroup>, node, signal);
-      return { cluster, isAlone: node.isAlone };
+      return { cluster, node };
     } catch (error) {
       if (group.wasRemoved === true) throw removedError(group.title);
       throw this.#node === node || this.#isClosed ? error : movedError(group);

@@ -27,7 +27,7 @@ export interface Report {
   readonly fields: object;
   /** For standard error. */
   readonly warnings: readonly string[];
-  /** Groups of the running cluster are missing, so the command fails. */
+  /** Groups are missing, so the command fails. */
   readonly isPartial?: boolean;
 }
 
@@ -53,9 +53,12 @@ export async function backUpAll(
     target: unfinished && dirname(unfinished),
   };
   return await withSurvivors(options.from, reading, async (survivors) => {
-    const saved = await saveAll(survivors.image('omitted'), file, progress);
+    const image = survivors.image('omitted');
+    // A server's directory lacks the groups that are placed elsewhere. An application's should not.
+    const isPartial = image.manifest.kind === 'app' && image.manifest.missing !== undefined;
+    const saved = await saveAll(image, isPartial ? pathFor(image.manifest, file) : file, progress);
     const from = new Set(survivors.report.groups.flatMap((group) => group.from));
-    return reportOf(saved, [...from].join(', '), survivorNotes(survivors.report));
+    return { ...reportOf(saved, [...from].join(', '), survivorNotes(survivors.report)), isPartial };
   });
 }
 

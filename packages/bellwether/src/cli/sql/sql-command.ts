@@ -14,7 +14,7 @@ at the COMMIT, and run atomically.
 
 const SQL_HELP = `
 Without SQL, it reads a script from standard input, or starts a shell on a terminal. A script stops
-at its first error.
+at its first error. Put " -- " before SQL that begins with a comment.
 
 ${SHELL_HELP}
 

@@ -4,7 +4,7 @@ import type { NodeId } from '@bellwether/raft';
 import type { ClusterParts } from '../embedding/assembly.ts';
 import { withTimeout } from '../../service/call-timeout.ts';
 import { ClusterError, isClusterError } from '../../shared/errors.ts';
-import type { Catalogue, GroupRecord } from '../../service/groups/catalogue.ts';
+import { type Catalogue, type GroupRecord, isUnused } from '../../service/groups/catalogue.ts';
 import { participants } from '../../shared/membership/members.ts';
 import { pathFor, saveArchive } from '../../service/backup/archive-file.ts';
 import type { BackupInfo, HostBackupOptions } from './backup-options.ts';
@@ -191,7 +191,7 @@ export class GroupBackups {
 
   #select(names: readonly string[] | undefined): readonly GroupRecord[] {
     const { groups } = this.#catalogue;
-    if (names === undefined) return [...groups.values()];
+    if (names === undefined) return [...groups.values()].filter((it) => !isUnused(it));
     if (!Array.isArray(names))
       throw new ClusterError('BAD_OPTIONS', 'groups must be an array of names');
     return [...new Set<string>(names)].map((name) => {

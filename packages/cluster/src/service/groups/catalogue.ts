@@ -182,3 +182,13 @@ export const livesOn = ({ nodes, leaving }: GroupRecord, id: NodeId): boolean =>
   nodes === undefined ||
   nodes.includes(id) ||
   leaving?.some((it) => it === id || it === OTHER_NODES) === true;
+
+/**
+ * True if no program has had this group of an application yet, as when its first migration failed.
+ * It then holds no acknowledged write.
+ */
+export const isUnused = ({ kind, version, isRestored }: GroupRecord): boolean =>
+  kind !== undefined && version === 0 && isRestored !== true;
+
+/** Ends `isUnused`. It is a move that changes nothing, because every release applies that alike. */
+export const useCommand = (name: string): CatalogueCommand => ({ type: 'move', name, all: [] });
