@@ -12,3 +12,12 @@ export function wipeData(directory: string): void {
     if (name !== 'myid' && name !== 'lost+found') removeDirectory(join(directory, name));
   }
 }
+
+/** Deletes the files of a running node, which may write some back before the last is gone. */
+export function removeInUse(path: string): void {
+  try {
+    rmSync(path, { recursive: true, force: true });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error;
+  }
+}

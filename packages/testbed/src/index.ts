@@ -47,7 +47,7 @@ export {
   PORTS_PER_SERVER,
   type ServerPlace,
 } from './ensemble-layout.ts';
-export { removeDirectory, wipeData } from './directories.ts';
+export { removeDirectory, removeInUse, wipeData } from './directories.ts';
 export { ManagedProcess, type Signal } from './managed-process.ts';
 export { poll } from './poll.ts';
 export { Replica } from './replica.ts';

@@ -51,10 +51,14 @@ export async function findFreePorts(count: number): Promise<number[]> {
   return [...ports];
 }
 
+/** Likewise: concurrent tests with overlapping blocks would join each other's clusters. */
+let nextBlock = randomPort(BLOCK_PORTS);
+
 /** Finds `count` consecutive free ports, and returns the first. */
 export async function findFreePortBlock(count: number): Promise<number> {
   for (;;) {
-    const first = Math.min(randomPort(BLOCK_PORTS), BLOCK_PORTS.last - count);
+    const first = nextBlock + count <= BLOCK_PORTS.last ? nextBlock : BLOCK_PORTS.first;
+    nextBlock = first + count;
     const ports = Array.from({ length: count }, (_, i) => first + i);
     const free = await Promise.all(ports.map(isFreePort));
     if (free.every(Boolean)) return first;

@@ -1,7 +1,7 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
-import { findFreePorts } from '@bellwether/testbed';
+import { removeInUse, findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
 import { outcomeOf } from '../support/outcome.ts';
 import { TestCluster } from './cluster-fixture.ts';
@@ -84,7 +84,7 @@ describe.skipIf(SERVER === 'zookeeper')(
 
     it('writes back the directories of all nodes, which then survive a kill', async () => {
       for (const { dataDirectory } of cluster.nodes) {
-        rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 9 });
+        removeInUse(dataDirectory);
       }
       for (const node of cluster.nodes) {
         await expect.poll(() => node.output, PATIENTLY).toContain('event=filesWrittenBack');

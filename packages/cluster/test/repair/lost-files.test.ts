@@ -1,6 +1,7 @@
-import { readdirSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockHolder } from '@bellwether/storage';
+import { removeInUse } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { bank, deposit } from '../embedding/accounts.ts';
 import { counter, counterOn, site } from '../groups/hosts.ts';
@@ -8,9 +9,6 @@ import { filesIn } from './files.ts';
 
 const SUM = { sumOf: 'all' } as const;
 const POLL = { timeout: 20_000, interval: 20 };
-
-const remove = (path: string): void =>
-  rmSync(path, { recursive: true, force: true, maxRetries: 9 });
 
 describe('the directory of a running node', () => {
   it('is written back with its groups after it is emptied, removed or renamed', async () => {
@@ -20,8 +18,8 @@ describe('the directory of a running node', () => {
     const [a, b, c] = ['1', '2', '3'].map((id) => join(directory, id)) as [string, string, string];
     let count = 0;
     while (filesIn(join(a, 'groups'), '.state').length === 0) count = await group.propose(1);
-    for (const name of readdirSync(a)) remove(join(a, name));
-    remove(b);
+    for (const name of readdirSync(a)) removeInUse(join(a, name));
+    removeInUse(b);
     renameSync(c, `${c}.moved`);
     while ([a, b, c].some((path) => lockHolder(path) === undefined)) count = await group.propose(1);
     await Promise.all(hosts.map((host) => host.stop()));
@@ -35,7 +33,7 @@ describe('the directory of a running node', () => {
     const { start, directory } = await bank(1);
     const { cluster } = await start(1);
     await cluster.propose(deposit('a'));
-    remove(join(directory, '1'));
+    removeInUse(join(directory, '1'));
     await cluster.stop();
     expect(await (await start(1)).cluster.read(SUM)).toBe(1);
   });

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, rmSync, truncateSync } from 'node:fs';
 import { existsSync, renameSync, writeFileSync, writeSync } from 'node:fs';
-import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
+import { removeInUse, SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../src/index.ts';
 import { countOf, execFile, fileIn, fill, layOutThree, NOTES, open, PATIENT } from './support.ts';
@@ -66,7 +66,7 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
     const all = await startAll({ ...options, onEvent: () => undefined });
     await Promise.all(all.map((db) => countOf(db)));
     const wals = [1, 2, 3].map((id) => `${fileIn(dataDirOf(id))}-wal`);
-    rmSync(dataDirOf(1), { recursive: true, force: true, maxRetries: 9 });
+    removeInUse(dataDirOf(1));
     renameSync(dataDirOf(2), `${dataDirOf(2)}.moved`);
     rmSync(wals[2]!);
     let count = 200;
@@ -79,7 +79,7 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
     const dataDir = temporaryDirectory();
     const db = await open({ ...options, dataDir, onEvent: () => undefined });
     await db.run(fill('notes', 1));
-    rmSync(dataDir, { recursive: true, force: true, maxRetries: 9 });
+    removeInUse(dataDir);
     await db.close();
     expect(existsSync(fileIn(dataDir))).toBe(true);
     expect(await countOf(await open({ dataDir, migrations }))).toBe(201);
