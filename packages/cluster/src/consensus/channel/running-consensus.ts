@@ -228,6 +228,7 @@ export class RunningConsensus {
           emptyVoter: options.emptyVoter,
           storage: options.storage,
           clock: systemClock,
+          afterInput,
           random: Math.random,
           openLog: (events) => openSharedLog(options, guard, events, onEvent),
           repairLog: { onEvent, damagedFiles },

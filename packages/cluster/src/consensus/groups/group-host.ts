@@ -33,6 +33,8 @@ export interface GroupHostOptions extends Pick<SharedParts, 'id' | 'clock' | 'ra
   readonly openLog: () => SharedLog;
   /** Records repairs of the journal. */
   readonly repairLog?: RepairLogOptions;
+  /** Runs an action after the current input, which is sooner than `clock.soon`. */
+  readonly afterInput?: (action: () => void) => void;
   /** Called when all groups have done their work for a turn. */
   readonly onTurnEnd?: () => void;
 }
@@ -64,6 +66,7 @@ export class GroupHost implements SharedParts {
   #disk: SharedDisk | undefined;
   #actions: (() => void)[] = [];
   #isTurnPlanned = false;
+  #isInTurn = false;
   #isLeaving = false;
   #ticksDue = 0;
   #ticks = 0;
@@ -168,19 +171,30 @@ export class GroupHost implements SharedParts {
   readonly planTurn = (): void => {
     if (this.#isTurnPlanned) return;
     this.#isTurnPlanned = true;
-    this.clock.soon(this.#turn);
+    const { afterInput } = this.#options;
+    if (afterInput !== undefined && this.#hasLoneWrite) afterInput(this.#turn);
+    else this.clock.soon(this.#turn);
   };
+
+  /** A single write skips the event loop round. A tick, or any further work, reads all input first. */
+  get #hasLoneWrite(): boolean {
+    if (this.#isInTurn || this.#ticksDue > 0 || this.awake.size !== 1) return false;
+    const { core, leadership } = this.awake.values().next().value!.driver;
+    return leadership.isServing && core.lastIndex - core.commitIndex <= 1;
+  }
 
   /** Ordered by urgency, as in ConsensusDriver. */
   readonly #turn = (): void => {
     const actions = this.#actions;
     this.#actions = [];
+    this.#isInTurn = true;
     for (const action of actions) action();
     this.#isTurnPlanned = false;
     this.#disk?.flush();
     for (const { outgoing } of this.peers.values()) outgoing.flush();
     this.#options.onTurnEnd?.();
     if (this.#actions.length > 0) this.planTurn();
+    this.#isInTurn = false;
   };
 
   /** Late ticks are coalesced for the groups, so that a busy node does not add to its own load. */
