@@ -80,6 +80,7 @@ beforeAll(async () => {
   await project.copyInstalled('bellwether');
   project.link('jest', tools);
   project.link('vitest', ROOT);
+  project.link('better-sqlite3', ROOT);
   const accounts = blocksOf('docs/guides/embedding.md', 'js').filter((code) =>
     code.startsWith('// accounts.js\n'),
   );
@@ -118,9 +119,9 @@ describe('bellwether/testing, installed', () => {
   });
 
   it('runs the examples in node:test', async () => {
-    const files = ['job.node.test.mjs', 'accounts.node.test.mjs'];
+    const files = ['job.node.test.mjs', 'accounts.node.test.mjs', 'shop.node.test.mjs'];
     const args = ['--test', '--test-reporter=tap', '--test-concurrency=2', ...files];
-    expect(await output(process.execPath, args, directory)).toContain('\n# pass 2\n');
+    expect(await output(process.execPath, args, directory)).toContain('\n# pass 3\n');
   });
 
   it('prints nothing, leaves no files, and lets the process end', async () => {
