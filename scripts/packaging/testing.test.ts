@@ -80,7 +80,7 @@ beforeAll(async () => {
   await project.copyInstalled('bellwether');
   project.link('jest', tools);
   project.link('vitest', ROOT);
-  project.link('better-sqlite3', ROOT);
+  project.linkPeers();
   const accounts = blocksOf('docs/guides/embedding.md', 'js').filter((code) =>
     code.startsWith('// accounts.js\n'),
   );
