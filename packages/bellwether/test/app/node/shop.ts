@@ -10,8 +10,10 @@ export const SHOP = {
   } satisfies Transactions,
 };
 
-export const openShop = (app: App, options: { readonly importFrom?: string } = {}) =>
-  openDatabase({ app, name: 'shop', ...SHOP, ...options });
+export const openShop = (
+  app: App,
+  options: { readonly importFrom?: string; readonly migrations?: string[] } = {},
+) => openDatabase({ app, name: 'shop', ...SHOP, ...options });
 
 /** Starts a replica that is closed when the test ends. */
 export async function start(options: JoinOptions): Promise<App> {
