@@ -248,8 +248,7 @@ export class Formation {
     if (hasLeader || isLed) run.survivors = undefined;
     if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
     run.uptimes.update(status, this.#nowMs);
-    const twin = run.hasBeenReady ? undefined : fellows.find(({ id }) => id === this.#id);
-    if (twin) this.#environment.onError(new ClusterError('DATA_DIR_FAILED', twinText(twin)));
+    if (!run.hasBeenReady) this.#checkForTwin(fellows);
     this.#followAddresses(run, status, fellows);
     this.#lead(run, status);
     this.#contactLeader(run, status, fellows);
@@ -345,6 +344,18 @@ export class Formation {
     } else if (isMember) this.#wait(unplacedText(status, run.votersMin));
     else if (status.leadership.leaderId === NO_NODE) this.#wait(unreachedText(address));
     else this.#wait('catching up with the leader');
+  }
+
+  /** A replica that knows the leader probes no other member, so it has to ask its listed address. */
+  #checkForTwin(fellows: readonly Announcement[]): void {
+    const twin = fellows.find(({ id }) => id === this.#id);
+    if (twin) return this.#environment.onError(new ClusterError('DATA_DIR_FAILED', twinText(twin)));
+    const own = addressText(this.#settings.address);
+    const listed = fellows
+      .filter((it) => it.leader?.id === it.id)
+      .flatMap(({ peers }) => peers)
+      .find((it) => it.id === this.#id && addressText(it) !== own);
+    if (listed) this.#table.probe(listed, FORMATION_LIMITS.searchMs);
   }
 
   #checkLeft(run: Run, status: NodeStatus, fellows: readonly Announcement[]): void {
