@@ -32,6 +32,7 @@ export type {
   GroupPlan,
   GroupRecord,
 } from './service/groups/catalogue.ts';
+export * from './service/groups/group-changes.ts';
 export { GroupChannels } from './service/groups/group-channels.ts';
 export { GroupKeeper } from './service/groups/group-keeper.ts';
 export * from './service/groups/group-plans.ts';

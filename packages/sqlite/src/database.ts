@@ -6,7 +6,7 @@ import { writeBackup } from './backup.ts';
 import { closeReplica, type OpenReplica, openReplica, type ReplicaPlan } from './open-replica.ts';
 import { createQueries, localRunner } from './queries.ts';
 import { ScriptCalls } from './remote/script-calls.ts';
-import { warn } from './replica.ts';
+import { logTo } from './replica.ts';
 import type { Change, Database, DatabaseEvents } from './types.ts';
 
 type Events = EventEmitter<DatabaseEvents>;
@@ -68,7 +68,7 @@ export function emitChange(events: Events, change: Change): void {
     try {
       listener.call(events, change);
     } catch (error) {
-      warn(undefined, `a 'change' listener threw: ${String(error)}`);
+      logTo(undefined)(`a 'change' listener threw: ${String(error)}`, 'warn');
     }
   }
 }

@@ -40,7 +40,7 @@ export async function bringUpToDate(
   migrations: readonly MigrateCommand[],
   options: ImportOptions,
 ): Promise<void> {
-  const { importFrom, signal, onEvent } = options;
+  const { importFrom, signal, log } = options;
   const missingIn = ({ writer }: OpenState) => migrations.filter((it) => !writer.hasMigration(it));
   const local = replica.machine.state;
   if (local === undefined && importFrom === undefined && migrations.length === 0) return;
@@ -51,7 +51,7 @@ export async function bringUpToDate(
       for (const migration of await readCurrent(replica, missingIn, untimed(signal))) {
         const outcome = await replica.cluster.propose(migration, untimed(signal));
         if (!outcome.ok) throw failureOf(migration, outcome.error);
-        if (outcome.value === true) onEvent?.(`applied ${titleOf(migration)}`);
+        if (outcome.value === true) log(`applied ${titleOf(migration)}`, 'info');
       }
       return;
     } catch (error) {

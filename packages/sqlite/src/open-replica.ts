@@ -2,7 +2,7 @@
 import { clearTimer, setTimer } from '@bellwether/basics';
 import { Cluster, isClusterError } from '@bellwether/cluster';
 import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
-import { type AppGroupHost, type AttachedGroup, withLevels } from '@bellwether/cluster/internal';
+import type { AppGroupHost, AttachedGroup } from '@bellwether/cluster/internal';
 import { startChecks } from './checks.ts';
 import { FunctionGate } from './function-gate.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
@@ -10,7 +10,7 @@ import { NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
-import { type DatabaseCluster, ignore, untimed, warn, type Replica } from './replica.ts';
+import { type DatabaseCluster, ignore, logTo, untimed, type Replica } from './replica.ts';
 import type { Outcome } from './sql/writer.ts';
 import type { Transactions } from './types.ts';
 
@@ -54,13 +54,13 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
   const gate = new FunctionGate(replica, Object.keys(transactions));
   // Until the caller can listen, a failure rejects this call.
   cluster.on('error', ignore);
-  const onEvent = attached ? withLevels(attached.log) : placement.onEvent;
+  const log = attached?.log ?? logTo(placement.onEvent);
   const timer = setTimer(() => {
-    if (cluster.leadership.leaderId === 0) warn(onEvent, NO_MAJORITY);
+    if (cluster.leadership.leaderId === 0) log(NO_MAJORITY, 'warn');
   }, NODE_LIMITS.leaderlessWarningMs);
   try {
-    if (attached && importFrom === undefined) await checkNotReplaced(replica, signal, onEvent);
-    await bringUpToDate(replica, migrations, { importFrom, signal, onEvent });
+    if (attached && importFrom === undefined) await checkNotReplaced(replica, signal, log);
+    await bringUpToDate(replica, migrations, { importFrom, signal, log });
     await gate.announce(signal);
     await attached?.recordUse();
     if (cluster.failure !== undefined) throw cluster.failure;
@@ -91,7 +91,7 @@ async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica
       // An operator has discarded the database for which this replica was waiting.
       if (placement.app !== undefined && isClusterError(error, 'NO_GROUP')) continue;
       if (!isClusterError(error, 'NO_MAJORITY')) throw error;
-      if (placement.app === undefined) warn(placement.onEvent, error.message);
+      if (placement.app === undefined) logTo(placement.onEvent)(error.message, 'warn');
     }
   }
 }

@@ -1,6 +1,6 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
 import type { CallOptions, Cluster } from '@bellwether/cluster';
-import { warningsOf, withSteps } from '@bellwether/cluster/internal';
+import { withSteps } from '@bellwether/cluster/internal';
 import type { DatabaseCommand } from './machine/commands.ts';
 import type { DatabaseMachine, Query } from './machine/database-machine.ts';
 import type { OpenState } from './machine/open-state.ts';
@@ -73,11 +73,15 @@ export function inSteps<T>(
 /** For the steps of `openDatabase`. Catching up can take far longer than `requestTimeoutMs`. */
 export const untimed = (signal?: AbortSignal): CallOptions => ({ signal, timeoutMs: Infinity });
 
-/** Reports something that needs an operator. */
-export function warn(onEvent: ((text: string) => void) | undefined, text: string): void {
-  const onWarning = warningsOf(onEvent);
-  if (onWarning === undefined) process.emitWarning(text, 'DatabaseWarning');
-  else onWarning(text);
+/** A warning needs an operator. */
+export type Log = (text: string, level: 'info' | 'warn') => void;
+
+/** Without an `onEvent`, warnings go to the process. */
+export function logTo(onEvent: ((text: string) => void) | undefined): Log {
+  return (text, level) => {
+    if (onEvent !== undefined) onEvent(text);
+    else if (level === 'warn') process.emitWarning(text, 'DatabaseWarning');
+  };
 }
 
 export const ignore = (): void => undefined;

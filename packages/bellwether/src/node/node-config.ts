@@ -1,5 +1,5 @@
 import type { Given } from '@bellwether/basics';
-import type { LogRetention, Placement, ScrubPace } from '@bellwether/cluster';
+import type { ConsensusTiming, GivenSettings } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { GroupId, HistoryBounds } from '@bellwether/storage';
 import type { ListenConfig } from '../common/addresses.ts';
@@ -7,13 +7,9 @@ import type { LogSettings } from '../common/log/logger.ts';
 import type { SecurityConfig } from '../tls/security-config.ts';
 
 /** The settings of a node, whichever protocol it serves: complete, checked, with absolute paths. */
-export interface NodeConfig {
+export interface NodeConfig extends GivenSettings {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** Created if it does not exist. */
-  readonly dataDir: string;
-  /** A separate directory for the log; `dataDir` when undefined. */
-  readonly dataLogDir?: string | undefined;
   readonly client: ClientListenConfig;
   /** TLS for clients, peers and the admin server. */
   readonly security?: SecurityConfig | undefined;
@@ -25,27 +21,11 @@ export interface NodeConfig {
   readonly discovery?: DiscoveryConfig | undefined;
   /** founds: bootstrap a cluster. joins: wait to be added to an existing one. */
   readonly start: 'founds' | 'joins';
-  /** all: no empty node is elected until all initial members answer; one may hold an import. */
-  readonly firstElection?: 'majority' | 'all' | undefined;
-  /** A voter that is down for this long is removed, if enough voters remain. Default: never. */
-  readonly removeDeadAfterMs: number | undefined;
-  /** A voter that is down for this long swaps roles with a learner in its zone. Default: never. */
-  readonly replaceDeadAfterMs?: number | undefined;
-  /** Snapshot frequency and log retention. Defaults: DEFAULT_RETENTION. */
-  readonly retention?: Given<LogRetention> | undefined;
-  /** false: the node stops, or refuses to start, instead of repairing itself. Default: true. */
-  readonly selfRepair?: boolean | undefined;
   /** Retention for point-in-time recovery. Defaults: HISTORY_DEFAULT. */
   readonly history?: Given<HistoryBounds> | undefined;
   readonly backups?: BackupsConfig | undefined;
-  /** The pace of the background file check. Defaults: DEFAULT_SCRUB. */
-  readonly scrub?: Given<ScrubPace> | undefined;
-  /** This node's failure domain. Default: the zone of its entry in `members`. */
-  readonly zone?: string | undefined;
   /** Named groups to create at startup unless they exist. */
   readonly groups?: readonly GroupConfig[] | undefined;
-  /** Whether this node hands over to a better or less loaded one. Default: 'spread'. */
-  readonly placement?: Placement | undefined;
   /** Set only in the settings that a node derives for a named group. */
   readonly groupName?: string | undefined;
   readonly groupId?: GroupId | undefined;
@@ -116,17 +96,7 @@ export interface DiscoveryConfig {
   readonly emptyVoter: 'waits' | 'starts';
 }
 
-/** The clock of the consensus core. heartbeatTicks < electionTicksMin. */
-export interface TimingConfig {
-  readonly tickMs: number;
-  readonly heartbeatTicks: number;
-  readonly electionTicksMin: number;
-  /** An election timeout is `electionTicksMin` plus a random number of ticks below this one. */
-  readonly electionTicksSpread: number;
-  /** A silent leader is suspected after a time within these bounds. */
-  readonly silenceMsMin: number;
-  readonly silenceMsMax: number;
-}
+export type TimingConfig = ConsensusTiming;
 
 /** The Prometheus listener. */
 export interface MetricsConfig extends ListenConfig {

@@ -21,7 +21,6 @@ import {
   nodesUp,
   pinnedGroups,
   refusalOfMembers,
-  refusalOfMove,
 } from '../shared/membership/group-quorums.ts';
 import { participants, type Member } from '../shared/membership/members.ts';
 import { checkOptions } from './options-check.ts';
@@ -38,15 +37,16 @@ import {
   type HostOptions,
 } from './host-options.ts';
 import { startCatalogue, type CatalogueCluster } from './catalogue-cluster.ts';
-import { Catalogue, livesOn, moveCommand, type GroupRecord } from '../service/groups/catalogue.ts';
+import { Catalogue, livesOn, type GroupRecord } from '../service/groups/catalogue.ts';
+import { GroupChanges } from '../service/groups/group-changes.ts';
 import { GroupKeeper } from '../service/groups/group-keeper.ts';
-import { checkGroupName, checkGroupNodes, membersOfGroup } from '../service/groups/group-plans.ts';
+import { checkGroupName, membersOfGroup } from '../service/groups/group-plans.ts';
 import type { Cluster } from './cluster.ts';
 import type { Inspection } from './inspection.ts';
-import { type AnyGroup, MachineGroups } from './machine-groups.ts';
+import { type AnyGroup, findMachine, openMachine } from './machine-groups.ts';
 
 type AnyMachine = AnyStateMachine<unknown, unknown, unknown>;
-type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
+type SharedOptions = Omit<ClusterOptions, 'stateMachine'>;
 
 /**
  * A node that hosts many groups. Each group is a `Cluster` with its own leader, log and state
@@ -55,18 +55,18 @@ type NodeSettings = Omit<ClusterOptions, 'stateMachine'>;
  */
 export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #options: HostOptions;
-  readonly #node: NodeSettings;
+  readonly #node: SharedOptions;
   readonly #cluster: CatalogueCluster['cluster'];
   readonly #catalogue: Catalogue;
   readonly #keeper: GroupKeeper;
-  readonly #groups: MachineGroups;
+  readonly #changes: GroupChanges;
   /** The state machine with which `group` has last opened each name. */
   readonly #machines = new Map<string, WeakRef<AnyMachine>>();
   readonly #backups: HostBackups;
   #discovered: DiscoveredNode | undefined;
   #stopped: Promise<void> | undefined;
 
-  private constructor(options: HostOptions, node: NodeSettings, parts: CatalogueCluster) {
+  private constructor(options: HostOptions, node: SharedOptions, parts: CatalogueCluster) {
     super();
     this.#options = options;
     this.#node = node;
@@ -78,7 +78,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       propose: (command) => void this.#cluster.propose(command).catch(ignore),
       onChange: (before, after) => this.#onChange(before, after),
     });
-    this.#groups = new MachineGroups(this.#keeper, parts.cluster);
+    this.#changes = new GroupChanges(this.#keeper, parts.cluster);
     this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
     this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
     this.#cluster.readBarrier().then(() => this.#keeper.begin(), ignore);
@@ -93,15 +93,15 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   static async start(given: HostOptions | WithDiscovery<HostOptions>): Promise<ClusterHost> {
     const defaultName = 'bellwether-host';
     if (!usesDiscovery<HostOptions>(given)) {
-      const node = checkedNodeSettings(given);
+      const node = checkedNodeOptions(given);
       checkFixedStart(node, defaultName);
       return new ClusterHost(given, node, await startCatalogue(node));
     }
     return startDiscovered<HostOptions, ClusterHost>(given, {
       defaultName,
-      check: checkedNodeSettings,
+      check: checkedNodeOptions,
       start: async (options, discovered) => {
-        const node = checkedNodeSettings(options);
+        const node = checkedNodeOptions(options);
         const parts = await startCatalogue(node);
         const host = new ClusterHost(options, node, parts);
         host.#discovered = discovered;
@@ -178,8 +178,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const replica = await this.#change(name, options, async (signal) => {
       if (this.find(name) === undefined) {
         // A replica that has failed may still be closing.
-        await this.#groups.find(name)?.stop();
-        await this.#groups.create({ name, nodes: options.nodes }, signal);
+        await findMachine(this.#keeper, name)?.stop();
+        await this.#changes.create({ name, nodes: options.nodes }, signal);
       }
       return this.#replicaOf(name, stateMachine);
     });
@@ -194,7 +194,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   find<Command = Uint8Array, Result = unknown, Query = never, Answer = unknown>(
     name: string,
   ): Cluster<Command, Result, Query, Answer> | undefined {
-    const replica = this.#groups.find(name) as Cluster<Command, Result, Query, Answer> | undefined;
+    const replica = findMachine(this.#keeper, name) as
+      Cluster<Command, Result, Query, Answer> | undefined;
     return replica?.failure === undefined ? replica : undefined;
   }
 
@@ -206,8 +207,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    */
   createGroup(name: string, options: GroupOptions = NO_OPTIONS): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
-      await this.#groups.create({ name, nodes: options.nodes }, signal);
-      return this.#infoOf(this.#groups.recordOf(name));
+      await this.#changes.create({ name, nodes: options.nodes }, signal);
+      return this.#infoOf(this.#changes.recordOf(name));
     });
   }
 
@@ -220,15 +221,10 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    */
   moveGroup(name: string, options: GroupOptions): Promise<GroupInfo> {
     return this.#change(name, options, async (signal) => {
-      const members = await this.#groups.currentMembers(signal);
-      const { nodes } = options;
-      checkGroupNodes(nodes, members);
-      const group = { ...this.#groups.recordOf(name), up: nodesUp(this.status) };
-      throwIfRefused(refusalOfMove(group, members, nodes));
-      await this.#cluster.propose(moveCommand(name, nodes, members), { signal });
-      await this.#groups.until(() => this.#groups.recordOf(name).leaving === undefined, signal);
+      throwIfRefused(await this.#changes.move({ name, nodes: options.nodes }, signal));
+      await this.#changes.until(() => this.#changes.recordOf(name).leaving === undefined, signal);
       await this.#keeper.catchUp();
-      return this.#infoOf(this.#groups.recordOf(name));
+      return this.#infoOf(this.#changes.recordOf(name));
     });
   }
 
@@ -240,11 +236,11 @@ export class ClusterHost extends EventEmitter<HostEvents> {
    *   this node
    */
   removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
-    return this.#change(name, options, async (signal) => {
-      const removed = await this.#cluster.propose({ type: 'remove', name }, { signal });
-      await this.#keeper.catchUp();
-      return removed !== undefined;
-    });
+    return this.#change(
+      name,
+      options,
+      async (signal) => (await this.#changes.remove(name, signal)) !== undefined,
+    );
   }
 
   /**
@@ -277,7 +273,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       checkManualMembers(this.#discovered, 'removeNode');
       await this.#checkGroups(signal, (members) => members.filter((it) => it.id !== id));
       const members = await this.#cluster.removeNode(id, { signal });
-      await this.#groups.until(
+      await this.#changes.until(
         () => id === this.id || !(this.#keeper.replicas as AnyGroup[]).some(isIn),
         signal,
       );
@@ -338,14 +334,14 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     signal: AbortSignal,
     change: (members: readonly Member[]) => readonly Member[],
   ): Promise<void> {
-    const members = await this.#groups.currentMembers(signal);
+    const members = await this.#changes.currentMembers(signal);
     const up = nodesUp(this.status);
     const groups = pinnedGroups(this.#catalogue.groups.values()).map((it) => ({ ...it, up }));
     throwIfRefused(refusalOfMembers(groups, members, change(members)));
   }
 
   #replicaOf(name: string, given: AnyMachine | undefined): Promise<AnyGroup> {
-    return this.#groups.open(name, () => {
+    return openMachine(this.#keeper, this.#changes.recordOf(name), () => {
       const stateMachine = given ?? this.#options.stateMachineFor!(name);
       const { onEvent: log } = this.#node;
       const onEvent = log && ((text: string): void => log(`group ${name}: ${text}`));
@@ -388,7 +384,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     const { onFatal } = this.#options;
     onFatal?.(error, name);
     if (this.listenerCount('error') > 0) return void this.emit('error', error, name);
-    if (onFatal !== undefined || this.#groups.find(name ?? '')?.listenerCount('error')) return;
+    if (onFatal !== undefined || findMachine(this.#keeper, name ?? '')?.listenerCount('error'))
+      return;
     realTime.setImmediate(() => {
       throw error;
     });
@@ -396,7 +393,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 }
 
 /** Returns the options that the groups share. @throws ClusterError BAD_OPTIONS */
-function checkedNodeSettings(options: HostOptions): NodeSettings {
+function checkedNodeOptions(options: HostOptions): SharedOptions {
   checkCall(options, HOST_OPTIONS);
   const { stateMachineFor, onFatal: _onFatal, ...node } = options;
   checkOptions({ ...node, stateMachine: new Catalogue() });

@@ -1,10 +1,15 @@
 import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, rethrowLater, type Given, type KeyMaterial } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
-import type { GroupId } from '@bellwether/storage';
 import type { BackupInfo } from './backup/backup-options.ts';
 import { ReplicaBackups } from './backup/running-node.ts';
-import { assemble, ownConsensus, type Hooks, type ClusterParts } from './embedding/assembly.ts';
+import {
+  assemble,
+  ownConsensus,
+  type Hooks,
+  type NamedGroup,
+  type ClusterParts,
+} from './embedding/assembly.ts';
 import type { MakeConsensus } from '../service/channel/consensus-client.ts';
 import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
@@ -79,7 +84,7 @@ export class Cluster<
   private constructor(
     options: ClusterOptions<Command, Result, Query, Answer>,
     makeConsensus: MakeConsensus,
-    group: GroupId | undefined,
+    group: NamedGroup | undefined,
   ) {
     super();
     this.setMaxListeners(0);
@@ -97,7 +102,7 @@ export class Cluster<
       onFatal: (error) => this.#onFatal(error),
     };
     this.#parts = assemble(options, makeConsensus, hooks, group);
-    this.#backups = new ReplicaBackups(this, this.#parts, options, group);
+    this.#backups = new ReplicaBackups(this, this.#parts, options, group?.id);
     this.#guard();
     this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);
   }
@@ -144,7 +149,7 @@ export class Cluster<
   static async startWithConsensus<Command, Result, Query, Answer>(
     options: ClusterOptions<Command, Result, Query, Answer>,
     makeConsensus: MakeConsensus,
-    group?: GroupId,
+    group?: NamedGroup,
   ): Promise<Cluster<Command, Result, Query, Answer>> {
     checkOptions(options);
     const cluster = new Cluster(options, makeConsensus, group);

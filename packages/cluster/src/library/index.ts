@@ -1,5 +1,4 @@
 /** The parts of the library that the other packages build on. */
 export { checkPath } from './backup/offline.ts';
 export { holdMsOf } from './embedding/assembly.ts';
-export * from './event-levels.ts';
 export * from './inspection.ts';

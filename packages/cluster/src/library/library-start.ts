@@ -34,7 +34,7 @@ export type WithDiscovery<Options> = Omit<Options, (typeof DECIDED)[number]> &
     readonly discovery: DiscoveryOptions['discovery'];
   };
 
-type NodeSettings = Pick<ClusterOptions, 'id' | 'peers' | 'dataDir' | 'clusterId' | 'onEvent'>;
+type StartOptions = Pick<ClusterOptions, 'id' | 'peers' | 'dataDir' | 'clusterId' | 'onEvent'>;
 
 /** How to run a `Cluster` or a `ClusterHost` under discovery. */
 export interface NodeKind<Options, Node> {
@@ -95,7 +95,7 @@ export function checkManualMembers(discovered: DiscoveredNode | undefined, what:
 }
 
 /** @param options checked options with `id` and `peers`. @throws as `checkFixedDirectory` */
-export function checkFixedStart(options: NodeSettings, defaultName: string): void {
+export function checkFixedStart(options: StartOptions, defaultName: string): void {
   const { dataDir, clusterId: name = defaultName } = options;
   checkFixedDirectory({ dataDir, name, product: productOf(options) });
 }
@@ -107,11 +107,11 @@ function productOf(options: object): DataOwner['product'] {
 
 /** Finds or bootstraps the cluster, and resolves when the node is a member. */
 export async function startDiscovered<
-  Options extends NodeSettings,
+  Options extends StartOptions,
   Node extends { stop(): Promise<void> },
 >(given: WithDiscovery<Options>, kind: NodeKind<Options, Node>): Promise<Node> {
   const [options, rest] = splitOptions(given);
-  const { dataDir, clusterId: name = kind.defaultName, onEvent } = rest as Partial<NodeSettings>;
+  const { dataDir, clusterId: name = kind.defaultName, onEvent } = rest as Partial<StartOptions>;
   const optionsWith = (decided: object): Options => ({ ...rest, ...decided }) as Options;
   kind.check(optionsWith({ id: 1, peers: [{ id: 1, host: 'localhost', port: 0 }] }));
   if (!isClusterId(`${name}.0123456789abcdef`)) {

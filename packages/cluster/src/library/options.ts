@@ -1,15 +1,14 @@
 import type { Given } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
-import type { ScrubPace } from '@bellwether/storage';
+import type { NodeSettings } from '../service/node-settings.ts';
 import { silenceBoundsFor } from '../shared/detection/limits.ts';
-import type { LogRetention } from '../shared/retention.ts';
 import { EMBEDDING_LIMITS } from '../shared/embedding/limits.ts';
 import type { Divergence } from './embedding/replica-comparison.ts';
 import type { ClusterError } from '../shared/errors.ts';
 import { LIMITS } from '../shared/limits.ts';
 import type { Leadership } from '../shared/service.ts';
 import type { AnyStateMachine } from '../shared/state-machine.ts';
-import type { ConsensusMember, ConsensusTiming, Placement } from '../shared/consensus-options.ts';
+import type { ConsensusMember, ConsensusTiming } from '../shared/consensus-options.ts';
 import type { PeerTls } from '../shared/transport/peer-tls.ts';
 
 /** Options for starting a node of an embedded cluster. */
@@ -18,7 +17,7 @@ export interface ClusterOptions<
   Result = unknown,
   Query = never,
   Answer = unknown,
-> {
+> extends NodeSettings {
   /** This node's id. Must be in `peers`. */
   readonly id: NodeId;
   /**
@@ -31,10 +30,6 @@ export interface ClusterOptions<
    * starts empty and waits until `addNode` is called for it on another node.
    */
   readonly start?: 'founds' | 'joins';
-  /** Directory for this node's log and snapshots. Created if missing. */
-  readonly dataDir: string;
-  /** A separate directory for the log, for example on its own disk. Default: `dataDir`. */
-  readonly dataLogDir?: string;
   /** A fresh instance. Unless it is durable, its state is rebuilt from the snapshot and the log. */
   readonly stateMachine: AnyStateMachine<Command, Result, Query, Answer>;
   /** Guards against joining the wrong cluster. The same on all nodes. Default: 'bellwether'. */
@@ -87,43 +82,6 @@ export interface ClusterOptions<
    * DEFAULT_LIMITS.
    */
   readonly limits?: Partial<EmbeddingLimits>;
-  /**
-   * Automatically removes a voter that has been down for this long, provided that at least three
-   * others exist and all are up. Must be the same on all nodes. Default: never.
-   */
-  readonly removeDeadAfterMs?: number;
-  /**
-   * Swaps the roles of a voter that has been down for this long and a standby: an up-to-date
-   * learner in the same zone whose priority is not 0. Must be the same on all nodes. Default:
-   * never.
-   */
-  readonly replaceDeadAfterMs?: number;
-  /**
-   * This node's failure domain, such as a rack or an availability zone. Visible to all nodes in
-   * `members`. Default: the zone of its entry in `peers`.
-   */
-  readonly zone?: string | undefined;
-  /**
-   * The voters in `peers` that must be up and empty before a new cluster is bootstrapped. With
-   * 'all', two nodes that have lost their disks cannot start a second history while the third is
-   * down. Default: 'majority'.
-   */
-  readonly firstElection?: 'majority' | 'all' | undefined;
-  /**
-   * If true (the default), the node repairs a damaged data directory or a diverged state
-   * automatically, and waits for space on a full disk. If false, it stops or refuses to start.
-   */
-  readonly selfRepair?: boolean | undefined;
-  /**
-   * By default ('spread'), a leader hands over to a voter that is clearly better connected or much
-   * faster, and hosts balance the leaders of their groups. With 'manual', this node keeps what it
-   * leads for as long as it works.
-   */
-  readonly placement?: Placement | undefined;
-  /** Pace of the background check of this node's files. Default: every 5 minutes, at 1 MiB/s. */
-  readonly scrub?: Given<ScrubPace> | undefined;
-  /** Snapshot frequency and log retention. Default: DEFAULT_RETENTION. */
-  readonly retention?: Partial<LogRetention>;
   /**
    * Called when this node becomes the leader, starts serving or steps down; when another leader
    * starts serving; and when there is still no leader two ticks after one was lost.

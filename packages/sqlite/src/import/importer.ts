@@ -9,7 +9,7 @@ import type { ImportStep } from '../machine/commands.ts';
 import { IMPORT_COPY_FILE } from '../machine/database-machine.ts';
 import type { OpenState } from '../machine/open-state.ts';
 import { awaitControl, ignore, pause, readCurrent, untimed, valueOf } from '../replica.ts';
-import { warn, type Replica } from '../replica.ts';
+import { type Log, type Replica } from '../replica.ts';
 import { chunksOf, copySource, importError } from './source.ts';
 import type { ImportState } from './staging.ts';
 import { standaloneReplicasIn } from './standalone-directory.ts';
@@ -17,7 +17,7 @@ import { standaloneReplicasIn } from './standalone-directory.ts';
 export interface ImportOptions {
   readonly importFrom: string | undefined;
   readonly signal: AbortSignal | undefined;
-  readonly onEvent: ((text: string) => void) | undefined;
+  readonly log: Log;
 }
 
 const NOT_NEW =
@@ -56,7 +56,7 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
       const fault = existsSync(file!) ? 'holds no standalone database' : 'does not exist';
       throw importError(file!, `${fault}${replica.isAlone ? '' : ' on any running replica'}`);
     }
-    if (isSilent) silence.warnOnce(options.onEvent);
+    if (isSilent) silence.warnOnce(options.log);
     await awaitControl(replica, seen.control, NODE_LIMITS.importHeartbeatMs, signal);
   }
 }
@@ -81,10 +81,10 @@ class Silence {
     return realTime.nowMs() - this.#sinceMs;
   }
 
-  warnOnce(onEvent: ImportOptions['onEvent']): void {
+  warnOnce(log: Log): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    warn(onEvent, WAITING);
+    log(WAITING, 'warn');
   }
 }
 
@@ -108,7 +108,7 @@ class Attempt {
     const ended = new AbortController();
     void this.#sendHeartbeats(attempt, ended.signal);
     try {
-      this.#options.onEvent?.(`importing ${this.#file}: verifying it`);
+      this.#options.log(`importing ${this.#file}: verifying it`, 'info');
       await copySource(this.#file, copy, this.#replica.machine.transactions, this.#options.signal);
       await this.#send(attempt, copy);
     } catch (error) {
@@ -138,13 +138,13 @@ class Attempt {
     await Promise.all(inFlight);
     await removeDatabase(copy);
     const finished = await this.#propose({ kind: 'import', step: 'finish', attempt, at });
-    if (finished !== undefined) this.#options.onEvent?.(`imported ${this.#file}`);
+    if (finished !== undefined) this.#options.log(`imported ${this.#file}`, 'info');
   }
 
   #reportProgress(before: number, sent: number, size: number): void {
     const tenths = Math.floor((10 * sent) / size);
     if (tenths === Math.floor((10 * before) / size)) return;
-    this.#options.onEvent?.(`importing ${this.#file}: sent ${10 * tenths}% of ${size} bytes`);
+    this.#options.log(`importing ${this.#file}: sent ${10 * tenths}% of ${size} bytes`, 'info');
   }
 
   async #sendHeartbeats(attempt: number, ended: AbortSignal): Promise<void> {

@@ -14,7 +14,7 @@ import {
 } from '@bellwether/cluster/internal';
 import { DATABASE_FILE, DatabaseMachine } from '../machine/database-machine.ts';
 import type { OpenState } from '../machine/open-state.ts';
-import { readCurrent, type Replica, untimed, warn } from '../replica.ts';
+import { readCurrent, type Replica, untimed, type Log } from '../replica.ts';
 import type { Transactions } from '../types.ts';
 
 /** A replica that shares its `dataDir` has a folder that is named after a port. */
@@ -68,7 +68,7 @@ export function checkNoneLeftBehind(directory: string): void {
 export async function checkNotReplaced(
   replica: Replica,
   signal: AbortSignal | undefined,
-  onEvent: ((text: string) => void) | undefined,
+  log: Log,
 ): Promise<void> {
   const found = findLeftBehind(resolve(replica.machine.directory, '..', '..'));
   if (found === undefined) return;
@@ -76,7 +76,7 @@ export async function checkNotReplaced(
   const { control, isEmpty } = await readCurrent(replica, look, untimed(signal));
   if (control.import !== undefined) return;
   if (isEmpty) throw leftBehind(found);
-  warn(onEvent, `${found} holds a standalone database, which was not imported into this one`);
+  log(`${found} holds a standalone database, which was not imported into this one`, 'warn');
 }
 
 /** Searches the application's `dataDir` and its folders for a database that is not open here. */

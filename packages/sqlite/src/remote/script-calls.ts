@@ -110,11 +110,11 @@ export class ScriptCalls {
         );
       case 'migrate': {
         const migration = migrateCommand(command.number, command.name, command.sql);
-        const onEvent = (text: string): void => replica.attached?.log(text, 'info');
+        const log = replica.attached?.log ?? ignore;
         await bringUpToDate(replica, [migration], {
           importFrom: undefined,
           signal: undefined,
-          onEvent,
+          log,
         });
         return { ok: true, value: undefined };
       }

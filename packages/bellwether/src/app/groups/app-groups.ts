@@ -13,7 +13,6 @@ import {
   type GroupFeatures,
   type GroupRecord,
   LIMITS,
-  withLevels,
   withSteps,
 } from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
@@ -96,7 +95,7 @@ export class AppGroups implements GroupHost {
       return {
         cluster,
         isAlone: node.isAlone,
-        recordUse: () => run((signal) => node.machines.recordUse(name, signal)),
+        recordUse: () => run((signal) => node.changes.recordUse(name, signal)),
         log: (text, level) => this.#write(group, text, level),
         onOpened: (features) => void Object.assign(group, { features, state: 'open' }),
         onReleased,
@@ -173,7 +172,8 @@ export class AppGroups implements GroupHost {
     const options = this.#optionsOf(group, node);
     checkOptions(options);
     try {
-      const cluster = await node.start(group, options, signal);
+      const warn = (text: string): void => this.#write(group, text, 'warn');
+      const cluster = await node.start(group, options, warn, signal);
       group.cluster = cluster;
       group.standing = new GroupStanding(node, group.name, cluster);
       await this.#awaitCopy(group as Required<AppGroup>, node, signal);
@@ -190,7 +190,7 @@ export class AppGroups implements GroupHost {
       ...own,
       ...node.options,
       stateMachine: group.stateMachine,
-      onEvent: withLevels((text, level) => this.#write(group, text, level)),
+      onEvent: (text) => this.#write(group, text, 'info'),
       onFatal: (error) => {
         if (group.state !== 'open') return;
         this.#fail(group, error);
@@ -202,7 +202,7 @@ export class AppGroups implements GroupHost {
   async #awaitCopy(group: Required<AppGroup>, node: GroupNode, signal: AbortSignal): Promise<void> {
     const { cluster, standing, title } = group;
     let dueMs = realTime.nowMs() + FORMATION_LIMITS.giveUpMs;
-    await node.machines.until(() => {
+    await node.changes.until(() => {
       if (cluster.failure !== undefined) throw cluster.failure;
       const { obstacle } = standing;
       if (obstacle === undefined || realTime.nowMs() < dueMs) return obstacle === undefined;

@@ -6,21 +6,19 @@ import {
   type AnyGroupOptions,
   APPLICATION_FILE,
   type AttachRequest,
-  type CatalogueLog,
   ClusterError,
   completeTiming,
   FORMATION_LIMITS,
+  GroupChanges,
   type GroupKeeper,
   type GroupKind,
   type GroupVoters,
-  MachineGroups,
-  warningsOf,
+  openMachine,
 } from '@bellwether/cluster/internal';
 import type { AssembledNode } from '../../node/assembled-node.ts';
+import { applicationLogOf } from '../../node/groups/catalogue-log.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
-import { SERVER_GROUP_LIMITS } from '../../node/limits.ts';
 import type { ProtocolService } from '../../node/protocol-service.ts';
-import type { Replica } from '../../node/replica.ts';
 
 /** A group's name in messages. */
 export const titleOf = (kind: GroupKind | undefined, name: string): string =>
@@ -32,10 +30,9 @@ type UsersOf = (name: string) => Promise<readonly string[]>;
 /** Runs the groups of an application on one embedded server. */
 export class GroupNode {
   readonly keeper: GroupKeeper;
-  readonly machines: MachineGroups;
+  readonly changes: GroupChanges;
   readonly voters: GroupVoters;
   readonly onRemoved: NodeGroups['onRemoved'];
-  readonly #log: CatalogueLog;
   readonly #usersOf: UsersOf;
 
   constructor(
@@ -47,8 +44,7 @@ export class GroupNode {
     this.keeper = groups.keeper;
     this.voters = voters;
     this.onRemoved = (listener) => groups.onRemoved(listener);
-    this.#log = catalogueLogOf(defaultGroup);
-    this.machines = new MachineGroups(groups.keeper, this.#log);
+    this.changes = new GroupChanges(groups.keeper, applicationLogOf(defaultGroup));
   }
 
   get isAlone(): boolean {
@@ -66,20 +62,19 @@ export class GroupNode {
   async start(
     { name, kind, beforeCreation }: AttachRequest,
     options: AnyGroupOptions,
+    warn: (text: string) => void,
     signal: AbortSignal,
   ): Promise<AnyGroup> {
     // It only improves a message, so a full disk must not make it an obstacle.
     await writeFile(join(options.dataDir, APPLICATION_FILE), '', { mode: 0o600 }).catch(ignore);
     const reminder = realTime.setInterval(() => {
       if (this.keeper.catalogue.groups.get(name)?.founders.length !== 0) return;
-      warningsOf(options.onEvent)?.(
-        'waiting for the replica with the restored directory to open it',
-      );
+      warn('waiting for the replica with the restored directory to open it');
     }, FORMATION_LIMITS.reportMs);
-    await this.machines
+    await this.changes
       .create({ name, kind }, signal, () => beforeCreation?.(options.dataDir))
       .finally(() => realTime.clearTimeout(reminder));
-    const record = this.machines.recordOf(name);
+    const record = this.changes.recordOf(name);
     if (record.kind !== kind) {
       const owner = record.kind === 'sqlite' ? 'a database' : 'another kind of group';
       const message = `the name "${name}" belongs to ${owner}: choose another`;
@@ -87,12 +82,12 @@ export class GroupNode {
     }
     await this.keeper.replicaOf(record)?.then((earlier) => earlier.stop(), ignore);
     signal.throwIfAborted();
-    return this.machines.open(name, () => options);
+    return openMachine(this.keeper, this.changes.recordOf(name), () => options, warn);
   }
 
   /** @returns whether the group existed */
   async remove(name: string, signal: AbortSignal): Promise<boolean> {
-    await this.machines.currentMembers(signal);
+    await this.changes.currentMembers(signal);
     const group = this.keeper.catalogue.groups.get(name);
     if (group === undefined) return false;
     const users = await this.#usersOf(name);
@@ -102,37 +97,9 @@ export class GroupNode {
       const remedy = 'close it there, or deploy a release that does not open it';
       throw new ClusterError('BAD_OPTIONS', `${fault}, and was not removed: ${remedy}`);
     }
-    await this.#log.propose({ type: 'remove', name }, { signal });
-    await this.keeper.catchUp();
+    await this.changes.remove(name, signal);
     return true;
   }
-}
-
-function catalogueLogOf(replica: Replica): CatalogueLog {
-  const { waits, catalogue } = replica;
-  const stopped = (): Error => new ClusterError('STOPPED', 'this replica has stopped');
-  const until = async (isDone: () => boolean, signal: AbortSignal, timeoutMs: number) => {
-    await waits.until(() => isDone() || signal.aborted, timeoutMs);
-    signal.throwIfAborted();
-    if (waits.isClosed) throw stopped();
-    return isDone();
-  };
-  return {
-    get failure() {
-      return waits.isClosed ? stopped() : undefined;
-    },
-    async readBarrier({ signal }) {
-      await until(replica.readBarrier('quorum'), signal, Infinity);
-    },
-    async propose(command, { signal }) {
-      // A replica that catches up from a snapshot does not learn the outcome.
-      while (!(await until(catalogue.propose(command), signal, SERVER_GROUP_LIMITS.changeMsMax))) {
-        if (command.type !== 'remove') continue;
-        const message = 'the change was not committed in time: it may still happen';
-        throw new ClusterError('TIMED_OUT', message, { indeterminate: true });
-      }
-    },
-  };
 }
 
 const ignore = (): void => undefined;

@@ -60,19 +60,20 @@ async function withHealth(groups: NodeGroups): Promise<readonly ListedGroup[]> {
 }
 
 async function runChange(
-  { changes, removalRights, defaultGroup }: NodeGroups,
+  { trees, removalRights, defaultGroup }: NodeGroups,
   change: Change,
   group: GroupConfig,
   { request, caller }: AdminCall,
 ): Promise<void> {
-  if (changes === undefined) throw new Refusal(503, 'the node is starting');
-  if (change !== 'remove') return await changes[change](group);
+  if (trees === undefined) throw new Refusal(503, 'the node is starting');
+  if (change !== 'remove') return await trees[change](group);
   // A removal destroys data, as a restore does. The default group defines who the operators are.
   checkBackupAccess('restore', request, defaultGroup);
-  await changes.remove(group, () => removalRights.check(group.name, caller.identities));
+  await trees.remove(group, () => removalRights.check(group.name, caller.identities));
 }
 
 function throwAsRefusal(error: Error): never {
+  if (isClusterError(error, 'NO_GROUP')) throw new Refusal(404, error.message);
   const status = error instanceof Refusal ? error.httpStatus : isClusterError(error) ? 400 : 500;
   throw new Refusal(status, withServerIds(error.message));
 }

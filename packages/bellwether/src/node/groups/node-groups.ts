@@ -1,5 +1,5 @@
 import type { AddressInfo } from 'node:net';
-import { GroupKeeper } from '@bellwether/cluster/internal';
+import { GroupChanges, GroupKeeper } from '@bellwether/cluster/internal';
 import { type GroupRecord, livesOn, membersOfGroup } from '@bellwether/cluster/internal';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import { FeatureCheck } from '../feature-check.ts';
@@ -7,13 +7,14 @@ import { MessageKind } from '../peer-messages.ts';
 import type { ProtocolService } from '../protocol-service.ts';
 import type { Replica } from '../replica.ts';
 import type { GroupFigures } from '../reports/node-report.ts';
-import { GroupChanges } from './group-changes.ts';
+import { serverLogOf } from './catalogue-log.ts';
 import { endpointsOf, serversOfGroup } from './group-ports.ts';
 import { GroupReplica, type NodeParts } from './group-replica.ts';
 import { figuresOf, reportOf } from './group-report.ts';
 import { machineFiguresOf, machineReportOf } from './machine-report.ts';
 import { PeerGroups } from './peer-groups.ts';
 import { RemovalRights } from './removal-rights.ts';
+import { TreeGroups } from './tree-groups.ts';
 
 /** The named groups of a node: opens the replicas that the catalogue assigns to it. */
 export class NodeGroups<S extends ProtocolService = ProtocolService> {
@@ -24,7 +25,7 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   readonly #parts: NodeParts<S>;
   readonly #featureCheck: FeatureCheck;
   readonly #removalListeners: ((group: GroupRecord) => void)[] = [];
-  #changes: GroupChanges | undefined;
+  #trees: TreeGroups | undefined;
   #clientPort = 0;
   #isStopping = false;
 
@@ -60,21 +61,21 @@ export class NodeGroups<S extends ProtocolService = ProtocolService> {
   }
 
   /** Undefined until a server has started. */
-  get changes(): GroupChanges | undefined {
-    return this.#changes;
+  get trees(): TreeGroups | undefined {
+    return this.#trees;
   }
 
   /** Opens the groups once the node has caught up. @param address a server's client address */
   start(address?: AddressInfo): void {
     const { defaultGroup } = this;
-    const changes = address && new GroupChanges(defaultGroup, this.#featureCheck, address);
+    const changes = new GroupChanges(this.keeper, serverLogOf(defaultGroup, this.#featureCheck));
     const isCurrent = defaultGroup.readBarrier('quorum');
-    this.#changes = changes;
+    this.#trees = address && new TreeGroups(defaultGroup, changes, address);
     this.#clientPort = address?.port ?? 0;
     void defaultGroup.waits.until(isCurrent, Infinity).then((hasCaughtUp) => {
       if (!hasCaughtUp || this.#isStopping) return;
       this.keeper.begin();
-      return changes?.addConfigured(() => this.#isStopping);
+      return this.#trees?.addConfigured(() => this.#isStopping);
     });
   }
 

@@ -1,7 +1,6 @@
 import { withDefaults } from '@bellwether/basics';
 import type { GroupId } from '@bellwether/storage';
 import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.ts';
-import { DEFAULT_RETENTION } from '../../shared/retention.ts';
 import { StateDirectory } from '../../service/state-directory.ts';
 import type { ClusterError } from '../../shared/errors.ts';
 import { secretsOf } from '../../service/formation/discovery-options.ts';
@@ -11,7 +10,6 @@ import { StateMachineService } from '../state-machine-service.ts';
 import { isDurable } from '../../shared/state-machine.ts';
 import { ConsensusClient, type MakeConsensus } from '../../service/channel/consensus-client.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
-import { newIncarnation } from '../../shared/incarnation.ts';
 import { callsWith, type Calls } from './calls.ts';
 import { LeaderTermKeeper } from './leader-term.ts';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
@@ -21,7 +19,7 @@ import { MemberChanges } from './member-changes.ts';
 import { ReplicaComparison } from './replica-comparison.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import { LoggedOnce } from '../../shared/transport/logged-once.ts';
-import { warningsOf } from '../event-levels.ts';
+import { consensusOptionsFor } from '../../service/node-consensus.ts';
 
 /** The components of an embedded node. */
 export interface ClusterParts<Command, Result, Query, Answer> {
@@ -37,6 +35,12 @@ export interface Hooks {
   readonly onLeadership: (leadership: Leadership) => void;
   readonly onRepair: (repair: NodeStatus['repair']) => void;
   readonly onFatal: (error: ClusterError) => void;
+}
+
+export interface NamedGroup {
+  readonly id: GroupId;
+  /** Receives the events that need an operator. Default: `onEvent`. */
+  readonly onWarning?: ClusterOptions['onEvent'];
 }
 
 export const ownConsensus: MakeConsensus = (options, onEvent) =>
@@ -56,8 +60,7 @@ const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
 ]);
 
 /** Suppresses repeated messages, such as those about a peer that stays unreachable. */
-function withoutRepeats(onEvent: ClusterOptions['onEvent']): OnEvent {
-  const onWarning = warningsOf(onEvent);
+function withoutRepeats(onEvent: ClusterOptions['onEvent'], onWarning = onEvent): OnEvent {
   const logged = new LoggedOnce();
   return (text, { event, peer }) => {
     if (NEEDS_OPERATOR.has(event)) return (onWarning ?? warnOfData)(text);
@@ -73,19 +76,18 @@ function withoutRepeats(onEvent: ClusterOptions['onEvent']): OnEvent {
 /**
  * Assembles an embedded node, without starting its consensus.
  *
- * @param group the number of a named group
  * @throws ClusterError STATE_MACHINE_FAILED if the empty state machine fails the snapshot check
  */
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
   makeConsensus: MakeConsensus,
   { onLeadership, onRepair, onFatal }: Hooks,
-  group: GroupId | undefined,
+  group: NamedGroup | undefined,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
-  const onEvent = withoutRepeats(options.onEvent);
+  const onEvent = withoutRepeats(options.onEvent, group?.onWarning);
   const consensus = makeConsensus(consensusOptions(options), onEvent);
-  const directory = new StateDirectory(options.dataDir, group);
+  const directory = new StateDirectory(options.dataDir, group?.id);
   const comparison = comparisonFor(options, () => consensus.status.raft.membership.voters);
   const { heartbeatTicks, tickMs } = completeTiming(options.timing);
   const terms = new LeaderTermKeeper({
@@ -120,29 +122,18 @@ export function assemble<Command, Result, Query, Answer>(
 function consensusOptions<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): ConsensusOptions {
-  const { id, peers, dataDir, tls, leaseReads, removeDeadAfterMs, replaceDeadAfterMs } = options;
+  const { id, peers, tls, leaseReads } = options;
   const blockMsMax = options.eventLoopBlockMsMax ?? EMBEDDING_LIMITS.eventLoopBlockMsMax;
-  return {
+  return consensusOptionsFor(options, {
     id,
     tls,
     secrets: secretsOf(options.secret),
     leaseReads,
-    removeDeadAfterMs,
-    replaceDeadAfterMs,
-    zone: options.zone,
-    firstElection: options.firstElection,
-    selfRepair: options.selfRepair,
-    placement: options.placement,
-    scrub: options.scrub,
-    retention: withDefaults(DEFAULT_RETENTION, options.retention ?? {}),
     clusterId: options.clusterId ?? 'bellwether',
     members: peers,
     start: options.start ?? 'founds',
     // Port 0 means a single node that never has peers.
     listenOn: peers.find((peer) => peer.id === id && peer.port > 0),
-    dataDirectory: dataDir,
-    logDirectory: options.dataLogDir,
-    incarnation: newIncarnation(),
     stateMachineVersion: declaredVersion(options.stateMachine),
     isDurable: isDurable(options.stateMachine),
     timing: {
@@ -150,7 +141,7 @@ function consensusOptions<Command, Result, Query, Answer>(
       doubtMsMin: holdMsOf(options),
       blockMsMax: Math.min(Math.ceil(blockMsMax), Number.MAX_SAFE_INTEGER),
     },
-  };
+  });
 }
 
 /** No follower helps to elect another leader within this time of confirming the current one. */

@@ -36,6 +36,7 @@ interface Replica {
 export class GroupKeeper {
   readonly node: NodeConsensus;
   readonly catalogue: Catalogue;
+  readonly membersOf: ReconcilerOptions['membersOf'];
   readonly #opening = new Semaphore(GROUP_LIMITS.openingMax);
   /** Replicas, from the request to open them until their consensus has closed. */
   readonly #replicas = new Map<GroupId, Promise<Replica>>();
@@ -55,6 +56,7 @@ export class GroupKeeper {
     };
     this.node = options.node;
     this.catalogue = options.catalogue;
+    this.membersOf = options.membersOf;
     this.#reconciler = new GroupReconciler(
       { ...options, channels, defaultGroup, onErase },
       {

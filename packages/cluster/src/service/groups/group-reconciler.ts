@@ -7,7 +7,13 @@ import type { Member } from '../../shared/membership/members.ts';
 import type { NodeStatus } from '../../shared/service.ts';
 import type { GroupControl, GroupSettings, Outcome } from '../../shared/groups/control-messages.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
-import { livesOn, type Catalogue, type CatalogueCommand, type GroupRecord } from './catalogue.ts';
+import {
+  livesOn,
+  type Catalogue,
+  type CatalogueCommand,
+  type GroupPlan,
+  type GroupRecord,
+} from './catalogue.ts';
 
 export interface ReconcilerOptions {
   readonly catalogue: Catalogue;
@@ -20,7 +26,10 @@ export interface ReconcilerOptions {
     readonly status: Pick<NodeStatus, 'members' | 'raft'>;
   };
   /** Computes a group's target members from those of the cluster. */
-  readonly membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[];
+  readonly membersOf: (
+    group: Omit<GroupPlan, 'founders'>,
+    members: readonly Member[],
+  ) => readonly Member[];
   /** The voters of an application's group that keep their votes when they stop. Default: 1. */
   readonly votersKept?: number | undefined;
   readonly propose: (command: CatalogueCommand) => void;

@@ -1,63 +1,56 @@
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Member } from '@bellwether/cluster';
 import {
-  type CatalogueCommand,
   checkGroupName,
-  checkGroupNodes,
   GROUP_LIMITS,
+  type GroupChanges,
   type GroupRecord,
-  moveCommand,
-  nodesUp,
-  refusalOfMove,
 } from '@bellwether/cluster/internal';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
-import type { FeatureCheck } from '../feature-check.ts';
 import { SERVER_GROUP_LIMITS } from '../limits.ts';
 import type { GroupConfig } from '../node-config.ts';
 import type { Replica } from '../replica.ts';
-import { chooseOffset, endpointsOf, type MemberEndpoint, serversOfGroup } from './group-ports.ts';
+import { chooseOffset, endpointsOf, type MemberEndpoint } from './group-ports.ts';
 
-const { changeMsMax, featureCheckMsMax, retryMs } = SERVER_GROUP_LIMITS;
-
-/** Adds, moves and removes groups. Throws a Refusal, or a ClusterError for a bad name or nodes. */
-export class GroupChanges {
+/**
+ * Changes the groups of a server, which have client ports. Throws a Refusal, or a ClusterError for a
+ * bad name or nodes.
+ */
+export class TreeGroups {
   readonly #defaultGroup: Replica;
-  readonly #featureCheck: FeatureCheck;
+  readonly #changes: GroupChanges;
   readonly #own: AddressInfo;
 
   /** @param own this node's client address */
-  constructor(defaultGroup: Replica, featureCheck: FeatureCheck, own: AddressInfo) {
+  constructor(defaultGroup: Replica, changes: GroupChanges, own: AddressInfo) {
     this.#defaultGroup = defaultGroup;
-    this.#featureCheck = featureCheck;
+    this.#changes = changes;
     this.#own = own;
   }
 
   /** Idempotent. `port` is the group's port on the node with the lowest client port. */
   async add(group: GroupConfig): Promise<void> {
-    await this.#catchUp();
+    await this.#changes.currentMembers();
     const ports = this.#endpoints.map(({ clientPort }) => clientPort);
     const offset = group.port && group.port - Math.min(...ports);
     if (matches(await this.#create(group, offset), group, offset)) return;
     throw new Refusal(409, `group ${group.name} already exists, with another port or other nodes`);
   }
 
-  /** Resolves when the move is committed; the replicas then move in the background. */
-  async move({ name, nodes }: GroupConfig): Promise<void> {
-    const group = await this.#expect(name);
-    checkGroupNodes(nodes, this.#members);
-    const up = nodesUp(this.#defaultGroup.options.consensus.status);
-    const refusal = refusalOfMove({ ...group, up }, this.#members, nodes);
+  async move(group: GroupConfig): Promise<void> {
+    checkGroupName(group.name);
+    const refusal = await this.#changes.move(group);
     if (refusal !== undefined) throw new Refusal(409, refusal.message);
-    await this.#commit(moveCommand(name, nodes, this.#members));
   }
 
   /** @param checkRights called if the group exists; rejects to prevent the removal */
   async remove({ name }: GroupConfig, checkRights: () => Promise<void>): Promise<void> {
-    await this.#expect(name);
+    checkGroupName(name);
+    await this.#changes.currentMembers();
+    this.#changes.recordOf(name);
     await checkRights();
-    await this.#commit({ type: 'remove', name });
+    await this.#changes.remove(name);
   }
 
   /** Creates the configured groups that do not exist yet, with retries. Never rejects. */
@@ -65,12 +58,8 @@ export class GroupChanges {
     const left = new Set(this.#defaultGroup.settings.groups);
     while (left.size > 0 && !isStopping()) {
       for (const group of left) if (await this.#tryAdd(group)) left.delete(group);
-      await sleep(retryMs, undefined, { ref: false });
+      await sleep(SERVER_GROUP_LIMITS.retryMs, undefined, { ref: false });
     }
-  }
-
-  get #members(): readonly Member[] {
-    return this.#defaultGroup.options.consensus.status.members?.members ?? [];
   }
 
   get #endpoints(): readonly MemberEndpoint[] {
@@ -110,49 +99,11 @@ export class GroupChanges {
       if (this.#groups.size >= GROUP_LIMITS.groupsMax) {
         throw new Refusal(409, `a cluster has at most ${GROUP_LIMITS.groupsMax} groups`);
       }
-      const members = this.#members;
-      checkGroupNodes(nodes ?? members.map(({ id }) => id), members);
       const use = { own: this.#own, members: this.#endpoints };
       const portOffset = await chooseOffset(offset, { ...use, groups: this.#groups.values() });
-      const placed = { name, nodes, portOffset };
-      const plan = { ...placed, founders: serversOfGroup(placed, members) };
-      await this.#commit({ type: 'create', plan });
+      await this.#changes.create({ name, nodes, portOffset });
     }
-    return this.#groups.get(name) as GroupRecord;
-  }
-
-  async #expect(name: string): Promise<GroupRecord> {
-    checkGroupName(name);
-    await this.#catchUp();
-    const group = this.#groups.get(name);
-    if (group === undefined) throw new Refusal(404, `there is no group ${name}`);
-    return group;
-  }
-
-  async #catchUp(): Promise<void> {
-    const isCurrent = this.#defaultGroup.readBarrier('quorum');
-    if (await this.#defaultGroup.waits.until(isCurrent, changeMsMax)) return;
-    throw new Refusal(503, 'this node cannot reach a leader: nothing was changed');
-  }
-
-  /** Resolves when the command is applied here. */
-  async #commit(command: CatalogueCommand): Promise<void> {
-    const { catalogue, waits } = this.#defaultGroup;
-    if (catalogue.state.newest === 0) await this.#checkSupport();
-    if (await waits.until(catalogue.propose(command), changeMsMax)) return;
-    throw new Refusal(504, 'the change was not committed in time: it may still happen');
-  }
-
-  /** A release without groups would skip the entry, and leave it out of its snapshots. */
-  async #checkSupport(): Promise<void> {
-    this.#featureCheck.begin();
-    const unconfirmed = await this.#featureCheck.ask(featureCheckMsMax);
-    if (unconfirmed.length === 0) return;
-    const reasons = unconfirmed.map(({ nodeId, isConnected }) => {
-      const why = isConnected ? 'too old for groups, or hangs: upgrade it' : 'down: start it';
-      return `node ${serverIdOf(nodeId)} is ${why}`;
-    });
-    throw new Refusal(409, `the first group needs every member; ${reasons.join('; ')}`);
+    return this.#changes.recordOf(name);
   }
 }
 
