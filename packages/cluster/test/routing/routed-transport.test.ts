@@ -77,6 +77,18 @@ describe('a bad link', () => {
     expect([stateOf(mesh, 1, 2), stateOf(mesh, 2, 1)]).toEqual(['direct', 'direct']);
   });
 
+  it.each([
+    [4_000, []],
+    [7_000, ['the link to node 2 is bad: relaying through node 3']],
+  ])('to a new process that has not connected for %d ms logs %j', (afterMs, log) => {
+    const mesh = new Mesh(3);
+    mesh.restart(2);
+    mesh.pass(50);
+    mesh.open(2, 3);
+    mesh.pass(afterMs);
+    expect([stateOf(mesh, 1, 2), mesh.node(1).log]).toEqual(['relayed 3', log]);
+  });
+
   it('is not used while it keeps stalling', () => {
     const mesh = relaying();
     for (let second = 0; second < 20; second += 1) {

@@ -298,6 +298,7 @@ export class PeerRoute {
       if (this.link !== undefined) direct.breakOff?.(this.id, 'the connection is out of date');
       this.link = undefined;
       this.#recovery.onUntried();
+      this.#log.onUntried();
     } else if (this.circuit === undefined) this.#recovery.onFailed();
     const wasConnected = this.#leave();
     direct.abortSnapshots?.(this.id);

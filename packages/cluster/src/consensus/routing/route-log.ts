@@ -16,6 +16,11 @@ export class RouteLog {
     this.#node = node;
   }
 
+  /** A process that has just started may be too busy to connect, which is no fault of the link. */
+  onUntried(): void {
+    this.#loggedTick = this.#node.tick;
+  }
+
   /** Call this on every tick. */
   note(state: LinkStatus['state'], via: readonly NodeId[]): void {
     const { tick, ticks, onEvent } = this.#node;
