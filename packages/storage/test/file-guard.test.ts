@@ -11,7 +11,7 @@ const ENTRIES = entriesOf(1, 100, 1);
 /** Entries 1 to 100 in several segments, a vote, and a snapshot unless `snapshotIndex` is 0. */
 function running(more: Partial<LogStoreOptions> = {}, snapshotIndex = 10, seed = 1) {
   const { disk, queue } = machine(seed);
-  const guard = new FileGuard(disk);
+  const guard = new FileGuard(disk, ['mark']);
   const log = openOn(disk, { fileSystem: guard.fileSystem, whenFull: 'wait', ...more });
   writeIdentity(guard.fileSystem, DIRECTORY, IDENTITY);
   log.setHardState(hard(1, 3, 10));
@@ -48,6 +48,15 @@ describe('files that are deleted while in use', () => {
       flushed(node.log, node.queue);
       node.expectWhole(101);
     }
+  });
+
+  it('include a companion that was created after the start', () => {
+    const { disk, passSecond } = running();
+    disk.open(`${DIRECTORY}/mark`, 'create').close();
+    passSecond();
+    disk.deleteTree(DIRECTORY);
+    passSecond();
+    expect(disk.list(DIRECTORY)).toContain('mark');
   });
 
   it('lose no write, at whichever step of a busy log that happens', () => {

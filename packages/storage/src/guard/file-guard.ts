@@ -69,6 +69,7 @@ export class FileGuard {
     if (this.#unchecked.length === 0) this.#unchecked = holdings.files;
     const files = this.#unchecked.splice(0, GUARD_FILES_PER_CHECK);
     if (holdings.lostLocks().length > 0 || files.some((it) => holdings.isLost(it))) this.checkAll();
+    else holdings.adoptCompanions();
   }
 
   /** Begins to write back whatever is lost. */

@@ -20,6 +20,7 @@ export const lockPathOf = (directory: string): string => `${directory}/lock`;
 export class Holdings {
   readonly #fileSystem: FileSystem;
   readonly #companions: ReadonlySet<string>;
+  readonly #ofOthers: readonly string[];
   readonly #locks = new Map<string, Lock>();
   /** By directory and name. */
   readonly #files = new Map<string, Map<string, HeldFile>>();
@@ -27,6 +28,7 @@ export class Holdings {
   /** @param companions names of small files that others may write beside the log */
   constructor(fileSystem: FileSystem, companions: readonly string[]) {
     this.#fileSystem = fileSystem;
+    this.#ofOthers = companions;
     this.#companions = new Set([IDENTITY_FILE, DISK_FILE, PEER_DISKS_FILE, ...companions]);
   }
 
@@ -69,6 +71,18 @@ export class Holdings {
     if (this.#files.has(directory) || !this.#isGuarded(directory)) return;
     this.#files.set(directory, new Map());
     for (const name of names) this.holdExisting(`${directory}/${name}`);
+  }
+
+  /** Holds the companions that others have created since their directory was listed. */
+  adoptCompanions(): void {
+    for (const directory of this.#locks.keys()) {
+      if (!this.#files.has(directory)) continue;
+      const paths = this.#ofOthers.map((name) => `${directory}/${name}`);
+      for (const path of paths) {
+        const hasAppeared = this.at(path) === undefined && this.isLost({ path, id: undefined });
+        if (hasAppeared) this.holdExisting(path);
+      }
+    }
   }
 
   /** Does nothing for a file that is missing, or that no start needs. */

@@ -29,8 +29,8 @@ import { DedicatedIo } from './io-thread.ts';
 import { realTime } from '@bellwether/basics';
 
 const GROUPS_FOLDER = '/groups';
-/** Files from which a replica or a server learns its id and its peers. */
-const COMPANION_FILES = ['replica.json', 'discovered.json', 'myid'];
+/** Files from which a replica or a server learns its id, its peers and whose data it finds. */
+const COMPANION_FILES = ['replica.json', 'discovered.json', 'myid', 'application'];
 
 /** Only for a consensus thread. The server's consensus process has libuv's pool to itself. */
 let io: DedicatedIo | undefined;
