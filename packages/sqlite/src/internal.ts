@@ -5,4 +5,4 @@ export { copyWithJournals } from './import/source.ts';
 export { databaseStateMachine } from './recovery.ts';
 export { loadDriver } from './sql/driver.ts';
 export { classify } from './sql/classify.ts';
-export { sourceOf, statementsOf } from './sql/tokens.ts';
+export { sourceOf, statementsOf, tokensOf } from './sql/tokens.ts';

@@ -1,12 +1,13 @@
 /* Divides the input of `bellwether sql` into statements and commands. */
 import { TextDecoder } from 'node:util';
-import { sourceOf, statementsOf } from '@bellwether/sqlite/internal';
+import { sourceOf, statementsOf, tokensOf } from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
 
 /** For one line, and for the lines of one statement or transaction. */
 export const INPUT_CHARACTERS_MAX = 16 * 1024 * 1024;
 /** Appended to the input, it becomes a part of the statement that is not finished. */
 const SENTINEL = 'x';
+const COMMENT = '/*';
 
 export interface Step {
   /** A statement without its semicolon, or a command that begins with a dot. */
@@ -20,11 +21,14 @@ export class SqlInput {
   #text = '';
   /** The line on which `#text` begins. */
   #line = 1;
+  /** The start of the quote or the comment in which `#text` ends. */
+  #opener = '';
+  /** True if `#text` has gained a semicolon since it was last divided. */
+  #mayHaveEnded = false;
 
   /** True unless a statement or a comment is unfinished. */
   get isEmpty(): boolean {
-    const [first] = statementsOf(this.#text + SENTINEL);
-    return first?.[0]!.start === this.#text.length;
+    return this.#opener === '' && tokensOf(this.#text).next().done === true;
   }
 
   /** Returns the steps that this line completes. */
@@ -35,16 +39,27 @@ export class SqlInput {
     }
     this.#text += `${line}\n`;
     checkLength(this.#text);
-    if (!/;|\*\//.test(line)) return [];
-    const last = [...statementsOf(this.#text + SENTINEL)].at(-1) ?? [];
-    const { start = 0, text = '' } = last.at(-1) ?? {};
-    const isInComment = start + text.length <= this.#text.length;
-    return isInComment ? [] : this.#take(last[0]!.start);
+    this.#scan(line);
+    if (!this.#mayHaveEnded || this.#opener === COMMENT) return [];
+    this.#mayHaveEnded = false;
+    const unfinished = [...statementsOf(this.#text + SENTINEL)].at(-1)!;
+    return this.#take(unfinished[0]!.start);
   }
 
   /** The last statement needs no semicolon. */
   end(): readonly Step[] {
     return this.#take(this.#text.length);
+  }
+
+  /** Reads only the new line, because a long statement may have a quoted semicolon on each. */
+  #scan(line: string): void {
+    const sql = `${this.#opener} ${line}\n${SENTINEL}`;
+    // Only a comment can hide the sentinel.
+    this.#opener = COMMENT;
+    for (const { key, text, start } of tokensOf(sql)) {
+      this.#mayHaveEnded ||= key === ';';
+      if (start + text.length === sql.length) this.#opener = text === SENTINEL ? '' : text[0]!;
+    }
   }
 
   #take(length: number): readonly Step[] {
