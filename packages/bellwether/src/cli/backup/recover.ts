@@ -5,7 +5,7 @@ import { UserError } from '../../common/user-error.ts';
 import { withSurvivors } from '../../tools/backup/surviving-nodes.ts';
 import { initialStateOf } from '../../tools/backup/tree-replayer.ts';
 import { checkIsFree } from '../../tools/migrate/initial-directory.ts';
-import { ownTargetIn } from '../../tools/migrate/sources.ts';
+import { onlyReplicaIn, ownTargetIn } from '../../tools/migrate/sources.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { survivorFields, survivorsText } from './cluster-text.ts';
@@ -58,7 +58,7 @@ async function recover(
     return { recovered: false, ...survivorFields(report) };
   }
   if (!options.yes) await confirm('create a new cluster from this state', options);
-  const inPlace = options.inPlace ? paths.map(ownTargetIn) : [];
+  const inPlace = options.inPlace ? paths.map(ownTargetIn).map(onlyReplicaIn) : [];
   const targets = [...new Set([...to, ...inPlace])];
   const zxids = new Map<string | null, string>();
   const originals = await removingOnSignal(targets.map(unfinishedDirectory), () =>

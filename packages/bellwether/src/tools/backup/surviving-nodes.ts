@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { type AnyStateMachine, isClusterError } from '@bellwether/cluster';
 import { machineReplayer, type SavedGroup, Survivors } from '@bellwether/cluster/internal';
 import { DataError } from '../../common/data-error.ts';
-import { checkIsNotShared, ownDirectoryIn } from '../migrate/sources.ts';
+import { onlyReplicaIn, ownDirectoryIn } from '../migrate/sources.ts';
 import { loadSqlite } from './sqlite.ts';
 import { TreeReplayer } from './tree-replayer.ts';
 
@@ -31,8 +31,7 @@ export async function withSurvivors<T>(
   { stateMachines, target }: ReadOptions,
   use: (survivors: Survivors) => Promise<T>,
 ): Promise<T> {
-  const directories = paths.map(ownDirectoryIn);
-  directories.forEach(checkIsNotShared);
+  const directories = paths.map(ownDirectoryIn).map(onlyReplicaIn);
   const program = stateMachines === undefined ? {} : await loadProgram(stateMachines);
   const replayers = new Map<string | null, ReturnType<typeof machineReplayer>>();
   const survivors = new Survivors(

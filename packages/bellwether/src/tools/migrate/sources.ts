@@ -114,9 +114,8 @@ function inDirectory(name: string, directories: readonly string[]): Source {
     const [snapshots, logs] = [ofKind('snapshot'), ofKind('log')];
     return { kind: 'zookeeper', name, snapshots, logs, currentEpoch: readEpoch(found) };
   }
-  const own = ownIn(name);
+  const own = ownIn(name) ?? ownIn(onlyReplicaIn(name));
   if (own !== undefined) return own;
-  checkIsNotShared(name);
   const expected =
     'neither ZooKeeper files (snapshot.* and log.*, here or in version-2) nor Bellwether data';
   throw new DataError(`${name}: contains ${expected}`);
@@ -124,8 +123,7 @@ function inDirectory(name: string, directories: readonly string[]): Source {
 
 /** Finds Bellwether's data, even next to the files of a former ZooKeeper. @throws DataError */
 export function findOwnSource(path: string): BellwetherSource {
-  const own = ownIn(resolve(path));
-  checkIsNotShared(path);
+  const own = ownIn(onlyReplicaIn(resolve(path)));
   if (own === undefined) throw new DataError(`${path} is not a Bellwether data directory`);
   return own;
 }
@@ -168,15 +166,20 @@ export function replicaFoldersIn(directory: string): string {
   return `${others} (the application's), ${standalone} (a standalone database's)`;
 }
 
-/** @throws DataError for a `dataDir` in which only such folders can have a tree */
-export function checkIsNotShared(directory: string): void {
+/**
+ * The directory of the one replica in a `dataDir`: a numbered folder, or else `directory` itself.
+ *
+ * @throws DataError if there is a choice
+ */
+export function onlyReplicaIn(directory: string): string {
+  const hasOwn = ownIn(directory) !== undefined;
   // A database that has moved into an application leaves its old files around that one's folder.
-  const isDurable = existsSync(new StateDirectory(directory, undefined).path);
-  if (ownIn(directory) !== undefined && !isDurable) return;
-  const folders = replicaFoldersIn(directory);
-  if (folders === '') return;
+  if (hasOwn && !existsSync(new StateDirectory(directory, undefined).path)) return directory;
+  const folders = findStoredReplicas(directory).filter(({ number }) => number !== undefined);
+  if (folders.length <= (hasOwn ? 0 : 1)) return folders[0]?.path ?? directory;
+  const choice = replicaFoldersIn(directory);
   throw new DataError(
-    `${directory} has a folder for each replica. Name a folder instead: ${folders}`,
+    `${directory} has a folder for each replica. Name a folder instead: ${choice}`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
@@ -31,4 +31,18 @@ it('marks an offline backup as partial if the directory lacks a database', async
   await Promise.all([other.close(), holder.close()]);
   await expect(output('backup', file, '--all', '--from', dataDir)).rejects.toThrow();
   expect([existsSync(file), existsSync(`${file}.partial`)]).toEqual([false, true]);
+});
+
+it('finds the data of a dataDir that has only one numbered folder', async () => {
+  const [dataDir, scratch] = [scratchDirectory(), scratchDirectory()];
+  const app = await start({ dataDir: join(scratch, 'data') });
+  await (await openShop(app)).transaction('order', 'tea');
+  await app.close();
+  renameSync(join(scratch, 'data'), join(dataDir, '7400'));
+  expect(await output('inspect', dataDir)).toMatch(/1 +orders/);
+  await output('backup', join(scratch, 'app.backup'), '--all', '--from', dataDir);
+  expect(await output('recover', dataDir, '--in-place', '--yes')).toContain(
+    `Recovered into ${join(dataDir, '7400')};`,
+  );
+  expect(await (await openShop(await start({ dataDir }))).transaction('order', 'jam')).toBe(2);
 });
