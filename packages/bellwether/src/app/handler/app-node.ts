@@ -33,16 +33,19 @@ function withUse(reports: readonly GroupReport[], groups: AppGroups | undefined)
 
 const USERS_MS_MAX = 5_000;
 
-/** The names of the replicas that answer, and on which the program can use this group. */
+/** The replicas on which the program can use this group, or which are too busy to deny it. */
 export async function usersOf(
-  { keeper, views }: EmbeddedNode,
+  { keeper, views }: Pick<EmbeddedNode, 'keeper' | 'views'>,
   group: string,
 ): Promise<readonly string[]> {
-  const members = keeper?.node.consensus.status.members?.members ?? [];
-  const answers = await Promise.all(members.map(({ id }) => views.ask(id, {}, USERS_MS_MAX)));
-  return answers.flatMap((answer) =>
-    answer?.groups?.some((it) => it.name === group && it.isInUse) ? [String(answer.name)] : [],
-  );
+  const { consensus } = keeper!.node;
+  const ask = async ({ id }: { readonly id: number }): Promise<readonly string[]> => {
+    const answer = await views.ask(id, {}, USERS_MS_MAX);
+    if (answer?.groups?.some((it) => it.name === group && it.isInUse)) return [String(answer.name)];
+    const peer = consensus.status.peers.find((it) => it.nodeId === id && it.connected);
+    return answer === undefined && peer ? [`${peer.address} (presumably: it does not answer)`] : [];
+  };
+  return (await Promise.all((consensus.status.members?.members ?? []).map(ask))).flat();
 }
 
 /** The groups that the program has asked for. One serves if it lets the replica be ready. */
