@@ -2,7 +2,7 @@
 import type { Findings } from './cluster-health.ts';
 import { type GroupHealth, type GroupMember, NOT_OPENED } from './group-health.ts';
 import { adviceOn } from './group-problems.ts';
-import { anyOf, LAG_ADVICE, type Problem } from './problem.ts';
+import { anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
 import { problemsOf } from './problems.ts';
 
 /** The names of an application's replicas, by node id. */
@@ -94,7 +94,7 @@ function outageOf(group: GroupHealth): Problem {
   const which = anyOf(-tolerance, absent);
   return {
     what,
-    advice: `start ${which} with the same data directory and a release that opens it`,
+    advice: `start ${which} with the same data directory and a release that opens it. ${IF_DATA_IS_LOST}`,
   };
 }
 

@@ -22,3 +22,7 @@ export const withCommands = ({ what, advice }: Problem): Problem => ({
   what,
   advice: completeCommands(advice),
 });
+
+/** Its process may be running, but under discovery it has another id. */
+export const IF_DATA_IS_LOST =
+  'One that has lost its data directory cannot vote, even if it runs: see docs/operating/recovery.md';

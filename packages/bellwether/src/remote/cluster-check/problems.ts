@@ -17,7 +17,7 @@ import {
   type NodeHealth,
   type Participant,
 } from './node-health.ts';
-import { anyOf, LAG_ADVICE, type Problem } from './problem.ts';
+import { anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
 import { resourceProblems } from './resource-problems.ts';
 
@@ -88,6 +88,7 @@ function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
   return {
     what: `no quorum: ${alive}`,
     advice: `start ${anyOf(-tolerance, silent)}; until then nothing can be written`,
+    embeddedAdvice: `start ${anyOf(-tolerance, silent)}; until then nothing can be written. ${IF_DATA_IS_LOST}`,
   };
 }
 

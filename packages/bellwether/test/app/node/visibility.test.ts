@@ -140,7 +140,13 @@ it('reports a voter that no longer opens it, and then the loss of its leader', a
   await start(1);
   await expectHealth(0, 1, /lacks the vote of replica web-1/);
   await replicas[2]!.app.close();
-  await expectHealth(1, 2, /^down: database "orders"/, /has no leader: 1 of 3 voters up/);
+  await expectHealth(
+    1,
+    2,
+    /^down: database "orders"/,
+    /has no leader: 1 of 3 voters up/,
+    /lost its data directory/,
+  );
   await expect
     .poll(() => metricsOf(handlerAt(0)), SLOW)
     .toMatchObject({ 'group_is_down{group="orders"}': 1 });
