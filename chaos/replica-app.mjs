@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { joinCluster } from 'bellwether';
@@ -145,6 +146,8 @@ await server.listen({ host: '0.0.0.0', port: 0, exclusive: true });
 for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => record({ kind: 'stopping' }));
 record({ kind: 'listening', port: server.server.address().port, hasShop: db !== undefined });
 process.send?.('ready');
+// Without `wait_ready`, pm2 waits for a port that the workers share.
+if (process.connected) createServer().listen(0, '127.0.0.1').unref();
 // Not earlier: on a busy machine, Fastify's start blocks the event loop for seconds.
 void holdOwnLock();
 

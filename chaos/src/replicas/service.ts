@@ -129,7 +129,8 @@ export class Pm2Service extends Service {
       exec_mode: 'cluster',
       instances: this.size,
       pmx: false,
-      wait_ready: true,
+      // As in docs/operating/replicas.md.
+      wait_ready: this.volume === undefined,
       listen_timeout: LISTEN_TIMEOUT_MS,
       kill_timeout: STOP_MS_MAX,
       env: { ...this.options.environment, ...changes },

@@ -9,9 +9,12 @@ import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
-import { pm2Warning } from './process/pm2.ts';
+import { pm2StartWarning, pm2Warning } from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
 import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
+import { settlesWithin } from './within.ts';
+
+const SLOW_START_MS = 10_000;
 
 type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 
@@ -120,5 +123,9 @@ async function openBackend(settings: AppSettings, log: Logger): Promise<Backend>
   if (reloadRisk !== undefined) log.warn(reloadRisk);
   // Loaded on demand: programs that use only `Cluster`, or `servers`, do not need the server.
   const { EmbeddedBackend } = await import('./embedded/embedded-backend.ts');
-  return EmbeddedBackend.start(settings, replica, log);
+  const starting = EmbeddedBackend.start(settings, replica, log);
+  const startRisk = settings.dataDir === undefined ? undefined : pm2StartWarning();
+  if (startRisk !== undefined && !(await settlesWithin(starting, SLOW_START_MS)))
+    log.warn(startRisk);
+  return starting;
 }

@@ -9,7 +9,7 @@ import { describe, expect, it, type TestContext } from 'vitest';
 import type { App } from '../../src/app/app.ts';
 import { joinCluster } from '../../src/app/join-cluster.ts';
 import { settingsOf, type JoinOptions } from '../../src/app/options.ts';
-import { pm2Warning } from '../../src/app/process/pm2.ts';
+import { pm2StartWarning, pm2Warning } from '../../src/app/process/pm2.ts';
 import { startTestServer } from '../../src/testing.ts';
 import { postRestore, startWithAdmin } from '../moving/backup-support.ts';
 import { gate } from './replicas.ts';
@@ -241,4 +241,9 @@ it('names the settings without which a reload of pm2 can lose the state', () => 
     undefined,
     undefined,
   ]);
+});
+
+it('names the setting with which pm2 starts the voters one after another', () => {
+  expect(pm2StartWarning({ pm_id: '0', wait_ready: 'true' })).toContain('leave wait_ready out');
+  expect(pm2StartWarning({ pm_id: '0' })).toBeUndefined();
 });

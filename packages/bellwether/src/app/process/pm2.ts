@@ -13,3 +13,12 @@ export function pm2Warning(environment: NodeJS.ProcessEnv = process.env): string
     `${missing.join(', ')}, and call process.send('ready') after joinCluster`
   );
 }
+
+/** Explains a long start with a `dataDir`, if pm2 may be holding back the other voters. */
+export function pm2StartWarning(environment: NodeJS.ProcessEnv = process.env): string | undefined {
+  if (environment['pm_id'] === undefined || environment['wait_ready'] !== 'true') return undefined;
+  return (
+    'with wait_ready, pm2 starts the next process only after listen_timeout, while this one may ' +
+    'be waiting for its vote: leave wait_ready out, and listen after joinCluster and openDatabase'
+  );
+}
