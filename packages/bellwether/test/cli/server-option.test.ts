@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
+  addTls,
   everyServerOption,
   SERVER_VARIABLE,
   serverOption,
@@ -26,6 +27,18 @@ describe('--server', () => {
     expect(serversOf(serverOption())).toEqual(named);
     expect(serversOf(everyServerOption())).toEqual(named);
     expect(serversOf(serverOption(), '--server', 'db3:3')).toEqual([{ host: 'db3', port: 3 }]);
+  });
+
+  test("says that it ignores an application's variable, unless servers are named", async () => {
+    vi.stubEnv('BELLWETHER_DISCOVERY', 'shop');
+    using write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    for (const args of [[], ['--server', '127.0.0.1:1']]) {
+      const program = new Command();
+      program.command('get').addOption(serverOption()).action(vi.fn());
+      addTls(program);
+      await program.parseAsync(['get', ...args], { from: 'user' });
+      expect(write.mock.calls).toEqual([[expect.stringContaining('ignores BELLWETHER_DISCOVERY')]]);
+    }
   });
 
   test('is required by commands that need every node', () => {

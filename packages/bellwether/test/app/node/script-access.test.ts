@@ -5,7 +5,7 @@ import {
   titled,
   whyNoCertificates,
 } from '@bellwether/testbed';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { EmbeddedBackend } from '../../../src/app/embedded/embedded-backend.ts';
 import { type Platform, REAL_PLATFORM } from '../../../src/app/embedded/platform.ts';
 import { connectToCluster } from '../../../src/app/join-cluster.ts';
@@ -29,6 +29,7 @@ async function startReplica(given: JoinOptions, platform: Partial<Platform> = {}
     { ...REAL_PLATFORM, ...platform },
   );
   return {
+    tolerance: () => backend.failuresTolerated,
     connect: (more: object = {}) =>
       connectToCluster({ ...options, discovery: `localhost:${port}`, ...more }),
     async greet(security: { secrets?: string[] }, script: object) {
@@ -91,5 +92,30 @@ describe.concurrent('a replica', { timeout: 60_000 }, () => {
     expect(holdMs?.cutOff).toBe(1100);
     await using script = await replica.connect({ sessionTimeoutMs: 60_000 });
     expect([holdMs?.cutOff, script.client.sessionTimeoutMs]).toEqual([5000, 5000]);
+  });
+
+  it('among three voters would outwait them without having seen a script', async () => {
+    const first = await findFreePortBlock(6);
+    const ports = [first, first + 2, first + 4];
+    const discovery = ports.map((port) => `127.0.0.1:${port}`);
+    const holds: ({ readonly cutOff: number } | undefined)[] = [];
+    const createNode: Platform['createNode'] = (options) => {
+      holds.push(options.holdMs);
+      return REAL_PLATFORM.createNode(options);
+    };
+    const replicas = await Promise.all(
+      ports.map((port) =>
+        startReplica({ secret, discovery, port, probationMs: 0 }, { createNode }),
+      ),
+    );
+    try {
+      await vi.waitFor(
+        () => expect(replicas.map((it) => it.tolerance())).toEqual([1, 1, 1]),
+        50_000,
+      );
+      expect(holds.map((it) => it?.cutOff)).toEqual([5000, 5000, 5000]);
+    } finally {
+      await Promise.all(replicas.map((it) => it[Symbol.asyncDispose]()));
+    }
   });
 });

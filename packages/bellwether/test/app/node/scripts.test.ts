@@ -203,6 +203,11 @@ describe('the command line', SLOW, () => {
     });
     expect(await db.all('SELECT * FROM cli')).toHaveLength(1);
   });
+
+  it('names the way to load a dump', async () => {
+    const { code, errors } = await bellwether(['sql'], 'CREATE TABLE _bellwether_migrations (n);');
+    expect([code, errors]).toEqual([1, expect.stringContaining('importFrom')]);
+  });
 });
 
 describe('a script that loses its replica', SLOW, () => {
