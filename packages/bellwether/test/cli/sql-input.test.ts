@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SqlInput } from '../../src/cli/sql/sql-input.ts';
 
-const PIECES = [...'\';"`[]x/* \n\n;', '/*', '*/', '--', ' CREATE TRIGGER t ', '; END;'];
+const PIECES = [...'\';"`[]x/* \n\n;'.split(''), '/*', '*/', '--', ' CREATE TRIGGER t ', '; END;'];
 
 it('finds the statements of a script line by line, as in the whole text', () => {
   const scripts = fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }).map((it) => it.join(''));
