@@ -35,12 +35,12 @@ const INTEGRATION = [
   ...tests('availability', 'cluster-chain'),
   ...tests(
     'bellwether',
-    `app/clocks app/cron app/data-directory app/handler app/map app/node/* app/shutdown
-     app/singleton cli/user-paths deploy/*
+    `app/clocks app/cron app/data-directory app/handler app/join-cluster app/map app/node/*
+     app/shutdown app/singleton cli/user-paths deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
-     moving/import node/* security/both-port security/renewed-keys server/limits
-     server/session-model testing/*`,
+     moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
+     server/limits server/long-replies server/session-model testing/*`,
   ),
   ...tests('client', 'servers/*'),
   ...tests(
@@ -62,7 +62,7 @@ const INTEGRATION = [
     'sqlite',
     `node/database node/import-backup node/repair node/temporary-files sql/property`,
   ),
-  ...tests('storage', 'crash file-guard log-place shared-log'),
+  ...tests('storage', 'crash file-guard log-place model shared-log torn-tail'),
   ...tests('testbed', 'node-faults'),
 ];
 
