@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   type GroupKind,
+  isWritable,
   lockHolder,
   type SavedGroup,
   STATE_FOLDER,
@@ -90,7 +91,7 @@ async function contents(
   try {
     const sqlite = await loadSqlite();
     if (writeCopy === undefined) return sqlite.summarizeDatabase(file);
-    const scratch = await mkdtemp(join(tmpdir(), 'bellwether-inspect-'));
+    const scratch = await mkdtemp(join(placeForCopy(), 'bellwether-inspect-'));
     const copy = join(scratch, DATABASE_FILE);
     return await removingOnSignal(scratch, () => writeCopy(copy, sqlite))
       .then(() => sqlite.summarizeDatabase(copy))
@@ -102,4 +103,9 @@ async function contents(
       syscall === 'write' || syscall === 'mkdtemp' ? '. Set TMPDIR to a place for a copy' : '';
     throw new DataError(`${file}: ${message}${advice}`);
   }
+}
+
+/** In a container, the replica's volume may be the only writable place. */
+function placeForCopy(): string {
+  return [tmpdir(), process.env['BELLWETHER_DATA_DIR'] ?? ''].find(isWritable) ?? tmpdir();
 }

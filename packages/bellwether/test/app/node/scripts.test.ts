@@ -173,6 +173,8 @@ describe('the command line', SLOW, () => {
     const file = join(directory, 'cli.backup');
     expect(await bellwether(['backup', file])).toMatchObject({ code: 0 });
     expect(readFileSync(file, 'latin1')).toContain('CREATE TABLE orders');
+    const readOnly = { TMPDIR: join(directory, 'none'), BELLWETHER_DATA_DIR: directory };
+    expect((await bellwether(['inspect', file], '', readOnly)).out).toMatch(/\d +orders/);
     expect(await bellwether(['health'], '', { BELLWETHER_SECRET: '' })).toMatchObject({ code: 3 });
   });
 
