@@ -17,7 +17,9 @@ export function serverLogOf(replica: Replica, featureCheck: FeatureCheck): Catal
       return waits.isClosed ? new Refusal(503, 'the node is stopping') : undefined;
     },
     async readBarrier() {
-      if (await waits.until(replica.readBarrier('quorum'), changeMsMax)) return;
+      const isCurrent = replica.readBarrier('quorum');
+      const hasMembers = (): boolean => replica.options.consensus.status.members !== undefined;
+      if (await waits.until(() => isCurrent() && hasMembers(), changeMsMax)) return;
       throw new Refusal(503, 'this node cannot reach a leader: nothing was changed');
     },
     async propose(command) {
