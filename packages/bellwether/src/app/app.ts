@@ -1,5 +1,11 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import {
+  NO_OPTIONS,
+  onceAborted,
+  realTime,
+  type Given,
+  type KeyMaterial,
+} from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import {
@@ -53,6 +59,8 @@ export interface OpenAppOptions {
   readonly metadata?: unknown;
   readonly dashboard?: DashboardOptions | undefined;
   readonly log: Logger;
+  /** Cancels the opening, which waits for as long as the cluster has no leader. */
+  readonly signal?: AbortSignal | undefined;
   /** Called when `close` begins. */
   readonly onClosing?: (() => void) | undefined;
 }
@@ -316,7 +324,7 @@ export async function openApp<Metadata = unknown>(
   options: OpenAppOptions,
 ): Promise<App<Metadata>> {
   const { client, replica } = backend;
-  const { name, metadata, log } = options;
+  const { name, metadata, log, signal } = options;
   checkName(name, 'name');
   const root = `${APPS_PATH}/${encodeName(name)}`;
   let app: App<Metadata> | undefined;
@@ -331,7 +339,10 @@ export async function openApp<Metadata = unknown>(
   backend.onError = (error, source = 'cluster') => reportError(error, source);
   logSessionEvents(client, log);
   const local = openContext({ client, root, replica, reportError, warn: (text) => log.warn(text) });
+  // Each of these steps ends with the client.
+  const stopListening = signal && onceAborted(signal, () => void client.close());
   try {
+    signal?.throwIfAborted();
     await openRoot(client, root);
     for (const kind of ['members', 'locks', 'semaphores']) {
       await retry(client, () => client.ensurePath(`${root}/${kind}`));
@@ -340,11 +351,17 @@ export async function openApp<Metadata = unknown>(
     const clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
     const context = { ...local, wallMs: clock.wallMs };
     const maps = await openMaps(context);
+    signal?.throwIfAborted();
     app = new App({ backend, context, options, members, maps, countErrors: () => errors });
     return app;
   } catch (error) {
     await local.close();
-    throw error;
+    if (signal?.aborted !== true) throw error;
+    throw new ClusterError('ABORTED', 'joining the application was aborted', {
+      cause: signal.reason,
+    });
+  } finally {
+    stopListening?.();
   }
 }
 

@@ -80,7 +80,9 @@ async function start<Metadata>(
     forget?.();
     stop?.onClosed();
   };
-  const joining = open(signal).then((backend) => join(backend, settings, log, stop?.onClosing));
+  const joining = open(signal).then((backend) =>
+    join(backend, { ...settings, signal }, log, stop?.onClosing),
+  );
   try {
     return (await joining).once('close', onClosed);
   } catch (error) {
@@ -97,9 +99,9 @@ async function join<Metadata>(
   log: Logger,
   onClosing: (() => void) | undefined,
 ): Promise<App<Metadata>> {
-  const { name, metadata, dashboard } = settings;
+  const { name, metadata, dashboard, signal } = settings;
   try {
-    return await openApp<Metadata>(backend, { name, metadata, dashboard, log, onClosing });
+    return await openApp<Metadata>(backend, { name, metadata, dashboard, log, signal, onClosing });
   } catch (error) {
     await backend.close();
     throw error;

@@ -63,7 +63,7 @@ export class AppProgram implements Program {
       log,
       simulatedPlatform(replica),
     );
-    const app = await openApp(backend, { name: NAME, log });
+    const app = await openApp(backend, { name: NAME, log, signal });
     this.#backend = backend;
     replica.note('is ready');
     app.on('error', (error, source) => note(`${source}: ${error.message}`));
