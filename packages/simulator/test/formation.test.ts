@@ -17,6 +17,6 @@ describe.each(['formation', 'replicas'] as const)('%s', { timeout: 120_000 }, (n
   });
 
   it('depends on its seed alone', async () => {
-    expect((await run(2, 3)).digest).toBe((await run(2, 3)).digest);
+    expect((await run(7, 3)).digest).toBe((await run(7, 3)).digest);
   });
 });

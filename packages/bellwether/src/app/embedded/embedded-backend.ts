@@ -190,7 +190,11 @@ export class EmbeddedBackend implements Backend {
       ...this.#settings.client,
       sessionTimeoutMs: this.#settings.sessionTimeoutMs,
       tickMs: NODE_LIMITS.tickMs,
-      runtime: { ...innerRuntime((handlers) => this.#dial(handlers)), lease: this.#lease },
+      runtime: {
+        ...innerRuntime((handlers) => this.#dial(handlers)),
+        lease: this.#lease,
+        uuid: this.#platform.uuid,
+      },
     });
     // A session outlasts its server if this replica moves to another directory.
     const keepLease = (): void => this.#lease.keep(client, this.#server!.consensus);

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import {
   type ConsensusOptions,
   DiscoveredNode,
@@ -24,6 +25,8 @@ export interface Platform {
   readonly processNowMs: () => number;
   /** Without it, the replica has no quotas. */
   readonly processLimits?: () => ProcessLimits;
+  /** Names the znodes of the replica's locks. */
+  readonly uuid: () => string;
 }
 
 export const REAL_PLATFORM: Platform = {
@@ -31,4 +34,5 @@ export const REAL_PLATFORM: Platform = {
   createConsensus: nodeConsensus,
   processNowMs,
   processLimits,
+  uuid: () => randomUUID(),
 };

@@ -10,6 +10,9 @@ import type { SimulatedReplica } from '../simulated-replica.ts';
 import { GroupChannels } from '@bellwether/cluster/internal';
 import type { ConsensusChannel } from '@bellwether/cluster/testing';
 
+/** The simulation seeds `Math.random`, which replaces the zeros. */
+const UUID = '00000000-0000-4000-8000-000000000000';
+
 /** Gives the production backend of `joinCluster` a simulated formation and consensus. */
 export function simulatedPlatform(replica: SimulatedReplica): Platform {
   return {
@@ -20,8 +23,9 @@ export function simulatedPlatform(replica: SimulatedReplica): Platform {
       // These replicas open no groups, so nothing is ever sent.
       channels: new GroupChannels({} as ConsensusChannel),
     }),
-    // Session passwords are part of the log, and so of its checksums.
+    // Session passwords and the names of znodes are part of the log, and so of its checksums.
     system: { randomBytes: (count) => new Uint8Array(count).fill(1) },
+    uuid: () => UUID.replaceAll('0', () => Math.floor(16 * Math.random()).toString(16)),
     processNowMs: () => replica.clock.nowMs(),
   };
 }
