@@ -73,9 +73,7 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
     what: 'a holder relies on its session timeout, although the leader ends sessions early',
     application: 'replicas',
     nodes: 3,
-    patches: [
-      patch('bellwether/src/app/embedded/embedded-backend.ts', ', lease: this.#lease }', ' }'),
-    ],
+    patches: [patch('bellwether/src/app/embedded/embedded-backend.ts', 'lease: this.#lease,', '')],
     seedsMax: 100,
   },
   {
