@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, ConsensusClient, type MakeConsensus } from '@bellwether/cluster/internal';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { Accounts, bank, deposit } from './embedding/accounts.ts';
 
 const inMemory: MakeConsensus = (options, onEvent) =>
@@ -22,7 +22,7 @@ it('keeps a short log in memory, catches a node up by snapshot, and writes no fi
   const first = await start(1, peers.slice(0, 1), 'founds');
   const large = { ...deposit('ann'), note: 'x'.repeat(256 * 1024) };
   for (let count = 0; count < 120; count += 1) await first.propose(large);
-  await vi.waitUntil(() => first.status.raft.firstIndex > 60);
+  await expect.poll(() => first.status.raft.firstIndex).toBeGreaterThan(60);
 
   const second = await start(2, peers.slice(0, 2), 'joins');
   await first.addNode({ ...peers[1]!, role: 'learner' });

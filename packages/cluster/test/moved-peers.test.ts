@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { Cluster, ConsensusClient, type MakeConsensus } from '@bellwether/cluster/internal';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../src/shared/limits.ts';
 import { Accounts, bank, deposit } from './embedding/accounts.ts';
 import { transports } from './transports.ts';
@@ -21,7 +21,7 @@ it('treats a member as down while another node has its address, and logs that on
   let dials = 0;
   const histories = { claim: () => String(dials++), refusalOf: () => undefined, onConnected() {} };
   const two = await start(2, { histories }, members.slice(0, 2));
-  await vi.waitUntil(() => dials > 3);
+  await expect.poll(() => dials).toBeGreaterThan(3);
   expect([two.recorder.connections, stranger.recorder.connections]).toEqual([[], []]);
   expect(events).toEqual([
     '3: refused node 2: node 1 was meant, but this is node 3',

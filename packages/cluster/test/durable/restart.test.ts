@@ -39,16 +39,21 @@ describe('a durable state machine that restarts', () => {
 
   it('keeps the log until a flush has completed', async () => {
     const { start, dataDirOf } = await ledgers(1);
-    const { cluster, ledger } = await start(1);
+    const node = await start(1);
+    const { cluster, ledger } = node;
+    const checkpoints = () => readdirSync(dataDirOf(1)).filter((name) => name.endsWith('.state'));
     let release: (() => void) | undefined;
     ledger.hooks.flush = () => new Promise<void>((resolve) => (release = resolve));
     await append(cluster, 0, 500);
     await expect.poll(() => release, POLL).toBeDefined();
     await append(cluster, 500, 600);
-    expect(readdirSync(dataDirOf(1)).filter((name) => name.endsWith('.state'))).toEqual([]);
+    expect(checkpoints()).toEqual([]);
+    expect(cluster.status.raft.firstIndex).toBe(1);
     delete ledger.hooks.flush;
     release?.();
-    await expect.poll(() => cluster.status.raft.firstIndex, POLL).toBeGreaterThan(1);
+    await expect.poll(checkpoints, POLL).not.toEqual([]);
+    await appendUntilCompacted([node], 600);
+    expect(cluster.status.raft.firstIndex).toBeGreaterThan(600);
   });
 
   it('rebuilds damaged files from a log that is complete', async () => {
