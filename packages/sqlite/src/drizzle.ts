@@ -1,7 +1,4 @@
 /** A Drizzle driver. The `bellwether` package re-exports it as `bellwether/sqlite/drizzle`. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import {
   createTableRelationsHelpers,
   DefaultLogger,
@@ -12,6 +9,8 @@ import { type BaseSQLiteDatabase, SQLiteAsyncDialect } from 'drizzle-orm/sqlite-
 import { SqliteRemoteDatabase } from 'drizzle-orm/sqlite-proxy';
 import { type Executor, type NamedMigration, refusal } from './adapters/common.ts';
 import { Session } from './adapters/drizzle-session.ts';
+import { readJournal } from './adapters/drizzle-migrations.ts';
+import { applyMissing } from './adapters/migration-files.ts';
 import type { RunResult } from './types.ts';
 
 type Schema = Record<string, unknown>;
@@ -38,13 +37,42 @@ export function drizzle<S extends Schema = Record<string, never>>(
   if ((config as DrizzleConfig<S>).cache !== undefined) {
     throw refusal("Drizzle's `cache` option is not supported: use drizzle(database.stale) instead");
   }
-  const dialect = new SQLiteAsyncDialect(config.casing && { casing: config.casing });
+  const dialect = new Dialect(config.casing && { casing: config.casing });
   const logger = config.logger === true ? new DefaultLogger() : config.logger || undefined;
   const session = new Session(database, dialect, logger);
   const schema = config.schema && relationsOf(config.schema);
   // The proxy's types do not know our result of `run`.
   const created: unknown = new SqliteRemoteDatabase('async', dialect, session, schema as never);
   return created as DrizzleDatabase<S>;
+}
+
+/**
+ * Applies the migrations that Drizzle's table lacks. Each is atomic and runs once, however many
+ * replicas call this together.
+ */
+export async function migrate<S extends Schema>(
+  orm: DrizzleDatabase<S>,
+  config: {
+    readonly migrationsFolder: string | URL;
+    readonly migrationsTable?: string | undefined;
+  },
+): Promise<void> {
+  const { session } = Object(orm) as { session?: unknown };
+  if (!(session instanceof Session))
+    throw refusal('migrate needs the result of drizzle() of bellwether/sqlite/drizzle');
+  await applyMissing(
+    session.database,
+    readJournal(config?.migrationsFolder, config?.migrationsTable),
+  );
+}
+
+/** Drizzle's own migrators decide what is missing before they lock, and some are not awaited. */
+class Dialect extends SQLiteAsyncDialect {
+  override migrate(): never {
+    throw refusal(
+      "this migrator belongs to another driver: import migrate from 'bellwether/sqlite/drizzle', and await it",
+    );
+  }
 }
 
 function relationsOf(fullSchema: Schema) {
@@ -56,13 +84,14 @@ function relationsOf(fullSchema: Schema) {
 }
 
 /**
- * Reads the output of `drizzle-kit generate`, for the `migrations` option of `openDatabase`.
+ * Reads the output of `drizzle-kit generate`, for the `migrations` option of `openDatabase`. The
+ * migrations in Drizzle's table count as applied, and the others are added to it.
  *
  * @param folder the `out` folder of drizzle.config.ts
  */
-export function readMigrations(folder: string | URL): NamedMigration[] {
-  const path = typeof folder === 'string' ? folder : fileURLToPath(folder);
-  const read = (name: string): string => readFileSync(join(path, name), 'utf8');
-  const { entries } = JSON.parse(read('meta/_journal.json')) as { entries: { tag: string }[] };
-  return entries.map(({ tag }) => ({ name: tag, sql: read(`${tag}.sql`) }));
+export function readMigrations(
+  folder: string | URL,
+  options: { readonly migrationsTable?: string | undefined } = {},
+): NamedMigration[] {
+  return readJournal(folder, options.migrationsTable);
 }

@@ -2,7 +2,8 @@
 import type { Compilable, CompiledQuery, Dialect, Kysely, QueryResult } from 'kysely';
 import { type Executor, type NamedMigration, refusal, statementOf } from './adapters/common.ts';
 import { type BatchedQuery, createDialect, usesOurDialect } from './adapters/kysely-dialect.ts';
-import { recordSql } from './adapters/kysely-migrations.ts';
+import { historyEntry, recordSql } from './adapters/kysely-migrations.ts';
+import type { TrackedMigration } from './migration-history.ts';
 import type { ResultSet } from './types.ts';
 
 /**
@@ -50,16 +51,20 @@ export interface KyselyMigration {
 
 /**
  * Turns Kysely's migrations into the `migrations` option of `openDatabase`, ordered by name. Each
- * `up` runs without a database: it may change the schema and write rows, but not read.
+ * `up` runs without a database: it may change the schema and write rows, but not read. Those in the
+ * Migrator's table count as applied, and the others are added to it.
  *
  * @param migrations by name, as from `FileMigrationProvider.getMigrations`
  */
 export async function compileMigrations(
   migrations: Readonly<Record<string, KyselyMigration>>,
+  options: { readonly migrationTableName?: string | undefined } = {},
 ): Promise<NamedMigration[]> {
-  const compiled: NamedMigration[] = [];
+  const { migrationTableName = 'kysely_migration' } = options;
+  const compiled: TrackedMigration[] = [];
   for (const name of Object.keys(migrations).sort()) {
-    compiled.push({ name, sql: await recordSql(name, (kysely) => migrations[name]!.up(kysely)) });
+    const sql = await recordSql(name, (kysely) => migrations[name]!.up(kysely));
+    compiled.push({ name, sql, history: historyEntry(migrationTableName, name) });
   }
   return compiled;
 }

@@ -25,3 +25,22 @@ export function noInteractiveTransactions(batch: string): SqlError {
 export function refusal(message: string): SqlError {
   return new SqlError('SQL_REFUSED', message);
 }
+
+/** An executor may be the user's own wrapper, with only the two methods of its type. */
+export function withMethod<Name extends keyof Queries>(
+  executor: Executor,
+  name: Name,
+): Executor & Pick<Queries, Name> {
+  if (name in executor) return executor as Queries;
+  throw refusal(
+    `the ORM was given an object without ${name}(): give it the result of openDatabase`,
+  );
+}
+
+/** Like `openDatabase`, a migrator waits for a majority and for another replica's migrations. */
+export function forMigrations(executor: Executor): Executor {
+  return (
+    (executor as Partial<Queries>).with?.({ timeoutMs: Infinity, consistency: 'linearizable' }) ??
+    executor
+  );
+}

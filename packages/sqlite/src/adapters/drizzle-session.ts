@@ -20,6 +20,8 @@ const objectsIn = (reply: unknown): Row[] => objectsOf((reply as { result: Resul
  * and raw queries return objects, as with Drizzle's other SQLite drivers.
  */
 export class Session extends SQLiteRemoteSession<Record<string, unknown>, TablesRelationalConfig> {
+  readonly database: Executor;
+
   constructor(database: Executor, dialect: SQLiteAsyncDialect, logger: Logger | undefined) {
     super(
       async (sql, params, method) =>
@@ -34,6 +36,7 @@ export class Session extends SQLiteRemoteSession<Record<string, unknown>, Tables
       },
       logger && { logger },
     );
+    this.database = database;
   }
 
   override transaction(): Promise<never> {

@@ -6,9 +6,27 @@ import {
   SqliteIntrospector,
   SqliteQueryCompiler,
 } from 'kysely';
-import { quoteText } from '../sql/values.ts';
+import type { HistoryEntry } from '../migration-history.ts';
+import { quoteName, quoteText } from '../sql/values.ts';
 import { refusal } from './common.ts';
 import { driverFor } from './kysely-dialect.ts';
+
+const ISO_TIME = "'%Y-%m-%dT%H:%M:%fZ'";
+
+/** The Migrator orders its rows by time, so each must be later than the previous one. */
+export function historyEntry(table: string, name: string): HistoryEntry {
+  const next = `strftime(${ISO_TIME}, max(timestamp), '+0.001 seconds')`;
+  return {
+    table,
+    columns: '"name" varchar(255) not null primary key, "timestamp" varchar(255) not null',
+    isApplied: `total(name = ${quoteText(name)}) > 0`,
+    isRevertible: true,
+    row: {
+      name: quoteText(name),
+      timestamp: `(SELECT max(strftime(${ISO_TIME}, 'now'), ifnull(${next}, '')) FROM ${quoteName(table)})`,
+    },
+  };
+}
 
 /** Runs a migration's `up` function without a database, and returns the SQL that it sent. */
 export async function recordSql(

@@ -1,6 +1,6 @@
 /** The record of applied migrations. */
 import { createHash } from 'node:crypto';
-import { SqlError } from '../errors.ts';
+import { isSqlError, SqlError } from '../errors.ts';
 import type { CommandOf } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { canonicalText } from './tokens.ts';
@@ -17,8 +17,13 @@ export function isApplied(connection: Connection, migration: Migration): boolean
   const [applied] = connection.query(sql, migration.number) as [string, string][];
   if (applied === undefined) return false;
   if (applied[1] === hashOf(migration)) return true;
-  const former = applied[0] === migration.name ? '' : ` as "${applied[0]}"`;
-  throw new SqlError(
+  throw migrationChanged(migration, applied[0]);
+}
+
+export function migrationChanged(migration: Migration, appliedName: string): SqlError {
+  const name = unsigned(appliedName);
+  const former = name === unsigned(migration.name) ? '' : ` as "${name}"`;
+  return new SqlError(
     'MIGRATION_CHANGED',
     `${titleOf(migration)} differs from the SQL that was applied${former}: ` +
       'restore it, and append a new migration for the change',
@@ -43,8 +48,21 @@ export function recordMigration(
   connection.query(sql, number, name, hashOf(migration), timeMs);
 }
 
-const hashOf = ({ sql }: Migration): string =>
+export const hashOf = ({ sql }: Pick<Migration, 'sql'>): string =>
   createHash('sha256').update(canonicalText(sql)).digest('hex');
 
 export const titleOf = ({ number, name }: Omit<Migration, 'sql'>): string =>
-  `migration ${number}${name === '' ? '' : ` ("${name}")`}`;
+  `migration ${number}${name === '' ? '' : ` ("${unsigned(name)}")`}`;
+
+/** Ends the name of a command that has other SQL than the user's migration, and identifies that. */
+export const signatureOf = (migration: Migration): string => ` sha256:${hashOf(migration)}`;
+
+const unsigned = (name: string): string => name.replace(/ sha256:[\da-f]{64}$/, '');
+
+export function failureOf(migration: Omit<Migration, 'sql'>, error: unknown): unknown {
+  if (!isSqlError(error) || error.code === 'MIGRATION_CHANGED') return error;
+  const { code, message, statementIndex } = error;
+  const where = statementIndex === undefined ? '' : ` at statement ${statementIndex + 1}`;
+  const text = `${titleOf(migration)} failed${where}, and changed nothing: ${message}`;
+  return Object.assign(new SqlError(code, text, { cause: error }), { statementIndex });
+}
