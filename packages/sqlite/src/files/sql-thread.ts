@@ -3,50 +3,57 @@ import { realTime } from '@bellwether/basics';
 import { threadOptions } from '@bellwether/cluster/internal';
 import { FILE_LIMITS } from '../limits.ts';
 import { loadDriver } from '../sql/driver.ts';
-import { CANNOT_OPEN, translate } from '../sql/failures.ts';
+import { atStatement, CANNOT_OPEN, translate } from '../sql/failures.ts';
+import {
+  type Access,
+  type Failure,
+  type Reply,
+  type Request,
+  serveRequests,
+} from './thread-program.ts';
+
+/** How long a ThreadConnection waits for a lock. */
+const BUSY_MS = 1000;
 
 /** SQL that runs on a connection of its own, which is closed afterwards. It may run twice. */
-export interface Job {
+interface Job {
   /** An existing database. */
   readonly file: string;
   readonly script: string;
-  /** Runs after the script. The job's result is the first column of its rows. */
-  readonly query?: string;
 }
-
-interface Failure {
-  readonly message: string;
-  readonly code: unknown;
-  readonly errcode: unknown;
-}
-
-type Reply = { readonly values: unknown[] } | { readonly failure: Failure };
 
 /** Runs jobs in order on a thread that exists, and keeps the process alive, only as needed. */
 class SqlThread {
   readonly #waiting: ((reply: Reply) => void)[] = [];
   #worker: Worker | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
+  readonly #idleMs: number | undefined;
+
+  /** @param idleMs the time after which an idle thread ends by itself */
+  constructor(idleMs?: number) {
+    this.#idleMs = idleMs;
+  }
 
   /** @throws as a Connection does */
   async run(job: Job): Promise<unknown[]> {
     try {
-      return await this.#runOnce(job);
+      return await this.request({ type: 'job', ...job });
     } catch (error) {
       // The thread may have lacked descriptors that were closed before its reply arrived.
       if (!String((error as Failure).code).startsWith(CANNOT_OPEN)) throw error;
-      return this.#runOnce(job);
+      return this.request({ type: 'job', ...job });
     }
   }
 
-  async #runOnce(job: Job): Promise<unknown[]> {
+  async request(request: Request): Promise<unknown[][]> {
     realTime.clearTimeout(this.#idleTimer);
     const worker = (this.#worker ??= this.#start());
     worker.ref();
-    worker.postMessage(job);
+    worker.postMessage(request);
     const reply = await new Promise<Reply>((resolve) => this.#waiting.push(resolve));
-    if ('values' in reply) return reply.values;
-    throw translate(Object.assign(new Error(reply.failure.message), reply.failure));
+    if ('rows' in reply) return reply.rows;
+    const { at = 0, ...failure } = reply.failure;
+    throw atStatement(translate(Object.assign(new Error(failure.message), failure)), at);
   }
 
   /** Ends the thread, which must be idle. */
@@ -62,7 +69,7 @@ class SqlThread {
     // The main thread has already warned that node:sqlite is experimental.
     options.execArgv?.push('--disable-warning=ExperimentalWarning');
     // From a string, because a bundle has no file for it.
-    const worker = new Worker(`(${String(serveJobs)})()`, options);
+    const worker = new Worker(`(${String(serveRequests)})()`, options);
     worker.on('message', (reply: Reply) => this.#onReply(reply));
     worker.on('error', ({ message }: Error) => {
       this.#worker = undefined;
@@ -77,55 +84,68 @@ class SqlThread {
     this.#waiting.shift()?.(reply);
     if (this.#waiting.length > 0) return;
     this.#worker?.unref();
-    this.#idleTimer = realTime.setTimeout(() => this.end(), FILE_LIMITS.threadIdleMs).unref();
+    if (this.#idleMs === undefined) return;
+    this.#idleTimer = realTime.setTimeout(() => this.end(), this.#idleMs).unref();
   }
 }
 
 /** Checkpoints all databases of the process. */
-export const checkpointThread = /* @__PURE__ */ new SqlThread();
+export const checkpointThread = /* @__PURE__ */ new SqlThread(FILE_LIMITS.threadIdleMs);
 
-/** Runs a long job on its own thread, so that it delays no checkpoint. */
-export async function runLongJob(job: Job): Promise<unknown[]> {
-  const thread = new SqlThread();
-  try {
-    return await thread.run(job);
-  } finally {
-    thread.end();
-  }
+/** A connection for trusted SQL on another thread. Its methods throw as a Connection does. */
+export interface ThreadConnection {
+  /** Closes the current file, and opens this one. */
+  open(file: string, access: Access): Promise<void>;
+  exec(script: string): Promise<void>;
+  /** An SqlError has the position of its script as `statementIndex`. */
+  execEach(scripts: readonly string[]): Promise<void>;
+  /** The columns need distinct names. */
+  query<Row = unknown[]>(sql: string): Promise<Row[]>;
+  /** Adds a function that compiles, but fails when it is called. */
+  declare(name: string): Promise<void>;
+  /** Replaces the contents of another database, in one transaction. */
+  copyTo(file: string): Promise<void>;
 }
 
-/** What the two drivers have in common. */
-type DriverClass = new (file: string) => {
-  exec(script: string): unknown;
-  prepare(sql: string): { all(): object[] };
-  close(): unknown;
-};
-
-/** The whole program of the thread. It runs from its source text, so it cannot use outer names. */
-function serveJobs(): void {
-  const { parentPort, workerData } = process.getBuiltinModule('worker_threads');
-  const name = workerData as string;
-  const Driver: DriverClass =
-    name === 'node:sqlite'
-      ? Reflect.get(Object(process.getBuiltinModule(name)), 'DatabaseSync')
-      : process.getBuiltinModule('module').createRequire(name)(name);
-  // better-sqlite3 loads its addon on first use. If that fails, the thread must end.
-  new Driver(':memory:').close();
-  parentPort!.on('message', ({ file, script, query }: Job) => {
-    let connection: InstanceType<DriverClass> | undefined;
-    let reply: Reply;
-    try {
-      // The drivers would create a missing file.
-      process.getBuiltinModule('fs').statSync(file);
-      connection = new Driver(file);
-      connection.exec(script);
-      const rows = query === undefined ? [] : connection.prepare(query).all();
-      reply = { values: rows.map((row) => Object.values(row)[0]) };
-    } catch (error) {
-      const { message, code, errcode } = error as Failure;
-      reply = { failure: { message, code, errcode } };
-    }
-    connection?.close();
-    parentPort!.postMessage(reply);
-  });
+/**
+ * Gives long work its own thread, so that it delays no checkpoint.
+ *
+ * @param signal ends the work before its next statement
+ */
+export async function withThread<T>(
+  first: string,
+  firstAccess: Access,
+  work: (connection: ThreadConnection) => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  const thread = new SqlThread();
+  const ask = async (request: Request): Promise<unknown[]> => {
+    signal?.throwIfAborted();
+    return thread.request(request);
+  };
+  const perform = async (request: Request): Promise<void> => void (await ask(request));
+  let isOpen = false;
+  const close = async (): Promise<void> => {
+    if (isOpen) await thread.request({ type: 'close' });
+    isOpen = false;
+  };
+  const connection: ThreadConnection = {
+    async open(file, access) {
+      await close();
+      await ask({ type: 'open', file, access });
+      isOpen = true;
+      await connection.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    },
+    exec: (script) => connection.execEach([script]),
+    execEach: (scripts) => perform({ type: 'exec', scripts }),
+    query: <Row>(sql: string) => ask({ type: 'query', sql }) as Promise<Row[]>,
+    declare: (name) => perform({ type: 'declare', name }),
+    copyTo: (file) => perform({ type: 'copy', file }),
+  };
+  try {
+    await connection.open(first, firstAccess);
+    return await work(connection);
+  } finally {
+    await close().finally(() => thread.end());
+  }
 }

@@ -1,25 +1,59 @@
-import { StateDamaged } from '@bellwether/cluster';
+/* Turns a private copy of a database into a backup. */
+import { isSqlError } from '../errors.ts';
 import { readDatabase } from '../sql/connection.ts';
 import { checkFormat } from '../sql/format.ts';
-import { runLongJob } from './sql-thread.ts';
+import { quoteName } from '../sql/values.ts';
+import { checkStructure } from './integrity.ts';
+import { withThread, type ThreadConnection } from './sql-thread.ts';
+import { schemaOf, sqlErrorOf } from './stored-schema.ts';
+import { vacuum } from './vacuum.ts';
 
-/** The migration history stays. CHECK constraints may depend on the time of the write. */
-const DETACH = `
-  DROP TABLE IF EXISTS _bellwether_meta;
-  DROP TABLE IF EXISTS _bellwether_import;
-  PRAGMA ignore_check_constraints = ON`;
+/** The migration history stays. */
+const DETACH = 'DROP TABLE IF EXISTS _bellwether_meta; DROP TABLE IF EXISTS _bellwether_import';
 
 /**
- * Turns a private copy of a database into one self-contained file that belongs to no cluster, and
- * verifies its structure.
+ * Makes the copy one verified, self-contained file that belongs to no cluster.
  *
- * @throws StateDamaged; ClusterError newerFormat; SqlError if the schema needs something that this SQLite lacks
+ * @throws StateDamaged; ClusterError newerFormat
  */
-export async function makeStandalone(file: string): Promise<void> {
-  await runLongJob({ file, script: 'PRAGMA journal_mode = DELETE' });
+export async function detach(connection: ThreadConnection, file: string): Promise<void> {
+  await connection.exec('PRAGMA journal_mode = DELETE');
   readDatabase(file, checkFormat);
-  const [finding] = await runLongJob({ file, script: DETACH, query: 'PRAGMA quick_check(1)' });
-  if (finding !== 'ok') {
-    throw new StateDamaged(`quick_check reports: ${String(finding).replaceAll('\n', ' ')}`);
+  await connection.exec(DETACH);
+  await checkStructure(connection);
+}
+
+/** As `detach`, and removes what is left of deleted rows. */
+export async function makeStandalone(file: string): Promise<void> {
+  await withThread(file, 'write', async (connection) => {
+    await detach(connection, file);
+    await purge(connection, file);
+  });
+}
+
+/** Removes what is left of deleted rows. Without room for that, a larger backup beats none. */
+export async function purge(connection: ThreadConnection, file: string): Promise<void> {
+  try {
+    for (const { type, name, sql } of await schemaOf(connection)) {
+      if (type !== 'virtual table' || !/\busing\W+fts[345]\b/i.test(sql)) continue;
+      // A full-text index keeps the words of deleted rows until it is merged.
+      const table = quoteName(name);
+      await sqlErrorOf(connection.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`));
+    }
+    await vacuum(connection, file, file);
+  } catch (error) {
+    if (!isSqlError(error) && !isOutOfSpace(error)) throw error;
+    // This also plays back the journal of an unfinished write.
+    await connection.open(file, 'write');
+    await checkStructure(connection);
+    warnNotPurged(error);
   }
+}
+
+export const isOutOfSpace = (error: unknown): boolean =>
+  /^(?:ENOSPC|EDQUOT)$/.test(String((error as { code?: unknown }).code));
+
+export function warnNotPurged(cause: unknown): void {
+  const text = 'the backup could not be compacted, and may contain deleted rows';
+  process.emitWarning(`${text}: ${(cause as Error).message}`, 'DatabaseWarning');
 }

@@ -2,13 +2,13 @@
 import { createReadStream, realpathSync, statSync } from 'node:fs';
 import { ClusterError } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
-import { MAGIC } from '../files/file-set.ts';
-import { makeStandalone } from '../files/standalone.ts';
+import { FileSet, MAGIC } from '../files/file-set.ts';
 import { JOURNAL_SUFFIXES } from '../files/journals.ts';
 import { FILE_LIMITS } from '../limits.ts';
-import { readDatabase } from '../sql/connection.ts';
-import { checkImportable } from '../sql/guards.ts';
+import { tokensOf } from '../sql/tokens.ts';
 import type { Transactions } from '../types.ts';
+import { encodingOf } from './dump-reader.ts';
+import type { Reporting } from './progress.ts';
 import { copyStopped, standaloneReplicasIn } from './standalone-directory.ts';
 
 export function importError(file: string, fault: string, cause?: unknown): ClusterError {
@@ -20,16 +20,19 @@ export async function copySource(
   file: string,
   copy: string,
   transactions: Transactions,
-  signal?: AbortSignal,
+  reporting: Reporting,
 ): Promise<void> {
+  const { signal } = reporting;
   try {
-    if (standaloneReplicasIn(file).length > 0) await copyStopped(file, copy, transactions);
+    const dump = (await isSql(file)) ? file : undefined;
+    if (dump !== undefined) await FileSet.create(copy);
+    else if (standaloneReplicasIn(file).length > 0) await copyStopped(file, copy, transactions);
     else await copyWithJournals(realpathSync(file), copy, signal);
-    await makeStandalone(copy);
-    readDatabase(copy, checkImportable);
+    const { prepareCopy } = await import('./preparation.ts');
+    await prepareCopy(copy, dump, reporting);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
-    if (code === 'ABORT_ERR') throw new ClusterError('ABORTED', 'the import: aborted', { cause });
+    if (signal?.aborted) throw new ClusterError('ABORTED', 'the import: aborted', { cause });
     if (code === 'ENOSPC' || code === 'EDQUOT') {
       const text = `cannot import ${file}: the data directory needs free space of 3 times its size`;
       throw new ClusterError('DATA_DIR_FAILED', text, { cause });
@@ -50,8 +53,8 @@ export async function copyWithJournals(
 ): Promise<void> {
   if (!statSync(file).isFile())
     throw new Error('it is not a regular file, or the data directory of a standalone database');
-  if (!(await startsWithMagic(file))) {
-    throw new Error('it is not an SQLite database, or it is compressed or encrypted');
+  if (!(await startOf(file, MAGIC.length)).equals(MAGIC)) {
+    throw new Error('it is not an SQLite database or a dump, or it is compressed or encrypted');
   }
   const suffixes = ['', ...JOURNAL_SUFFIXES];
   const versions = (): (string | undefined)[] => suffixes.map((it) => versionOf(file + it));
@@ -63,9 +66,15 @@ export async function copyWithJournals(
   throw new Error('it changed while it was read. Stop the program that writes to it');
 }
 
-async function startsWithMagic(file: string): Promise<boolean> {
-  const chunks: Buffer[] = await createReadStream(file, { end: MAGIC.length - 1 }).toArray();
-  return Buffer.concat(chunks).equals(MAGIC);
+async function startOf(file: string, bytes: number): Promise<Buffer> {
+  return Buffer.concat(await createReadStream(file, { end: bytes - 1 }).toArray());
+}
+
+async function isSql(file: string): Promise<boolean> {
+  if (!statSync(file).isFile()) return false;
+  const start = await startOf(file, FILE_LIMITS.chunkBytesMax);
+  const [first] = tokensOf(new TextDecoder(encodingOf(start)).decode(start));
+  return /^(?:pragma|begin|savepoint|create|drop|insert|\.)$/.test(first?.key ?? '');
 }
 
 /** Undefined for a missing or empty file. */

@@ -13,9 +13,7 @@ import type { Connection } from './connection.ts';
 import { refused } from './failures.ts';
 import { clockRefused, withTime } from './functions.ts';
 import { isReserved } from './refusals.ts';
-import { Schema, type Table } from './schema.ts';
-import { callsOf } from './syntax.ts';
-import { tokensOf } from './tokens.ts';
+import type { Schema, Table } from './schema.ts';
 import { INTEGER_MAX, quoteName, quoteText } from './values.ts';
 
 const ROWID_GUARD = '_bellwether_refuse_rowid';
@@ -104,19 +102,6 @@ export function rowidCheck(connection: Connection, { name, rowidNames }: Table):
   return () => {
     if (find().length > 0) throw rowidRefused(name);
   };
-}
-
-/** @throws SqlError if an existing database has contents that a write could not have created */
-export function checkImportable(connection: Connection): void {
-  for (const table of new Schema(connection).tables.values()) {
-    if (table.rowidNames.length > 0) rowidCheck(connection, table)();
-  }
-  // The writer needs this function itself, so it cannot refuse it at run time as it does others.
-  const names = new Set(['total_changes']);
-  for (const [name, sql] of connection.query('SELECT name, sql FROM main.sqlite_schema')) {
-    if (callsOf([...tokensOf(String(sql))], names).length === 0) continue;
-    throw refused(`total_changes() in ${String(name)}`, 'it differs between replicas; remove it');
-  }
 }
 
 const rowidRefused = (table: string): SqlError =>

@@ -105,11 +105,18 @@ export function checkDefinition(tokens: Tokens, definition: Definition): void {
   if (reserved !== undefined) throw reservedRefused(reserved);
   if (modifier === 'virtual') checkModule(fold(qualifiedNameAt(tokens, object.end + 1).name));
   // Refusing the definition is clearer than refusing every later INSERT.
-  if (type === 'view') return;
-  for (const { args } of callsOf(tokens, DATE_FUNCTIONS)) {
-    for (const token of args) if (token.type === 'string') checkTimeModifier(fold(nameOf(token)));
-  }
+  if (type !== 'view') checkTimeModifier(zoneModifierOf(tokens) ?? '');
 }
+
+/** The first argument of a date function that depends on the time zone. */
+export function zoneModifierOf(tokens: Tokens): string | undefined {
+  return callsOf(tokens, DATE_FUNCTIONS)
+    .flatMap(({ args }) => args.filter(({ type }) => type === 'string'))
+    .map((token) => fold(nameOf(token)))
+    .find(isZoneModifier);
+}
+
+const isZoneModifier = (word: string): boolean => word === 'localtime' || word === 'utc';
 
 function checkModule(name: string): void {
   if (name === '' || MODULES.includes(name)) return;
@@ -126,7 +133,7 @@ function checkTarget({ schema, name }: QualifiedName): void {
 
 /** @param modifier an argument of a date function, in lower case */
 export function checkTimeModifier(modifier: string): void {
-  if (modifier !== 'localtime' && modifier !== 'utc') return;
+  if (!isZoneModifier(modifier)) return;
   throw refused(
     `the modifier '${modifier}' in a write`,
     'replicas may be in different time zones; store UTC, and convert it in queries',

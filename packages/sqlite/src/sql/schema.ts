@@ -54,7 +54,7 @@ interface Entry {
 
 const SHADOW_NAME =
   /^(.*)_(?:config|content|data|docsize|idx|node|parent|rowid|segdir|segments|stat)$/is;
-const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
+export const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
 
 export class Schema {
   /** Tables and views, by their names in lower case. */

@@ -66,6 +66,24 @@ export function* tokensOf(sql: string): Generator<Token> {
   }
 }
 
+/** Replaces the tokens for which `replacementOf` returns a text. */
+export function replaceTokens(
+  sql: string,
+  replacementOf: (token: Token, previous: Token | undefined) => string | undefined,
+): string {
+  const parts: string[] = [];
+  let previous: Token | undefined;
+  let from = 0;
+  for (const token of tokensOf(sql)) {
+    const text = replacementOf(token, previous);
+    previous = token;
+    if (text === undefined) continue;
+    parts.push(sql.slice(from, token.start), text);
+    from = token.start + token.text.length;
+  }
+  return parts.join('') + sql.slice(from);
+}
+
 function skipSpace(sql: string, at: number): number {
   for (;;) {
     if (SPACE.test(sql[at] ?? '')) at++;
@@ -121,7 +139,7 @@ export function* statementsOf(sql: string): Generator<Tokens> {
 }
 
 /** A trigger's body ends with "; END". The END of a CASE never follows a semicolon. */
-function isInsideTrigger(tokens: Tokens): boolean {
+export function isInsideTrigger(tokens: Tokens): boolean {
   const opening = tokens.slice(0, 6).map(({ key }) => key);
   if (!/^(?:explain (?:query plan )?)?create (?:temp\w* )?trigger /.test(opening.join(' '))) {
     return false;

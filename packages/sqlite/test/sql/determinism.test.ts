@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
-import { checkImportable } from '../../src/sql/guards.ts';
 import { codeOf, errorOf, Replica, temporaryFile } from './replica.ts';
 
 describe('random numbers', () => {
@@ -145,15 +144,6 @@ describe('the largest rowid', () => {
     expect(() => replica.exec(sql)).toThrow(`the rowid ${MAX}`);
     expect(replica.run('INSERT INTO a DEFAULT VALUES').lastInsertRowid).toBe(2);
   });
-
-  it('is found in a file before it is imported', () => {
-    const source = openConnection(':memory:');
-    source.exec(SCHEMA);
-    checkImportable(source);
-    source.exec(`INSERT INTO t VALUES (${MAX})`);
-    expect(() => checkImportable(source)).toThrow(`the rowid ${MAX} in t`);
-    source.close();
-  });
 });
 
 describe('an imported schema', () => {
@@ -161,7 +151,6 @@ describe('an imported schema', () => {
     const file = temporaryFile();
     const source = openConnection(file);
     source.exec('CREATE TABLE t (a DEFAULT (sqlite_version()), b DEFAULT (total_changes()))');
-    expect(() => checkImportable(source)).toThrow('total_changes() in t');
     source.close();
     expect(() => new Replica({}, file).run('INSERT INTO t (b) VALUES (1)')).toThrow(
       'sqlite_version() in a write',

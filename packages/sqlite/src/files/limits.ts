@@ -1,0 +1,16 @@
+const MIB = 1024 * 1024;
+
+/** Limits of the work that a replica does on its own file. They may differ between replicas. */
+export const UPKEEP_LIMITS = {
+  /** A file is rewritten without a VACUUM if half of it, and at least this much, is free. */
+  freeBytesMin: 4 * MIB,
+  /** Writes pause for a rewrite, so a database with more data needs a VACUUM. */
+  usedBytesMax: 32 * MIB,
+  /** The free space is measured this long after a write, and rewrites are this far apart. */
+  measureAfterMs: 1000,
+  rewriteGapMs: 60_000,
+  /** A file that has failed its verification is not read again for this long. */
+  damageKeptMs: 10_000,
+  /** A load whose script has been silent for this long is cancelled, so that writes continue. */
+  loadSilenceMsMax: 10_000,
+} as const;
