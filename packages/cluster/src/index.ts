@@ -77,3 +77,5 @@ export type { PeerTls } from './shared/transport/peer-tls.ts';
 export type { LinkStatus } from './shared/transport/transport.ts';
 export type { AppGroupOptions } from './library/app-group.ts';
 export { type EnvironmentOptions, optionsFromEnvironment } from './service/node-options.ts';
+export type { KeptReplica } from './library/divergence/replica-guard.ts';
+export type { DivergenceStatus } from './shared/service.ts';

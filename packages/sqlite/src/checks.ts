@@ -5,6 +5,9 @@ import { ignore, pause, untimed, type DatabaseCluster, type Replica } from './re
 
 type Term = Parameters<Parameters<DatabaseCluster['lead']>[0]>[0];
 
+/** While replicas differ, an idle database is compared this often, to notice the end of that. */
+const DIVERGED_PASS_GAP_MS = 5000;
+
 /** Runs until the node stops. */
 export function startChecks(replica: Replica): void {
   const { cluster, machine } = replica;
@@ -12,14 +15,26 @@ export function startChecks(replica: Replica): void {
   const checkNow = (cursor = machine.checks.cursor): void => {
     if (isPending) return;
     isPending = true;
-    const checked = cluster.propose({ kind: 'check', cursor }, untimed());
-    void checked.catch(ignore).then(() => (isPending = false));
+    void checkUntilDone(replica, cursor).then(() => (isPending = false));
   };
   machine.on('damage', () => realTime.queueMicrotask(checkNow));
   if (replica.isAlone) return;
-  // The files may have changed while this replica was down. The leader continues the pass.
+  // The files may have changed while this replica was down. The leader makes the pass.
   if (hasPeers(replica) && machine.state?.isEmpty === false) checkNow('');
   void cluster.lead((term) => paceChecks(replica, term));
+}
+
+/** A check fails under overload, or if this replica catches up from a snapshot meanwhile. */
+async function checkUntilDone({ cluster }: Replica, cursor: string): Promise<void> {
+  while (cluster.failure === undefined) {
+    try {
+      return void (await cluster.propose({ kind: 'check', cursor }, untimed()));
+    } catch {
+      await new Promise<void>((resolve) =>
+        realTime.setTimeout(resolve, NODE_LIMITS.passGapMs).unref(),
+      );
+    }
+  }
 }
 
 async function paceChecks(replica: Replica, term: Term): Promise<void> {
@@ -29,9 +44,11 @@ async function paceChecks(replica: Replica, term: Term): Promise<void> {
     const sliceGapMs = Math.max(NODE_LIMITS.checkGapMsMin, checks.tookMs / NODE_LIMITS.checkShare);
     const gapMs = checks.cursor === '' ? NODE_LIMITS.passGapMs : 0;
     await pause(Math.max(gapMs, Math.min(sliceGapMs, NODE_LIMITS.checkGapMsMax)), term.signal);
-    const isOverdue = realTime.nowMs() - checkedMs >= NODE_LIMITS.idlePassGapMs;
+    const { divergence } = replica.cluster.status;
+    const idleMs = divergence ? DIVERGED_PASS_GAP_MS : NODE_LIMITS.idlePassGapMs;
+    const isOverdue = realTime.nowMs() - checkedMs >= idleMs;
     const isDue = checks.cursor !== '' || checks.needsPass || isOverdue;
-    const isImporting = replica.machine.state?.control.import?.phase === 'copying';
+    const isImporting = replica.machine.databaseFacts.isImporting();
     if (!isDue || isImporting || !hasPeers(replica)) continue;
     // A check that fails, for example under overload, is repeated.
     await term

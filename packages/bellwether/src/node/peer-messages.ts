@@ -1,3 +1,4 @@
+import { JSON_KINDS } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import { assert } from '../common/assert.ts';
 
@@ -25,7 +26,7 @@ export const MessageKind = {
   reportsAnswer: -45,
   /** The format is defined in the package `cluster`. */
   backupStream: -50,
-  backupRecord: -70,
+  ...JSON_KINDS,
   viewQuestion: -80,
   viewAnswer: -81,
   clientsQuestion: -110,
@@ -74,16 +75,4 @@ export function numbersIn(message: Buffer): readonly number[] {
   return Array.from({ length }, (_, at) => Number(message.readBigInt64BE(KIND_BYTES + 8 * at)));
 }
 
-/** int32 kind | int32 length | JSON */
-export function jsonMessage(kind: MessageKind, body: object): Uint8Array {
-  const json = new TextEncoder().encode(JSON.stringify(body));
-  const message = new Uint8Array(KIND_BYTES + 4 + json.length);
-  const view = new DataView(message.buffer);
-  view.setInt32(0, kind);
-  view.setInt32(KIND_BYTES, json.length);
-  message.set(json, KIND_BYTES + 4);
-  return message;
-}
-
-export const jsonInMessage = (message: Buffer): unknown =>
-  JSON.parse(message.toString('utf8', KIND_BYTES + 4));
+export { jsonInMessage, jsonMessage } from '@bellwether/cluster/internal';

@@ -17,12 +17,13 @@ import type { LeaderTerm } from './embedding/leader-term.ts';
 import { Notifier, type ClusterEvents } from './embedding/notifier.ts';
 import {
   checkCall,
+  withSteps,
   withTimeout,
   type CallKind,
   type CallOptions,
 } from '../service/call-timeout.ts';
 import type { Forget, Waiter } from '../service/waiter.ts';
-import { guardReplicas } from './embedding/replica-guard.ts';
+import type { KeptReplica } from './divergence/replica-guard.ts';
 import {
   asClusterOptions,
   type NodeOptions,
@@ -42,7 +43,7 @@ import {
   usesDiscovery,
   type WithDiscovery,
 } from './library-start.ts';
-import { type DatabaseFacts, type Inspection, LeadershipTimes } from './inspection.ts';
+import { databaseFactsOf, type Inspection, LeadershipTimes } from './inspection.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import type { Member } from '../shared/membership/members.ts';
 import type { ClusterOptions } from './options.ts';
@@ -92,18 +93,18 @@ export class Cluster<
     this.#facts = {
       options,
       times: new LeadershipTimes(),
-      database: (options.stateMachine as { databaseFacts?: DatabaseFacts }).databaseFacts,
+      database: databaseFactsOf(options.stateMachine),
       isNamedGroup: group !== undefined,
     };
     this.#notifier = new Notifier(this, options);
     const hooks: Hooks = {
       onLeadership: (leadership) => this.#onLeadership(leadership),
       onRepair: (repair) => this.#notifier.onRepair(repair),
+      onDivergence: (divergence, message) => this.#notifier.onDivergence(divergence, message),
       onFatal: (error) => this.#onFatal(error),
     };
     this.#parts = assemble(options, makeConsensus, hooks, group);
     this.#backups = new ReplicaBackups(this, this.#parts, options, group?.id);
-    this.#guard();
     this.#expiry = tls && onEvent && new MaterialWatch(tls.material, onEvent);
   }
 
@@ -174,7 +175,8 @@ export class Cluster<
 
   /** The consensus thread's latest report on this node, the members and the log. */
   get status(): NodeStatus {
-    return this.#parts.consensus.status;
+    const { consensus, guard } = this.#parts;
+    return guard?.status ? { ...consensus.status, divergence: guard.status } : consensus.status;
   }
 
   /** The leader changes that this node has seen since it started, with their durations. */
@@ -353,6 +355,26 @@ export class Cluster<
   }
 
   /**
+   * Ends a `status.divergence`: the other replicas set their states aside in `damaged/`, and copy
+   * that of node `id`, one at a time. Call it on any node. `requestTimeoutMs` does not apply.
+   *
+   * @throws ClusterError BAD_OPTIONS if the replicas are not known to differ, or that node is down.
+   *   Indeterminate: ABORTED, TIMED_OUT, or the error that stopped this node
+   */
+  async keepReplica(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<KeptReplica> {
+    checkId(id);
+    const { guard } = this.#parts;
+    if (guard === undefined) {
+      throw new ClusterError('BAD_OPTIONS', 'the replicas are not compared: set compareReplicas');
+    }
+    const kind = { what: `copying the state of node ${id}`, afterwards: 'mayHappen' } as const;
+    return withSteps(kind, options, async (signal) => {
+      await this.readBarrier({ signal, timeoutMs: Infinity });
+      return guard.keep(id, AbortSignal.any([signal, this.#stopped.signal]));
+    });
+  }
+
+  /**
    * Uses renewed certificates for new peer connections. Existing connections are unaffected.
    *
    * @throws ClusterError BAD_OPTIONS if the material is unusable or expired; the old certificates
@@ -401,6 +423,7 @@ export class Cluster<
     try {
       await new Promise<void>((resolve, reject) => service.awaitReplay({ resolve, reject }));
       if (service.failure !== undefined) throw service.failure;
+      this.#parts.guard?.start();
     } catch (error) {
       await this.#stopConsensus();
       throw error;
@@ -412,7 +435,7 @@ export class Cluster<
   async #stopConsensus(): Promise<void> {
     const { consensus, service } = this.#parts;
     if (service.durable !== undefined) await service.durable.close();
-    await consensus.stop();
+    await Promise.all([this.#parts.guard?.stop(), consensus.stop()]);
     this.#discovered?.releaseDirectory();
   }
 
@@ -425,19 +448,6 @@ export class Cluster<
     return this.#call<Result>(this.#parts.calls.proposal, options, (waiter) =>
       this.#parts.service.propose(command, onlyInTerm, waiter),
     );
-  }
-
-  #guard(): void {
-    const { comparison, consensus, service } = this.#parts;
-    if (comparison === undefined) return;
-    const end = guardReplicas({
-      comparison,
-      consensus,
-      onDivergence: (divergence, message) => this.#notifier.onDivergence(divergence, message),
-      onRebuild: () => service.onOutage('rebuild'),
-      onOutvoted: (error) => service.onOutvoted(error),
-    });
-    this.#stopped.signal.addEventListener('abort', end);
   }
 
   #onLeadership(leadership: Leadership): void {
@@ -458,6 +468,7 @@ export class Cluster<
 
   #end(why: unknown): void {
     this.#parts.terms.stop();
+    void this.#parts.guard?.stop();
     this.#expiry?.close();
     this.#stopped.abort(why);
   }

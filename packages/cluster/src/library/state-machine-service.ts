@@ -190,6 +190,11 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return () => forget();
   }
 
+  /** Queues new proposals until the returned function is called. */
+  holdProposals(): () => void {
+    return this.#versions.hold();
+  }
+
   /** Resolves once there is room for many proposals. */
   awaitRoom(waiter: Waiter<void>): Forget {
     if (this.#failure !== undefined) return rejected(waiter, this.#failure);

@@ -11,6 +11,7 @@ import { basename, dirname, join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { asideDirectory, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
 import { lockHolder, RealFileSystem, type FileId, type GroupId } from '@bellwether/storage';
+import { COMPARISON_FILE } from './comparison-file.ts';
 
 export const STATE_FOLDER = 'durable-state';
 
@@ -23,6 +24,7 @@ export class StateDirectory {
   readonly path: string;
   readonly #dataDirectory: string;
   #opened: { readonly id: FileId | undefined; readonly hasFiles: boolean } | undefined;
+  #onKept: ((path: string) => void) | undefined;
 
   /** @param group undefined for the default group */
   constructor(dataDirectory: string, group: GroupId | undefined) {
@@ -69,11 +71,18 @@ export class StateDirectory {
     await flushDirectory(this.#dataDirectory);
   }
 
+  /** Makes the next `clear` set the files aside. */
+  keepAtNextClear(onKept: (path: string) => void): void {
+    this.#onKept = onKept;
+  }
+
   /** Empties the directory, which is incomplete until `complete`. */
   async clear(): Promise<void> {
     await this.create();
     await writeFile(this.path + RESTORING, '', PRIVATE_FILE);
     await flushDirectory(dirname(this.path));
+    if (this.#onKept !== undefined) this.#onKept(await this.setAside());
+    this.#onKept = undefined;
     await remove(this.path);
     await this.create();
   }
@@ -121,13 +130,15 @@ export async function eraseGroupStates(
   kept: readonly GroupId[],
   newest: GroupId,
 ): Promise<void> {
-  const folder = join(dataDirectory, STATE_FOLDER);
-  if (!existsSync(folder)) return;
   const keptGroups = new Set(kept);
-  for (const name of await readdir(folder)) {
-    const group = Number.parseInt(name, 10);
-    if (group <= newest && !keptGroups.has(group)) await remove(join(folder, name));
-  }
+  const eraseIn = async (folder: string, groupOf: (name: string) => number): Promise<void> => {
+    for (const name of existsSync(folder) ? await readdir(folder) : []) {
+      const group = groupOf(name);
+      if (group <= newest && !keptGroups.has(group)) await remove(join(folder, name));
+    }
+  };
+  await eraseIn(join(dataDirectory, STATE_FOLDER), (name) => Number.parseInt(name, 10));
+  await eraseIn(dataDirectory, (name) => Number(COMPARISON_FILE.exec(name)?.[1]));
 }
 
 const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });

@@ -89,6 +89,8 @@ export type ServiceRequest =
   /** See `Consensus.rebuild`. */
   | {
       readonly type: 'rebuild';
+      /** True if the service keeps the old state itself. */
+      readonly isKept?: boolean | undefined;
       readonly reason: string;
       readonly donors: readonly NodeId[] | undefined;
     }

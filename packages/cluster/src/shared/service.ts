@@ -270,6 +270,8 @@ export interface NodeStatus {
   readonly moved?: readonly NodeId[] | undefined;
   /** Undefined unless the node is repairing itself. */
   readonly repair?: RepairStatus | undefined;
+  /** Only in the status of a `Cluster`, while replicas differ and no majority repairs that. */
+  readonly divergence?: DivergenceStatus | undefined;
   /** For a named group: true until this node has its data, and its vote if it is to have one. */
   readonly lacksCopy?: boolean;
   /** For a named group: the version of the cluster's members that its voters have followed. */
@@ -295,6 +297,23 @@ export interface NodeStatus {
   /** Counters of the consensus since it started. */
   readonly work?: ConsensusWork;
   readonly loop?: ConsensusLoop;
+}
+
+/** Replicas that have different states, and all keep serving. */
+export interface DivergenceStatus {
+  /** The entry at which a difference was first seen. */
+  readonly index: LogIndex;
+  readonly nodes: readonly NodeId[];
+  /** For a database: up to ten parts that differ, such as 'table orders'. */
+  readonly subjects: readonly string[];
+  /**
+   * - operator: call `keepReplica`.
+   * - upgrade: it ends by itself once all replicas run one version of SQLite.
+   * - copies: a replica has been chosen, and the others copy its state.
+   */
+  readonly waitsFor: 'operator' | 'upgrade' | 'copies';
+  readonly message: string;
+  readonly advice: string;
 }
 
 /** Statistics of the consensus's own event loop and heap. */

@@ -25,7 +25,12 @@ async function leadChecks(memberCount: number) {
   };
   const term = { propose, signal: new AbortController().signal };
   const members = { members: Array.from({ length: memberCount }) };
-  const cluster = { propose, members, lead: (work: (given: object) => unknown) => work(term) };
+  const cluster = {
+    propose,
+    members,
+    status: {},
+    lead: (work: (given: object) => unknown) => work(term),
+  };
   startChecks({ machine, cluster: cluster as unknown as DatabaseCluster, isAlone: false });
   const checkedIn = async (durationMs: number): Promise<string[]> => {
     await vi.advanceTimersByTimeAsync(durationMs);

@@ -24,6 +24,7 @@ export function createHandler(parts: AppParts): AppHandler {
     creator: 'joinCluster',
     dashboard,
     problem,
+    warning: () => backend.routes?.warning,
     failure: () => backend.failure,
     metrics: async () => {
       const { failuresTolerated, routes } = backend;

@@ -9,6 +9,11 @@ import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { appNodeOf, figuresOfApp, usersOf } from './app-node.ts';
+import {
+  DIVERGENCE_METRICS,
+  divergencesOf,
+  divergenceWarning,
+} from '../../node/handler/divergences.ts';
 
 const HEALTH_MS = 2_000;
 
@@ -26,6 +31,10 @@ export class ServerRoutes {
     this.#node = appNodeOf(parts);
   }
 
+  get warning(): string | undefined {
+    return divergenceWarning(divergencesOf(this.#node.keeper));
+  }
+
   /** ZooKeeper's gauges get a prefix, because their bare names could be the application's. */
   async metrics(): Promise<string> {
     const { node, groups } = this.#parts;
@@ -36,7 +45,8 @@ export class ServerRoutes {
       prometheusText(ZOOKEEPER_GAUGES, ofTree, 'bellwether_server_');
     if (groups === undefined || node.groups.records.size === 0) return text;
     const { groupsText } = await import('../../node/handler/groups-text.ts');
-    return text + (await groupsText(this.#node, figuresOfApp(report.groups, groups)));
+    const diverged = prometheusText(DIVERGENCE_METRICS, divergencesOf(this.#node.keeper), '');
+    return text + diverged + (await groupsText(this.#node, figuresOfApp(report.groups, groups)));
   }
 
   /** Asks all replicas about themselves and their groups. It needs no leader. */

@@ -34,6 +34,7 @@ export function machineReportOf(keeper: GroupKeeper, group: GroupRecord): GroupR
     ...report,
     ...fieldsOfReplica(open.status, open.leadership, open.appliedIndex),
     ...(database && { bytes: database.bytes() }),
+    ...(open.status.divergence && { divergence: open.status.divergence }),
     state: stateOf(open),
     sessions: 0,
   };

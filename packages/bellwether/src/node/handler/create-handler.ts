@@ -7,6 +7,7 @@ import { type Handler, handlerOf } from './handler.ts';
 import { standaloneDashboard } from './standalone-dashboard.ts';
 import { standaloneMetrics } from './standalone-metrics.ts';
 import { type Inspected, StandaloneNode } from './standalone-node.ts';
+import { divergenceWarning } from './divergences.ts';
 
 /** A `Cluster`, a `ClusterHost`, or the result of `openDatabase`. */
 export type HandlerSource =
@@ -48,6 +49,7 @@ export function createHandler(
       if (others.length > 0) throw new Refusal(400, 'a probe checks one group: give "group" once');
       return group === undefined ? node.problem : node.problemOfGroup(group);
     },
+    warning: () => divergenceWarning(node.divergences),
     failure: () => node.failure,
     metrics: () => standaloneMetrics(node),
     serveDashboard: async (exchange) => {

@@ -38,6 +38,8 @@ export interface HandlerParts {
   readonly dashboard: DashboardAccess | undefined;
   /** Why it is not ready; undefined if it is. */
   readonly problem: (query: URLSearchParams) => string | undefined;
+  /** A fault that leaves it ready, because it affects all replicas alike. */
+  readonly warning: () => string | undefined;
   /** An error that only a restart repairs. */
   readonly failure: () => Error | undefined;
   readonly metrics: () => Promise<string>;
@@ -85,8 +87,10 @@ async function serve(parts: HandlerParts, target: Target, exchange: Exchange): P
   checkMethod(exchange, METHODS);
   const { subject, problem, failure, metrics } = parts;
   const { response, query } = exchange;
-  if (target.route === 'ready') sendProbe(response, problem(query), `${subject} is ready`);
-  else if (target.route === 'live')
+  if (target.route === 'ready') {
+    const warning = parts.warning();
+    sendProbe(response, problem(query), `${subject} is ready${warning ? `, but ${warning}` : ''}`);
+  } else if (target.route === 'live')
     sendProbe(response, failure()?.message, `${subject} is running`);
   else send(response, 200, PROMETHEUS_TYPE, await metrics());
 }

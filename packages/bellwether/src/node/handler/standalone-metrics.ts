@@ -5,6 +5,7 @@ import { NODE_METRICS } from '../metrics/node-metrics.ts';
 import { prometheusText } from '../metrics/prometheus-text.ts';
 import { groupsText } from './groups-text.ts';
 import type { StandaloneNode } from './standalone-node.ts';
+import { DIVERGENCE_METRICS } from './divergences.ts';
 
 interface StandaloneReport {
   readonly isReady: boolean;
@@ -36,6 +37,9 @@ export async function standaloneMetrics(node: StandaloneNode): Promise<string> {
   const own = prometheusText(STANDALONE_METRICS, { isReady, running }, '');
   if (running === undefined) return own;
   const report = node.defaultGroup.report();
-  const text = own + prometheusText(NODE_METRICS, report, '');
+  const text =
+    own +
+    prometheusText(NODE_METRICS, report, '') +
+    prometheusText(DIVERGENCE_METRICS, node.divergences, '');
   return node.keeper === undefined ? text : text + (await groupsText(node, report.groups));
 }

@@ -16,6 +16,7 @@ import { problemOfMachine } from '../probes/machine-condition.ts';
 import { MachineReporter } from '../reports/machine-reporter.ts';
 import { Waits } from '../waits.ts';
 import type { EmbeddedNode, Product } from './embedded-node.ts';
+import { divergencesOf } from './divergences.ts';
 
 /** A Cluster or a ClusterHost. */
 export interface Inspected {
@@ -64,6 +65,10 @@ export class StandaloneNode implements EmbeddedNode {
     const { discovered } = this.#owner.inspection;
     if (discovered !== undefined) return this.ending ?? discovered.problem;
     return this.ending ?? problemOfMachine(this.cluster) ?? this.keeper?.missingCopy;
+  }
+
+  get divergences(): ReturnType<typeof divergencesOf> {
+    return divergencesOf(this.keeper, this.cluster.status.divergence);
   }
 
   /** @throws Refusal if there is no such group */

@@ -85,6 +85,7 @@ function dataFields({ status, groups, leaderlessMs }: NodeReport): Partial<NodeV
   return {
     ...(status?.history && { history: historyViewOf(status.history) }),
     ...(status?.repair && { repair: repairViewOf(status.repair) }),
+    ...(status?.divergence && { divergence: status.divergence }),
     ...(groupRepairs.length > 0 && { groupRepairs }),
     ...(leaderlessMs !== undefined && { leaderlessMs: Math.round(leaderlessMs) }),
   };

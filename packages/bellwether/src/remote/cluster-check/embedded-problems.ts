@@ -20,7 +20,9 @@ export function embeddedProblems(findings: Findings, names: ReplicaNames | undef
   const ofGroups = (some: readonly GroupHealth[]): readonly Problem[] =>
     some.flatMap((group) => problemsOfGroup(group, findings)).slice(0, GROUPS_NAMED_MAX);
   const outages = ofGroups(groups.filter(({ state }) => state === 'down'));
+  const [divergence] = nodes.flatMap(({ answer }) => answer?.view?.divergence ?? []);
   return [
+    ...(divergence ? [{ what: divergence.message, advice: divergence.advice }] : []),
     ...problemsOf(nodes, quorum, outages, links),
     ...(isServing ? ofGroups(groups.filter(({ state }) => state !== 'down')) : []),
   ].map((problem) => worded(problem, names));
@@ -61,7 +63,7 @@ export function withNames(text: string, names: ReplicaNames | undefined): string
 }
 
 function problemsOfGroup(group: GroupHealth, { nodes, quorum }: Findings): readonly Problem[] {
-  const { name, members, state } = group;
+  const { name, members, state, divergence } = group;
   const title = groupTitle(group);
   const unusable = nodes.flatMap(({ health: { node }, answer }) => {
     const problem = answer?.groups?.find((it) => it.name === name)?.problem;
@@ -76,6 +78,9 @@ function problemsOfGroup(group: GroupHealth, { nodes, quorum }: Findings): reado
   const others = members.filter(({ node }) => !unusable.some((it) => it.node === node));
   return [
     ...unusable,
+    ...(divergence
+      ? [{ what: `in ${title}, ${divergence.message}`, advice: divergence.advice }]
+      : []),
     ...others.flatMap((member) => problemsOfMember(title, member)),
     ...fewCopies(group, quorum.toleranceMax),
   ];

@@ -21,7 +21,7 @@ export interface GroupHealth extends Quorum {
   readonly name: string;
   /**
    * - healthy: every member serves and is current
-   * - degraded: it accepts writes, but a member is missing or lags
+   * - degraded: it accepts writes, but a member is missing, lags or differs
    * - down: it accepts no writes
    * - unknown: a majority of its nodes is up, but none of them could be asked
    */
@@ -46,6 +46,7 @@ export interface GroupHealth extends Quorum {
   /** The size of a database on its best informed replica. */
   readonly bytes?: number;
   readonly votersWanted?: number;
+  readonly divergence?: GroupReport['divergence'];
 }
 
 /** A group as one node sees it, with the verdict of all nodes if it was asked for. */
@@ -111,9 +112,11 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
   const applied = replicas.flatMap(({ replica }) => replica?.applied ?? []);
   const state = group.kind && members.length === 0 ? 'unknown' : stateOf(members, quorum);
   const memberCount = [...hosts.values()].filter(({ health }) => isStaying(health)).length;
+  const divergence = replicas.find((it) => it.divergence)?.divergence;
   return {
     name,
-    state,
+    state: divergence && state === 'healthy' ? 'degraded' : state,
+    ...(divergence && { divergence }),
     leader: state === 'down' ? null : (best?.leader ?? null),
     ...quorum,
     members,

@@ -1,4 +1,4 @@
-import type { GroupKind } from '@bellwether/cluster/internal';
+import type { DivergenceStatus, GroupKind } from '@bellwether/cluster/internal';
 
 /**
  * A named group as one node sees it. `leader` and `sessions` are null on a node without a replica.
@@ -22,6 +22,8 @@ export interface GroupReport {
   readonly replica?: ReplicaReport;
   /** The state of a repair of its replica on this node; absent without one. */
   readonly repair?: string;
+  /** Present while its replicas differ. */
+  readonly divergence?: DivergenceStatus;
   /**
    * Absent for a tree. A group with a kind has no `servers`. It is 'elsewhere' unless the program on
    * this node has opened it, and then has 0 `sessions`.

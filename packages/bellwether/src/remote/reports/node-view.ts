@@ -1,5 +1,5 @@
 import type { DatedCertificate } from '@bellwether/basics';
-import type { DiskStatus, LinkStatus, RepairStatus } from '@bellwether/cluster';
+import type { DiskStatus, DivergenceStatus, LinkStatus, RepairStatus } from '@bellwether/cluster';
 import type { Stall } from '@bellwether/cluster/internal';
 import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
@@ -68,6 +68,8 @@ export interface NodeView {
   readonly history?: HistoryView;
   /** Absent unless the node is repairing itself or needs a repair. */
   readonly repair?: RepairView;
+  /** Present while the replicas of a database or state machine differ. */
+  readonly divergence?: DivergenceStatus;
   /** The repairs of up to 20 named groups. */
   readonly groupRepairs?: readonly (RepairView & { readonly group: string })[];
   /** The time since the node last had a serving leader. Absent while it has one. */

@@ -15,6 +15,7 @@ import { faultOf, RepairLog, type RepairCounts } from '../../shared/repair/repai
 import type { RepairedNode } from './repaired-node.ts';
 import { SnapshotRoom } from './snapshot-room.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
+import type { ToConsensus } from '../../shared/messages.ts';
 
 /**
  * The repairs of one running group. While the state in memory is good, a new snapshot replaces a
@@ -124,11 +125,11 @@ export class Repairs {
   }
 
   /** The service has found that its state differs from that of `donors`, or is damaged. */
-  onRebuildRequest({ reason, donors }: Omit<RebuildReason, 'cause'>): void {
+  onRebuildRequest({ reason, donors, isKept }: Extract<ToConsensus, { type: 'rebuild' }>): void {
     if (this.#node.restorer.isRestoring) return;
     if (donors === undefined) return this.onStateMissing(reason);
     this.#record.counts.diverged += 1;
-    this.#keepState = this.#record.stateKeeper(reason);
+    this.#keepState = isKept === true ? undefined : this.#record.stateKeeper(reason);
     this.#begin({ cause: 'diverged', reason, donors });
   }
 

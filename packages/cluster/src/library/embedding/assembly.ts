@@ -16,10 +16,13 @@ import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { machineFailure, SNAPSHOT_CHECK } from './machine-failure.ts';
 import { declaredVersion } from './machine.ts';
 import { MemberChanges } from './member-changes.ts';
-import { ReplicaComparison } from './replica-comparison.ts';
+import { type Divergence, ReplicaComparison } from './replica-comparison.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import { LoggedOnce } from '../../shared/transport/logged-once.ts';
 import { consensusOptionsFor } from '../../service/node-consensus.ts';
+import { ComparisonFile } from '../../service/comparison-file.ts';
+import { ReplicaGuard } from '../divergence/replica-guard.ts';
+import { databaseFactsOf } from '../inspection.ts';
 
 /** The components of an embedded node. */
 export interface ClusterParts<Command, Result, Query, Answer> {
@@ -28,12 +31,14 @@ export interface ClusterParts<Command, Result, Query, Answer> {
   readonly terms: LeaderTermKeeper;
   readonly members: MemberChanges;
   readonly calls: Calls;
-  readonly comparison: ReplicaComparison | undefined;
+  /** Undefined if replicas are not compared. */
+  readonly guard: ReplicaGuard | undefined;
 }
 
 export interface Hooks {
   readonly onLeadership: (leadership: Leadership) => void;
   readonly onRepair: (repair: NodeStatus['repair']) => void;
+  readonly onDivergence: (divergence: Divergence, message: string) => void;
   readonly onFatal: (error: ClusterError) => void;
 }
 
@@ -81,7 +86,7 @@ function withoutRepeats(onEvent: ClusterOptions['onEvent'], onWarning = onEvent)
 export function assemble<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
   makeConsensus: MakeConsensus,
-  { onLeadership, onRepair, onFatal }: Hooks,
+  { onLeadership, onRepair, onDivergence, onFatal }: Hooks,
   group: NamedGroup | undefined,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
@@ -116,7 +121,26 @@ export function assemble<Command, Result, Query, Answer>(
     request: (change, waiter) => service.changeMembers(change, waiter),
     kind: calls.members,
   });
-  return { service, consensus, terms, members, comparison, calls };
+  const log = group?.onWarning ?? options.onEvent;
+  const guard =
+    comparison &&
+    new ReplicaGuard({
+      comparison,
+      consensus,
+      service,
+      directory: service.durable && directory,
+      file: new ComparisonFile(options.dataDir, group?.id),
+      engine: databaseFactsOf(options.stateMachine)?.engine(),
+      selfRepair: options.selfRepair !== false,
+      warn: log ?? warnOfData,
+      onEvent: options.onEvent,
+      onDivergence: (divergence, message) => {
+        if (divergence.verdict === 'undecided') log?.(message);
+        onDivergence(divergence, message);
+      },
+      onOutvoted: (error) => service.onOutvoted(error),
+    });
+  return { service, consensus, terms, members, guard, calls };
 }
 
 function consensusOptions<Command, Result, Query, Answer>(
@@ -165,11 +189,12 @@ function snapshotCheckFor<Command, Result, Query, Answer>(
 }
 
 function comparisonFor(
-  options: Pick<ClusterOptions, 'id' | 'compareReplicas'>,
+  options: Pick<ClusterOptions, 'id' | 'compareReplicas'> & { readonly stateMachine: object },
   voters: () => readonly number[],
 ): ReplicaComparison | undefined {
   const what = options.compareReplicas ?? (isProduction() ? 'off' : 'results');
   if (what === 'off') return undefined;
   const stateEvery = EMBEDDING_LIMITS.stateComparedEvery;
-  return new ReplicaComparison({ nodeId: options.id, what, stateEvery, voters });
+  const database = databaseFactsOf(options.stateMachine);
+  return new ReplicaComparison({ nodeId: options.id, what, stateEvery, voters, database });
 }

@@ -3,6 +3,7 @@ import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { decodeReport, encodeReport, type Finding } from './comparison-report.ts';
 import type { Applied } from './machine.ts';
 import { hashOf } from './structural-hash.ts';
+import type { CheckedPart, DatabaseFacts } from '../inspection.ts';
 
 /** Describes replicas that applied the same commands but got different results or states. */
 export interface Divergence {
@@ -11,10 +12,12 @@ export interface Divergence {
   /** Whether the command's results differ, or the states after it. */
   readonly kind: Finding['kind'];
   readonly differing: readonly NodeId[];
+  /** For a database: a part that differs, such as 'table orders'. */
+  readonly subject?: string;
   /**
    * - outvoted: a majority of the voters agrees, and this node differs.
    * - outvotes: this node agrees with the majority.
-   * - undecided: there is no majority.
+   * - undecided: no majority can decide; see `status.divergence`.
    */
   readonly verdict: 'outvoted' | 'outvotes' | 'undecided';
 }
@@ -26,6 +29,18 @@ export interface ComparisonOptions {
   readonly stateEvery: number;
   /** The current voters, including this node if it is one. */
   readonly voters: () => readonly NodeId[];
+  readonly database?: Pick<DatabaseFacts, 'describeCheck'> | undefined;
+}
+
+export interface OwnFinding extends Finding {
+  readonly part?: CheckedPart | undefined;
+}
+
+interface Observer {
+  /** Receives every message of a peer. */
+  onMessage(from: NodeId, bytes: Uint8Array): void;
+  onCompared(peer: NodeId, own: OwnFinding, hash: number): void;
+  onRestored(): void;
 }
 
 /** A unique number for each index and kind. */
@@ -39,8 +54,11 @@ const keyOf = ({ index, kind }: Pick<Finding, 'index' | 'kind'>): number =>
 export class ReplicaComparison {
   readonly #options: ComparisonOptions;
   /** This node's own findings by key, oldest first. */
-  readonly #own = new Map<number, Finding>();
-  #unreported: Finding[] = [];
+  readonly #own = new Map<number, OwnFinding>();
+  #unreported: OwnFinding[] = [];
+  #observer: Observer | undefined;
+  /** The index of each node's latest finding. */
+  readonly #latest = new Map<NodeId, LogIndex>();
   /** The peers' hashes by key, oldest first. */
   readonly #others = new Map<NodeId, Map<number, number>>();
   /** This node's first finding after `#settledIndex` that differs from a peer's. */
@@ -58,9 +76,20 @@ export class ReplicaComparison {
     this.#options = options;
   }
 
+  /** The findings of the next report. */
+  get unreported(): readonly OwnFinding[] {
+    return this.#unreported;
+  }
+
+  observe(observer: Observer): void {
+    this.#observer = observer;
+  }
+
   onOutcome(index: LogIndex, applied: Applied<unknown>): void {
     const hash = hashOf(applied.outcome === 'done' ? applied.result : applied.error);
-    this.#add({ index, kind: 'result', hash });
+    const { database } = this.#options;
+    const part = applied.outcome === 'done' ? database?.describeCheck(applied.result) : undefined;
+    this.#add({ index, kind: 'result', hash, part });
   }
 
   /** True if `onState` must be called for this index. */
@@ -79,6 +108,22 @@ export class ReplicaComparison {
     this.#first = undefined;
     this.#isSecondCheck = false;
     this.#reportedVerdict = undefined;
+    this.#observer?.onRestored();
+  }
+
+  /** A snapshot at `index` has replaced a peer's state, so its earlier hashes have no vote. */
+  onPeerRestored(peer: NodeId, index: LogIndex): void {
+    const theirs = this.#others.get(peer);
+    const keyMax = keyOf({ index, kind: 'state' });
+    for (const key of theirs?.keys() ?? []) if (key <= keyMax) theirs?.delete(key);
+  }
+
+  /** Gives no further verdict on the findings so far. */
+  skipKnown(): void {
+    this.#settledIndex = this.#latest.get(this.#options.nodeId) ?? 0;
+    this.#first = undefined;
+    this.#isSecondCheck = false;
+    this.#reportedVerdict = undefined;
   }
 
   /** Encodes the findings since the last call; undefined if there are none. */
@@ -90,6 +135,7 @@ export class ReplicaComparison {
   }
 
   onReport(from: NodeId, bytes: Uint8Array): void {
+    this.#observer?.onMessage(from, bytes);
     const theirs = this.#others.get(from) ?? new Map<number, number>();
     this.#others.set(from, theirs);
     for (const finding of decodeReport(bytes)) {
@@ -97,14 +143,24 @@ export class ReplicaComparison {
       theirs.set(key, finding.hash);
       trim(theirs);
       const own = this.#own.get(key);
-      if (own !== undefined) this.#compare(own, finding.hash);
+      this.#latest.set(from, finding.index);
+      if (own === undefined) continue;
+      this.#observer?.onCompared(from, own, finding.hash);
+      this.#compare(own, finding.hash);
     }
   }
 
   /** Returns the verdict on the first difference, if it has changed. Called periodically. */
   judge(): Divergence | undefined {
     const divergence = this.#first === undefined ? undefined : this.#judge(this.#first);
-    if (divergence === undefined || divergence.verdict === this.#reportedVerdict) return undefined;
+    if (divergence === undefined) return undefined;
+    if (divergence.verdict === this.#reportedVerdict) {
+      const hasPassed = (id: NodeId): boolean => (this.#latest.get(id) ?? 0) >= divergence.index;
+      // No further vote will come, but a later difference may have a majority.
+      const isFinal = divergence.verdict === 'undecided' && this.#options.voters().every(hasPassed);
+      if (isFinal) this.skipKnown();
+      return undefined;
+    }
     this.#reportedVerdict = divergence.verdict;
     if (divergence.verdict === 'outvotes') this.#settle(divergence);
     return divergence;
@@ -112,7 +168,6 @@ export class ReplicaComparison {
 
   #settle({ index, differing }: Divergence): void {
     this.#settledIndex = index;
-    this.#reportedVerdict = undefined;
     this.#findNextDifference(differing);
   }
 
@@ -120,6 +175,7 @@ export class ReplicaComparison {
   #findNextDifference(wrong: readonly NodeId[]): void {
     this.#first = undefined;
     this.#isSecondCheck = false;
+    this.#reportedVerdict = undefined;
     for (const [id, theirs] of this.#others) {
       if (wrong.includes(id)) continue;
       for (const [key, hash] of theirs) {
@@ -129,15 +185,18 @@ export class ReplicaComparison {
     }
   }
 
-  #add(finding: Finding): void {
+  #add(finding: OwnFinding): void {
+    this.#latest.set(this.#options.nodeId, finding.index);
     const key = keyOf(finding);
     this.#own.set(key, finding);
     trim(this.#own);
     this.#unreported.push(finding);
     if (this.#unreported.length > EMBEDDING_LIMITS.findingsKept) this.#unreported.shift();
-    for (const theirs of this.#others.values()) {
+    for (const [id, theirs] of this.#others) {
       const hash = theirs.get(key);
-      if (hash !== undefined) this.#compare(finding, hash);
+      if (hash === undefined) continue;
+      this.#observer?.onCompared(id, finding, hash);
+      this.#compare(finding, hash);
     }
   }
 
@@ -184,7 +243,8 @@ export class ReplicaComparison {
   }
 }
 
-function trim(map: Map<number, unknown>): void {
+/** Call it after each insertion. */
+export function trim(map: Map<number, unknown>): void {
   if (map.size <= EMBEDDING_LIMITS.findingsKept) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);

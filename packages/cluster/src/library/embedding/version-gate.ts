@@ -9,7 +9,7 @@ import type { Proposals } from './proposals.ts';
 import { forgotten, type Forget, type Waiter } from '../../service/waiter.ts';
 
 /** Members that have not left, and former members that still receive the log. */
-function replicasOf(status: NodeStatus): readonly Member[] {
+export function replicasOf(status: NodeStatus): readonly Member[] {
   const { members, raft } = status;
   if (members === undefined) return [];
   const replicating = participants(raft.membership);
@@ -42,6 +42,7 @@ export class VersionGate<Result> {
   readonly #queue = new Set<Queued<Result>>();
   #phase: 'leaderless' | 'reporting' | 'reported';
   #timer: Timer;
+  #isHeld = false;
 
   /** @param ownVersion the highest version that this node's commands can need */
   constructor(
@@ -62,6 +63,15 @@ export class VersionGate<Result> {
     const queued: Queued<Result> = { bytes, version, waiter, forget: () => this.#remove(queued) };
     this.#queue.add(queued);
     return () => queued.forget();
+  }
+
+  /** Queues all commands until the returned function is called. */
+  hold(): () => void {
+    this.#isHeld = true;
+    return () => {
+      this.#isHeld = false;
+      this.onStatus();
+    };
   }
 
   /** A leader is serving, so the members can report their versions. */
@@ -93,7 +103,7 @@ export class VersionGate<Result> {
   }
 
   #isDecided(version: number): boolean {
-    return this.#phase === 'reported' || this.#isSupported(version);
+    return !this.#isHeld && (this.#phase === 'reported' || this.#isSupported(version));
   }
 
   #isSupported(version: number): boolean {

@@ -208,6 +208,11 @@ export class ConsensusClient implements Consensus {
     return isAllowed;
   }
 
+  /** A rebuild that was decided once, and so needs no limit. A durable state keeps its own files. */
+  copyState(reason: string, donors: readonly NodeId[]): void {
+    this.#post({ type: 'rebuild', reason, donors, isKept: this.#options.isDurable });
+  }
+
   /**
    * Uses these certificates for new peer connections. Existing connections are unaffected.
    *

@@ -17,6 +17,12 @@ export const EMBEDDING_LIMITS = {
   /** Hashes kept for replica comparison, and the interval at which they are exchanged. */
   findingsKept: 4_096,
   comparisonMs: 250,
+  /** While replicas differ, one counts as running for this long after its last notice. */
+  noticeMs: 3_000,
+  /** Replicas have run one engine for this long before they copy. A stopped one is missed first. */
+  upgradeSettlesMs: 4_000,
+  /** The differing parts of a state that are named. */
+  subjectsMax: 10,
   /** Entries between two comparisons of whole states. */
   stateComparedEvery: 64,
   /** The default of `eventLoopBlockMsMax`. */
@@ -40,3 +46,4 @@ assert(
   'the largest proposal fits once untilRoom() resolves',
 );
 assert(EMBEDDING_LIMITS.findingsKept * FINDING < LIMITS.peerFrameBytesMax, 'findings fit a frame');
+assert(EMBEDDING_LIMITS.upgradeSettlesMs > EMBEDDING_LIMITS.noticeMs, 'no copy during a restart');
