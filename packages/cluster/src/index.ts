@@ -79,3 +79,4 @@ export type { AppGroupOptions } from './library/app-group.ts';
 export { type EnvironmentOptions, optionsFromEnvironment } from './service/node-options.ts';
 export type { KeptReplica } from './library/divergence/replica-guard.ts';
 export type { DivergenceStatus } from './shared/service.ts';
+export type { BackupsOptions, RecoveryOptions } from './service/backup/settings.ts';

@@ -20,9 +20,15 @@ export {
 } from './errors.ts';
 export type * from './file-system.ts';
 export { FileGuard, type FileGuardListener, type FileLoss } from './guard/file-guard.ts';
-export { HistoryKeeper, RetiringFileSystem, type HistoryBounds } from './history/history-keeper.ts';
+export {
+  HistoryKeeper,
+  RetiringFileSystem,
+  type HistoryBounds,
+  type HistorySettings,
+} from './history/history-keeper.ts';
+export { listRetired } from './history/history-files.ts';
 export { HISTORY_LIMITS } from './history/limits.ts';
-export { LogHistory, type HistoryBase } from './history/log-history.ts';
+export { LogHistory, type HistoryBase, type LogHistoryOptions } from './history/log-history.ts';
 export {
   beginInitialSnapshot,
   markNewLog,

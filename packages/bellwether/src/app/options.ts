@@ -1,6 +1,6 @@
 import { problemInOptions, type KnownOptions } from '@bellwether/basics';
 import type { ClientOptions, Servers } from '@bellwether/client';
-import { ClusterError, type DiscoveryOptions } from '@bellwether/cluster';
+import { ClusterError, type DiscoveryOptions, type RecoveryOptions } from '@bellwether/cluster';
 import {
   DISCOVERY_OPTIONS,
   FORMATION_LIMITS,
@@ -9,6 +9,7 @@ import {
   LEASE_LIMITS,
   problemsInDiscovery,
   problemsInPlace,
+  problemsInRecovery,
   NODE_VARIABLES,
   readVariables,
   type Variables,
@@ -21,7 +22,7 @@ import { problemInLog, type LogOption } from './log.ts';
  * Options of `joinCluster`. Those that differ between deployments default to environment variables,
  * such as `BELLWETHER_DISCOVERY` for `discovery`.
  */
-export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions {
+export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, RecoveryOptions {
   /** Names the application. Replicas with different names share nothing. Default: 'app'. */
   readonly name?: string | undefined;
   /** A label for this replica in logs and in `app.members`. Default: the host name. */
@@ -86,6 +87,8 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   replicaName: 'text',
   metadata: true,
   dataDir: 'text',
+  backups: true,
+  history: true,
   recoverAfterMs: 'positive',
   memoryQuotaBytes: true,
   clientPort: 'positive',
@@ -116,6 +119,8 @@ const EMBEDDED_ONLY = Object.keys({
   ...DISCOVERY_OPTIONS,
   ...EMBEDDED_VARIABLES,
   clientPort: true,
+  backups: true,
+  history: true,
 }).filter((option) => option !== 'signal') as (keyof JoinOptions)[];
 
 /** @throws ClusterError BAD_OPTIONS, naming every invalid option */
@@ -179,7 +184,14 @@ function problemsInEmbedded(settings: AppSettings): readonly string[] {
   const { dataDir, recoverAfterMs, clientPort, leaseMs, memoryQuotaBytes = 0 } = settings;
   const { durationMsMin, durationMsMax } = LEASE_LIMITS;
   const { recoverAfterMsMin } = FORMATION_LIMITS;
-  const problems = [...problemsInDiscovery(settings), ...problemsInPlace(settings)];
+  const problems = [
+    ...problemsInDiscovery(settings),
+    ...problemsInPlace(settings),
+    ...problemsInRecovery(settings),
+  ];
+  if (settings.backups !== undefined && dataDir === undefined) {
+    problems.push('backups: requires dataDir');
+  }
   if (recoverAfterMs !== undefined && dataDir !== undefined) {
     problems.push('recoverAfterMs: cannot be used with dataDir, whose state outlasts an outage');
   }

@@ -1,32 +1,10 @@
-import { resolve } from 'node:path';
-import { withDefaults } from '@bellwether/basics';
+import { BACKUP_RANGES, resolveBackups } from '@bellwether/cluster/internal';
 import type { ServerConfig } from '../zookeeper/server-config.ts';
-import { BACKUPS_DEFAULT } from './defaults.ts';
 import type { Findings } from './findings.ts';
 import { pathAdvice } from './common-errors.ts';
 import type { ZooSettings } from './zoo-cfg/zoo-settings.ts';
 
-const YEAR_MS = 365 * 86_400_000;
-
-/** The lowest and the highest value of each number in `history` and `backups`. */
-export const BACKUP_RANGES = {
-  ageMsMax: [0, 10 * YEAR_MS],
-  bytesMax: [0, 2 ** 50],
-  everyMs: [1_000, YEAR_MS],
-  keep: [1, 10_000],
-} as const;
-
-interface GivenBackups {
-  readonly directory: string;
-  readonly everyMs?: number | undefined;
-  readonly keep?: number | undefined;
-}
-
-/** @param base the directory against which a relative path is resolved */
-export function resolveBackups(given: GivenBackups, base: string): ServerConfig['backups'] {
-  const { directory, ...schedule } = given;
-  return { ...withDefaults(BACKUPS_DEFAULT, schedule), directory: resolve(base, directory) };
-}
+export { BACKUP_RANGES, resolveBackups };
 
 /** `bellwether.history.*` and `bellwether.backups.*`. */
 export function readZooBackups(

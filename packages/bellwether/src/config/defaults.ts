@@ -1,6 +1,6 @@
 import { DEFAULT_TIMING } from '@bellwether/cluster';
 import type { LogSettings } from '../common/log/logger.ts';
-import type { BackupsConfig, MetricsConfig, TimingConfig } from '../node/node-config.ts';
+import type { MetricsConfig, TimingConfig } from '../node/node-config.ts';
 import { SERVER_LIMITS } from '../zookeeper/limits.ts';
 import type { AuditConfig, LimitsConfig, SessionConfig } from '../zookeeper/server-config.ts';
 
@@ -47,10 +47,6 @@ export const AUDIT_DEFAULT: Omit<AuditConfig, 'file'> = {
   filesKept: 10,
   events: [],
 };
-
-const DAY_MS = 86_400_000;
-
-export const BACKUPS_DEFAULT: Omit<BackupsConfig, 'directory'> = { everyMs: DAY_MS, keep: 7 };
 
 export { DIGEST_DEFAULT } from '../zookeeper/connections/digest-scheme.ts';
 

@@ -3,10 +3,11 @@ import type { PeerTls } from '@bellwether/cluster';
 import {
   type ConsensusOptions,
   consensusOptionsFor,
+  HISTORY_DEFAULT,
   type ListenAddress,
 } from '@bellwether/cluster/internal';
 import { consensusMemberOf } from './members/member-note.ts';
-import { HISTORY_DEFAULT, type NodeConfig, type PeerListenConfig } from './node-config.ts';
+import type { NodeConfig, PeerListenConfig } from './node-config.ts';
 
 const listenOnOf = ({ address, port, need }: PeerListenConfig): ListenAddress => ({
   host: address,

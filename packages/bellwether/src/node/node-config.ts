@@ -1,5 +1,5 @@
 import type { Given } from '@bellwether/basics';
-import type { ConsensusTiming, GivenSettings } from '@bellwether/cluster/internal';
+import type { BackupsConfig, ConsensusTiming, GivenSettings } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
 import type { GroupId, HistoryBounds } from '@bellwether/storage';
 import type { ListenConfig } from '../common/addresses.ts';
@@ -35,8 +35,6 @@ export interface NodeConfig extends GivenSettings {
   readonly timing: TimingConfig;
   readonly log: LogSettings;
 }
-
-export const HISTORY_DEFAULT: HistoryBounds = { ageMsMax: 86_400_000, bytesMax: 2 ** 30 };
 
 /** The plaintext client listener. */
 export interface ClientListenConfig extends Omit<ListenConfig, 'port'> {
@@ -108,15 +106,6 @@ export interface MetricsConfig extends ListenConfig {
   readonly groupsMax: number;
   /** basic: each further group still has four series. */
   readonly otherGroups: 'basic' | 'none';
-}
-
-/** Scheduled backups of the whole cluster. */
-export interface BackupsConfig {
-  /** On the node that is the leader when a backup is due. */
-  readonly directory: string;
-  readonly everyMs: number;
-  /** The number of backups to keep in the directory. */
-  readonly keep: number;
 }
 
 /** A named group that the cluster should have. */

@@ -3,10 +3,10 @@
  * membership, named groups, discovery, TLS, probes, metrics and the admin server. The protocol
  * provides a state machine and its clients.
  */
+import type { BackupSource } from '@bellwether/cluster/internal';
 import type { TlsListener } from '../tls/tls-listener.ts';
 import type { AdminPages } from './admin/admin-server.ts';
 import type { AdminCommand } from './admin/command.ts';
-import type { BackupSource } from './backups/backup-source.ts';
 import type { ViewExchange } from './discovery/startup-ports.ts';
 import type { NodeGroups } from './groups/node-groups.ts';
 import type { MetricsText } from './metrics/metrics-server.ts';

@@ -10,7 +10,6 @@ import { assert } from '../common/assert.ts';
 import { createLogger, type Logger } from '../common/log/logger.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
 import { AdminServer } from './admin/admin-server.ts';
-import { BackupSchedule } from './backups/backup-schedule.ts';
 import { withDiscovered } from './discovery/discover.ts';
 import { StartupPorts } from './discovery/startup-ports.ts';
 import type { NodeGroups } from './groups/node-groups.ts';
@@ -28,6 +27,7 @@ import { serverIdOf } from '../common/server-id.ts';
 import { AssembledNode } from './assembled-node.ts';
 import { consensusOptionsOf } from './consensus-options.ts';
 import { consensusLines } from './log/consensus-lines.ts';
+import { scheduleBackups } from './scheduled-backups.ts';
 
 export interface NodeOptions<S extends ProtocolService> {
   readonly config: NodeConfig;
@@ -106,7 +106,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
   readonly #health: HttpListener | undefined;
   #admin: AdminServer<S> | undefined;
   #metrics: MetricsServer | undefined;
-  #schedule: BackupSchedule | undefined;
+  #schedule: ReturnType<typeof scheduleBackups>;
   #clientAddress: AddressInfo | undefined;
 
   constructor(
@@ -162,7 +162,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       await ports.close();
       this.#clientAddress = await listenWithRetry(() => this.defaultGroup.listen());
       this.groups.start(this.#clientAddress);
-      this.#schedule = this.#startSchedule();
+      this.#schedule = scheduleBackups(this.defaultGroup, this.#extension.backups);
       this.#condition.onStarted();
       this.#extension.onStarted?.('success');
     } catch (error) {
@@ -207,15 +207,6 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     this.#metrics = metrics && new MetricsServer(metrics, defaultGroup, metricsText);
     await listenWithRetry(() => this.#admin?.listen());
     await listenWithRetry(() => this.#metrics?.listen());
-  }
-
-  #startSchedule(): BackupSchedule | undefined {
-    const { options, messages } = this.defaultGroup;
-    const { backups } = options.settings;
-    if (backups === undefined) return undefined;
-    const { backups: source } = this.#extension;
-    assert(source !== undefined, 'the protocol supports scheduled backups');
-    return new BackupSchedule(backups, { ...options, messages, source });
   }
 
   async #closeHelpers(): Promise<void> {

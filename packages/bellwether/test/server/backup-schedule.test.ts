@@ -1,14 +1,17 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeStatus } from '@bellwether/cluster';
-import { pathFor, saveArchive } from '@bellwether/cluster/internal';
+import {
+  BackupSchedule,
+  type BackupSource,
+  pathFor,
+  saveArchive,
+} from '@bellwether/cluster/internal';
 import { RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Logger } from '../../src/common/log/logger.ts';
 import { completeConfig } from '../../src/config/complete-config.ts';
-import { BackupSchedule } from '../../src/node/backups/backup-schedule.ts';
-import type { BackupSource } from '../../src/node/backups/backup-source.ts';
-import { PeerMessages } from '../../src/node/peer-messages.ts';
+import { MessageKind, PeerMessages } from '../../src/node/peer-messages.ts';
 import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
@@ -30,7 +33,7 @@ class Nodes {
   /** While it is set, a backup neither ends nor fails. */
   gate: Promise<void> | undefined;
   failure: string | undefined;
-  contents: BackupSource['contents'] = 'written';
+  contents: NonNullable<BackupSource['contents']> = 'written';
   /** The state of the only named group. */
   group: 'up' | 'down' | 'removed' = 'up';
   #outcomes = 0;
@@ -73,7 +76,8 @@ class Nodes {
             }
           },
         },
-        messages,
+        serverId: nodeId,
+        listen: (onMessage) => messages.on(MessageKind.backupRecord, onMessage),
         source: {
           get contents() {
             return contents();

@@ -80,6 +80,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
     });
     this.#changes = new GroupChanges(this.#keeper, parts.cluster);
     this.#backups = new HostBackups(parts.cluster, parts.catalogue, (name) => this.find(name));
+    this.#cluster.scheduleBackups(this.#backups);
     this.#cluster.on('error', (error) => this.#onFatal(error, undefined));
     this.#cluster.readBarrier().then(() => this.#keeper.begin(), ignore);
   }

@@ -51,6 +51,10 @@ import { checkId, checkMember, checkOptions } from './options-check.ts';
 import type { Leadership, NodeStatus } from '../shared/service.ts';
 import type { ConsensusMember } from '../shared/consensus-options.ts';
 import { MaterialWatch } from '../shared/transport/material-watch.ts';
+import type { Image } from '../service/backup/image.ts';
+import type { BackupSchedule } from '../service/backup/schedule/backup-schedule.ts';
+import { keepHistoryBases } from './backup/history-bases.ts';
+import { librarySchedule } from './backup/library-schedule.ts';
 
 /** Unanswered requests made through this node, including abandoned reads. */
 export interface PendingWork {
@@ -80,6 +84,7 @@ export class Cluster<
   readonly #backups: ReplicaBackups;
   readonly #facts: Pick<Inspection, 'options' | 'times' | 'database' | 'isNamedGroup'>;
   #discovered: DiscoveredNode | undefined;
+  #schedule: BackupSchedule | undefined;
   #isStopping = false;
 
   private constructor(
@@ -156,6 +161,8 @@ export class Cluster<
     const cluster = new Cluster(options, makeConsensus, group);
     try {
       await cluster.#start();
+      keepHistoryBases(options, group?.id, cluster.#parts.consensus, cluster.#stopped.signal);
+      if (makeConsensus === ownConsensus) cluster.scheduleBackups(cluster.#backups);
     } catch (error) {
       cluster.#end(error);
       throw error;
@@ -211,6 +218,7 @@ export class Cluster<
     return {
       ...this.#facts,
       isStopping: this.#isStopping,
+      backups: this.#schedule?.status,
       discovered: this.#discovered,
       sendTo: (node, bytes) => consensus.sendTo(node, bytes),
       listen: (onMessage) => {
@@ -395,6 +403,11 @@ export class Cluster<
     return this.#backups.write(file, options);
   }
 
+  /** Acts on the option `backups`. A host passes the source of all its groups. @internal */
+  scheduleBackups(source: { image(): Promise<Image> }): void {
+    this.#schedule = librarySchedule(this.inspection, this.#parts.consensus, source);
+  }
+
   /**
    * Stops this node. It remains a member and keeps its data. With `discovery`, it first hands its
    * vote to another node, if there is one.
@@ -434,8 +447,9 @@ export class Cluster<
   /** A durable state is closed first, while this node has the lock of the data directory. */
   async #stopConsensus(): Promise<void> {
     const { consensus, service } = this.#parts;
+    const saved = this.#schedule?.stop();
     if (service.durable !== undefined) await service.durable.close();
-    await Promise.all([this.#parts.guard?.stop(), consensus.stop()]);
+    await Promise.all([saved, this.#parts.guard?.stop(), consensus.stop()]);
     this.#discovered?.releaseDirectory();
   }
 

@@ -5,6 +5,7 @@ import type { GroupKeeper } from '../service/groups/group-keeper.ts';
 import type { Leadership } from '../shared/service.ts';
 import type { Cluster } from './cluster.ts';
 import type { ClusterOptions } from './options.ts';
+import type { BackupStatus } from '../service/backup/schedule/backup-record.ts';
 
 export interface DatabaseSchema {
   readonly tables: readonly string[];
@@ -59,12 +60,21 @@ export type InspectedCluster = Pick<
 export interface Inspection {
   readonly options: Pick<
     ClusterOptions,
-    'peers' | 'dataDir' | 'dataLogDir' | 'replaceDeadAfterMs' | 'onEvent'
+    | 'peers'
+    | 'dataDir'
+    | 'dataLogDir'
+    | 'replaceDeadAfterMs'
+    | 'onEvent'
+    | 'clusterId'
+    | 'history'
+    | 'backups'
   >;
   readonly times: LeadershipTimes;
   readonly database: DatabaseFacts | undefined;
   readonly isNamedGroup: boolean;
   readonly isStopping: boolean;
+  /** Undefined unless this node has a backup schedule. */
+  readonly backups: BackupStatus | undefined;
   /** Undefined with fixed `peers`. */
   readonly discovered:
     { readonly problem: string | undefined; readonly failure: Error | undefined } | undefined;

@@ -19,6 +19,7 @@ import { problemsInMembers } from '../shared/membership/members-check.ts';
 import { problemsInPlace } from '../service/node-options.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import { isDurable, type AnyStateMachine, type StateMachine } from '../shared/state-machine.ts';
+import { problemsInRecovery } from '../service/backup/settings.ts';
 
 export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   id: true,
@@ -46,6 +47,8 @@ export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   placement: ['spread', 'manual'],
   scrub: true,
   retention: true,
+  history: true,
+  backups: true,
   onLeadership: true,
   onDivergence: true,
   onEvent: true,
@@ -140,6 +143,7 @@ function problemsInValues<Command, Result, Query, Answer>(
     ...byName('scrub: ', options.scrub ?? {}, SCRUB),
     ...problemsInTiming(timing),
     ...problemsInRetention(retention),
+    ...problemsInRecovery(options),
   ];
 }
 

@@ -10,6 +10,9 @@ import type { Leadership } from '../shared/service.ts';
 import type { AnyStateMachine } from '../shared/state-machine.ts';
 import type { ConsensusMember, ConsensusTiming } from '../shared/consensus-options.ts';
 import type { PeerTls } from '../shared/transport/peer-tls.ts';
+import type { HistoryBounds } from '@bellwether/storage';
+import { historyBoundsOf, type RecoveryOptions } from '../service/backup/settings.ts';
+import { databaseFactsOf } from './inspection.ts';
 
 /** Options for starting a node of an embedded cluster. */
 export interface ClusterOptions<
@@ -17,7 +20,8 @@ export interface ClusterOptions<
   Result = unknown,
   Query = never,
   Answer = unknown,
-> extends NodeSettings {
+>
+  extends NodeSettings, RecoveryOptions {
   /** This node's id. Must be in `peers`. */
   readonly id: NodeId;
   /**
@@ -129,3 +133,11 @@ export function completeTiming(given: Given<ConsensusTiming> = {}): ConsensusTim
 }
 
 export const DEFAULT_TIMING: ConsensusTiming = completeTiming();
+
+/** Only a database's history can be read, so other nodes keep none unless they are asked to. */
+export function historyOf(
+  options: RecoveryOptions & { readonly stateMachine: object },
+): HistoryBounds | undefined {
+  const isKept = options.history !== undefined || databaseFactsOf(options.stateMachine);
+  return isKept ? historyBoundsOf(options) : undefined;
+}

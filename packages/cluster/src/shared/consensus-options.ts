@@ -1,6 +1,6 @@
 import type { Given } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
-import type { HistoryBounds, ScrubPace } from '@bellwether/storage';
+import type { HistorySettings, ScrubPace } from '@bellwether/storage';
 import type { DetectionTiming } from './detection/limits.ts';
 import type { LogRetention } from './retention.ts';
 import type { PartitionTable } from './transport/partition-table.ts';
@@ -54,7 +54,7 @@ export interface ConsensusOptions {
   readonly leaseReads?: boolean | undefined;
   readonly retention?: LogRetention | undefined;
   /** Keeps old snapshots and segments for point-in-time recovery. Default: none are kept. */
-  readonly history?: HistoryBounds | undefined;
+  readonly history?: HistorySettings | undefined;
   /** Also takes snapshots while idle, before `retention` requires them: see QuietSnapshots. */
   readonly snapshotsWhenQuiet?: boolean;
   /** Removes a voter that is down this long, if at least three others exist and all are up. */

@@ -86,6 +86,8 @@ export type ServiceRequest =
     }
   /** See `Consensus.deferDiskRecords`. */
   | { readonly type: 'deferDiskRecords'; readonly isDeferred: boolean }
+  /** Makes a durable state's next snapshot a copy, and not a checkpoint. */
+  | { readonly type: 'takeFullSnapshot' }
   /** See `Consensus.rebuild`. */
   | {
       readonly type: 'rebuild';

@@ -50,7 +50,7 @@ describe('diverging state machines', () => {
     expect(await right.cluster.propose(deposit('a'))).toBe(13);
   });
 
-  it('that all differ are reported by all nodes, which keep running', async () => {
+  it('that all differ are reported by all nodes, which keep running until one is chosen', async () => {
     const found: [number, Divergence][] = [];
     const { start, signal } = await bank(3, { createAccounts: () => new Random() });
     const branches = await Promise.all(
@@ -70,6 +70,14 @@ describe('diverging state machines', () => {
       expect(divergence).toMatchObject({ index, kind: 'result', verdict: 'undecided' });
     }
     expect(await branches[0]!.cluster.propose(deposit('a'))).toBe(13);
+    const { cluster } = branches[0]!;
+    expect(cluster.status.divergence).toMatchObject({ index, waitsFor: 'operator' });
+    await expect(cluster.keepReplica(9)).rejects.toThrow('node 9 is not a member');
+    expect(await cluster.keepReplica(2)).toEqual({ copied: [1, 3], pending: [] });
+    const areEqual = () => branches.every((it) => it.cluster.status.divergence === undefined);
+    await expect.poll(areEqual, { timeout: 10_000 }).toBe(true);
+    await expect(cluster.keepReplica(2)).rejects.toThrow('not known to differ');
+    expect(await cluster.propose(deposit('a'))).toBe(14);
   });
 
   it('are detected by their digest, if that is enabled', async () => {

@@ -68,11 +68,14 @@ export class CommittedEntries implements RecordSink {
 
   /**
    * The commit index in the records lags. `index` was committed by `term`, so that term's entries
-   * up to it are committed, and with them all earlier ones.
+   * up to it are committed, and with them all earlier ones. Without a term, this log's node has
+   * applied `index`.
    */
-  onCommitted({ index, term }: EntryId): void {
+  onCommitted({ index, term }: Pick<EntryId, 'index'> & Partial<EntryId>): void {
     const last = Math.min(index, this.#lastIndex);
-    if (this.#waiting.get(last)?.term === term) this.onCommit(last);
+    const isCommitted =
+      term === undefined ? last === index : this.#waiting.get(last)?.term === term;
+    if (isCommitted) this.onCommit(last);
   }
 
   #advance(): void {

@@ -14,6 +14,11 @@ export interface HistoryBounds {
   readonly bytesMax: number;
 }
 
+export interface HistorySettings extends HistoryBounds {
+  /** Keeps no files of the default group. */
+  readonly isOnlyForGroups?: boolean;
+}
+
 interface KeptFile extends RetiredFile {
   readonly bytes: number;
 }
@@ -26,14 +31,14 @@ interface KeptFile extends RetiredFile {
 export class HistoryKeeper {
   readonly #files = new RealFileSystem();
   readonly #roots: readonly string[];
-  readonly #bounds: HistoryBounds;
+  readonly #bounds: HistorySettings;
   readonly #wallMs: () => number;
   /** Oldest first. */
   #kept: KeptFile[];
   #stamp: number;
 
   /** @param roots the data directory, and the log directory if there is one */
-  constructor(roots: readonly string[], bounds: HistoryBounds, wallMs = Date.now) {
+  constructor(roots: readonly string[], bounds: HistorySettings, wallMs = Date.now) {
     // Longest first, since one may lie within the other.
     this.#roots = [...new Set(roots)].sort((a, b) => b.length - a.length);
     this.#bounds = bounds;
@@ -47,6 +52,7 @@ export class HistoryKeeper {
     if (this.#bounds.ageMsMax === 0 || this.#bounds.bytesMax === 0) return false;
     const stamp = Math.max(this.#stamp + 1, this.#wallMs());
     const file = this.#roots.map((root) => retiredAs(root, path, stamp)).find(Boolean);
+    if (file?.folder === '' && this.#bounds.isOnlyForGroups === true) return false;
     const kept = file && attempt(() => this.#move(path, file));
     if (kept === undefined) return false;
     this.#stamp = stamp;

@@ -18,8 +18,8 @@ export interface LogHistoryOptions {
   readonly clusterId: string;
   /** Default: the default group. */
   readonly group?: GroupId | undefined;
-  /** For a running node: its applied index and current term. */
-  readonly applied?: EntryId | undefined;
+  /** For a running node: its applied index and, if it is known, its current term. */
+  readonly applied?: (Pick<EntryId, 'index'> & Partial<EntryId>) | undefined;
 }
 
 /** A state from which the log can be replayed: a snapshot, or the empty state at index 0. */

@@ -1,6 +1,7 @@
 import { createReadStream, statSync } from 'node:fs';
 import { ClusterError, isClusterError } from '@bellwether/cluster';
 import {
+  type BackupSource,
   checkKind,
   encodeArchive,
   GroupBackups,
@@ -9,6 +10,7 @@ import {
   openArchive,
   readManifest,
   saveRunning,
+  saveScheduled,
   unpackedFile,
   writeOutput,
 } from '@bellwether/cluster/internal';
@@ -26,7 +28,11 @@ import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
 
 /** Backs up an embedded server in the formats of `bellwether backup`, and restores its tree. */
-export function backupFilesOf({ node, settings: { dataDir } }: ServerParts): BackupFiles {
+export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
+  const {
+    node,
+    settings: { dataDir },
+  } = parts;
   const { defaultGroup, consensus } = node;
   const catalogue = defaultGroup.catalogue.state;
   const groups = new GroupBackups({ consensus, catalogue }, (it) => node.groups.keeper.find(it));
@@ -38,6 +44,13 @@ export function backupFilesOf({ node, settings: { dataDir } }: ServerParts): Bac
       use(catalogue.groups.size === 0 ? tree : await imageOf(defaultGroup, tree, groups)),
     );
   return {
+    isPremature: () => parts.groups?.all.some(({ state }) => state === 'opening') === true,
+    save: (file, downGroups) =>
+      take(async (backup) => {
+        if ('parts' in backup) return saveScheduled(backup, file, downGroups);
+        const { saveBackup } = await import('../../zookeeper/backup-format/backup-file.ts');
+        return saveBackup(backup, file);
+      }),
     write: (file) =>
       take(async (backup) => {
         if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });

@@ -1,7 +1,10 @@
 import { ClusterError } from '@bellwether/cluster';
 import {
   type ConsensusClient,
+  type BackupSchedule,
+  historyBoundsOf,
   holdMsOf,
+  resolveBackups,
   type NodeSetup,
   replicaTlsOf,
   secretsOf,
@@ -14,14 +17,13 @@ import type { Logger } from '../../common/log/logger.ts';
 import { completeConfig } from '../../config/complete-config.ts';
 import { AssembledNode } from '../../node/assembled-node.ts';
 import { consensusOptionsOf } from '../../node/consensus-options.ts';
-import type { Replica } from '../../node/replica.ts';
+import type { NodeFacts, Replica } from '../../node/replica.ts';
 import { replicaBudgets } from '../../node/resources/budgets.ts';
 import { NodeResources } from '../../node/resources/node-resources.ts';
 import { SYSTEM } from '../../node/system.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { encodeExpiry } from '../../zookeeper/sessions/expiry-command.ts';
 import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
-import type { BackupFiles } from '../backend.ts';
 import type { AppGroups } from '../groups/app-groups.ts';
 import { ServerRoutes } from '../handler/server-routes.ts';
 import type { AppSettings } from '../options.ts';
@@ -29,6 +31,7 @@ import { backupFilesOf } from './backup-files.ts';
 import { firstStateOf } from './first-state.ts';
 import type { Platform } from './platform.ts';
 import { TokenFloor } from './token-floor.ts';
+import { scheduleBackups } from '../../node/scheduled-backups.ts';
 
 /** Longer ticks than a server's, because waking up is most of what an idle replica does. */
 const TIMING = {
@@ -82,14 +85,15 @@ export class EmbeddedServer {
   readonly consensus: ConsensusClient;
   readonly replica: Replica<ZookeeperServer>;
   readonly routes: ServerRoutes;
-  readonly backups: BackupFiles;
+  readonly backups: ReturnType<typeof backupFilesOf>;
   readonly tokens: TokenFloor;
   readonly #clientPort: number | undefined;
+  #schedule: BackupSchedule | undefined;
 
   constructor(options: EmbeddedServerOptions) {
     const { settings, groups } = options;
     this.#clientPort = settings.clientPort;
-    this.node = assemble(options);
+    this.node = assemble(options, { backups: () => this.#schedule?.status });
     this.consensus = this.node.consensus;
     this.replica = this.node.defaultGroup;
     const parts = { node: this.node, groups, settings };
@@ -103,6 +107,7 @@ export class EmbeddedServer {
   async start(): Promise<void> {
     await this.node.start();
     this.node.groups.start();
+    this.#schedule = scheduleBackups(this.replica, this.backups);
   }
 
   /** Opens the client port, if there is one. @throws ClusterError LISTEN_FAILED */
@@ -144,13 +149,13 @@ export class EmbeddedServer {
     this.consensus.propose(command.view());
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.routes.close();
-    return this.node.halt();
+    await Promise.all([this.#schedule?.stop(), this.node.halt()]);
   }
 }
 
-function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> {
+function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<ZookeeperServer> {
   const { setup, settings, platform, votersKept, onFatal } = given;
   const log = forReplica(given.log);
   const config = configOf(setup, settings);
@@ -167,7 +172,7 @@ function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> 
       ...options,
       secrets: secretsOf(settings.secret),
       storage: setup.dataDir === undefined ? 'memory' : 'disk',
-      history: undefined,
+      history: { ...historyBoundsOf(settings), isOnlyForGroups: true },
       promotionChecks: PROMOTION_CHECKS,
       timing,
     },
@@ -184,6 +189,7 @@ function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> 
   };
   return new AssembledNode({
     ...consensus,
+    node,
     settings: config,
     system: platform.system,
     resources: budgets && new NodeResources(budgets, log, SYSTEM.nowMs),
@@ -194,7 +200,7 @@ function assemble(given: EmbeddedServerOptions): AssembledNode<ZookeeperServer> 
   });
 }
 
-function configOf(setup: NodeSetup, { clientPort, zone }: AppSettings): ServerConfig {
+function configOf(setup: NodeSetup, { clientPort, zone, backups }: AppSettings): ServerConfig {
   const { id, clusterId, peers, start, dataDir } = setup;
   const { host, port } = peers[0]!;
   return completeConfig({
@@ -202,6 +208,7 @@ function configOf(setup: NodeSetup, { clientPort, zone }: AppSettings): ServerCo
     clusterId,
     start,
     zone,
+    backups: backups && resolveBackups(backups),
     dataDir: dataDir ?? 'memory',
     members: peers.map((peer) => ({ ...peer, role: 'voter', clientPort: undefined })),
     peerListen: port === 0 ? undefined : { address: host, port },

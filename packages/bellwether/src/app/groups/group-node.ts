@@ -53,9 +53,18 @@ export class GroupNode {
 
   /** The options that every group takes from the node. */
   get options(): Omit<AnyGroupOptions, 'stateMachine'> {
-    const { id, members, clusterId, dataDirectory, timing } = this.keeper.node.consensusOptions;
+    const { id, members, clusterId, dataDirectory, timing, history } =
+      this.keeper.node.consensusOptions;
     const peers = members.filter((it) => it.id === id);
-    return { id, peers, clusterId, dataDir: dataDirectory, timing: completeTiming(timing) };
+    const bounds = history && { ageMsMax: history.ageMsMax, bytesMax: history.bytesMax };
+    return {
+      id,
+      peers,
+      clusterId,
+      dataDir: dataDirectory,
+      history: bounds,
+      timing: completeTiming(timing),
+    };
   }
 
   /** Creates the group if needed, and starts a replica in place of any that runs here. */

@@ -67,7 +67,7 @@ export class MachineReporter implements Reporter {
       loopDelayMs: this.#loopDelayMs,
       certificates: [],
       groups: this.#groups?.() ?? [],
-      backups: undefined,
+      backups: inspection.backups,
       admin: undefined,
     };
   }

@@ -15,6 +15,7 @@ import {
   readPart,
   savedGroupOf,
   surveyGroups,
+  type BackupSource,
 } from '@bellwether/cluster/internal';
 import { lastZxid, ownsRoot } from '@bellwether/coordination';
 import type { Identity } from '@bellwether/protocol';
@@ -23,7 +24,6 @@ import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import type { BackupSource } from '../../node/backups/backup-source.ts';
 import { endpointsOf } from '../../node/groups/group-ports.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import { MessageKind } from '../../node/peer-messages.ts';
@@ -84,7 +84,7 @@ export class ClusterBackups implements BackupSource {
     return this.#groups.records;
   }
 
-  get contents(): BackupSource['contents'] {
+  get contents(): NonNullable<BackupSource['contents']> {
     const { coordinator } = this.#defaultGroup.service;
     if (lastZxid(coordinator) > coordinator.lastAppliedIndex) return 'restored';
     const replicas = [...this.groups.keys()].map((name) => this.#groups.replicaOf(name));

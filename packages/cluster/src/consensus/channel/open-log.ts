@@ -4,7 +4,7 @@ import {
   FileGuard,
   findingOf,
   HISTORY_LIMITS,
-  type HistoryBounds,
+  type HistorySettings,
   HistoryKeeper,
   type LogStore,
   type LogStoreOptions,
@@ -149,7 +149,7 @@ const keepers = new Map<string, HistoryKeeper>();
 /** Returns a node's history, which is pruned for as long as this thread runs. */
 function historyOf(
   directories: readonly [data: string, ...log: string[]],
-  bounds: HistoryBounds,
+  bounds: HistorySettings,
 ): HistoryKeeper {
   const known = keepers.get(directories[0]);
   if (known !== undefined) return known;

@@ -90,6 +90,8 @@ export class ServiceRequests {
         return this.#owner.history.deferDiskRecords(request.isDeferred);
       case 'rebuild':
         return this.#owner.repairs.onRebuildRequest(request);
+      case 'takeFullSnapshot':
+        return snapshots.whenSendable(() => snapshots.checkpoints?.onCopyUsed());
       case 'stateReport':
         return restorer.onStateReport(request.problem);
       case 'chunkRestored':

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LogIndex } from '@bellwether/raft';
-import { PRIVATE_DIRECTORY } from '@bellwether/storage';
+import type { Entry, LogIndex } from '@bellwether/raft';
+import { PRIVATE_DIRECTORY, StorageError } from '@bellwether/storage';
 import { decodePreamble } from '../../shared/snapshot-preamble.ts';
 import { DurableState } from '../durable/durable-state.ts';
 import { isStateDamaged } from '../durable/local-failure.ts';
@@ -23,6 +23,8 @@ export interface DurableRemains {
   /** The states in the stopped nodes' directories, the preferred one first. */
   readonly states: readonly StateDirectory[];
 }
+
+type Replayed = AsyncGenerator<Pick<Part, 'index' | 'chunks'>>;
 
 export interface ReplayOptions {
   readonly skipEntries?: readonly string[] | undefined;
@@ -57,18 +59,50 @@ export class DurableReplayer {
   }
 
   /** Yields the state once. Its files are removed when the iteration continues or ends. */
-  async *replay(remains: DurableRemains): AsyncGenerator<Pick<Part, 'index' | 'chunks'>> {
+  replay(remains: DurableRemains): Replayed {
+    return this.#built(async (state) => {
+      const { chain } = remains;
+      await this.#openBase(state, remains);
+      if (chain !== undefined) await this.#applyRest(state, entriesOf(chain), chain.end.index);
+    });
+  }
+
+  /** Like `replay`, for the state at `index`, from a snapshot or else from the empty state. */
+  replayTo(
+    index: LogIndex,
+    base: { readonly index: LogIndex; readonly chunks: (() => Part['chunks']) | undefined },
+    entries: AsyncIterable<Entry>,
+  ): Replayed {
+    return this.#built(async (state) => {
+      if (base.chunks === undefined) await state.open();
+      else {
+        await state.beginRestore();
+        for await (const chunk of base.chunks()) await state.restorePiece(chunk);
+        await state.openRestored();
+        // A backup may have been pinned a few commits after its index was noted.
+        await state.completeRestore(Math.max(base.index, state.index));
+      }
+      if (state.index < index) await this.#applyRest(state, entries, index);
+      if (state.index === index) return;
+      const message = `the replay from entry ${base.index} ends at entry ${state.index}`;
+      throw new ClusterError('RECOVERY_REFUSED', message);
+    });
+  }
+
+  async *#built(build: (state: DurableState) => Promise<void>): Replayed {
     await mkdir(this.#temporaryDirectory, { ...PRIVATE_DIRECTORY, recursive: true });
     // With the dot, a recovery's target still counts as empty.
     const scratch = await mkdtemp(join(this.#temporaryDirectory, '.bellwether-recovery-'));
     const directory = new StateDirectory(scratch, undefined);
     const state = new DurableState(this.#stateMachine, this.#machine, directory);
     try {
-      await this.#openBase(state, remains);
-      if (remains.chain !== undefined) await this.#applyRest(state, remains.chain);
+      await build(state);
       yield { index: state.index, chunks: state.snapshot() };
     } catch (cause) {
-      const isExplained = isClusterError(cause) || (cause as { syscall?: string }).syscall;
+      const isExplained =
+        isClusterError(cause) ||
+        cause instanceof StorageError ||
+        (cause as { syscall?: string }).syscall;
       throw isExplained ? cause : replayFailure(this.#group, cause, undefined);
     } finally {
       await state.close().catch(() => undefined);
@@ -128,8 +162,12 @@ export class DurableReplayer {
     throw new ClusterError('RECOVERY_REFUSED', message);
   }
 
-  async #applyRest(state: DurableState, chain: Chain): Promise<void> {
-    for (const stored of entriesOf(chain)) {
+  async #applyRest(
+    state: DurableState,
+    entries: Iterable<Entry> | AsyncIterable<Entry>,
+    lastIndex: LogIndex,
+  ): Promise<void> {
+    for await (const stored of entries) {
       const entry = committedEntryOf(stored);
       if (entry.index <= state.index) {
         this.#replica.skip(entry);
@@ -137,8 +175,9 @@ export class DurableReplayer {
       }
       if (entry.kind === 'command') this.#replica.apply(entry);
       const isFull = entry.index - state.index >= ARCHIVE_LIMITS.replayedPerCommit;
-      const isLast = entry.index === chain.end.index;
+      const isLast = entry.index === lastIndex;
       if (isFull || isLast || state.needsCommit) await state.commit(entry.index);
+      if (isLast) return;
     }
   }
 }

@@ -110,7 +110,7 @@ export const isEmbeddedSnapshot = (chunk: Uint8Array): boolean =>
   Buffer.from(chunk.subarray(0, 4)).toString('latin1') === 'BWSM';
 
 /** The bytes that a state machine's `snapshot` yielded, from the chunks of its part. */
-export async function* stateBytesOf({ chunks }: Part): AsyncGenerator<Uint8Array> {
+export async function* stateBytesOf({ chunks }: Pick<Part, 'chunks'>): AsyncGenerator<Uint8Array> {
   const whole: Uint8Array[] = [];
   const pieces = new SnapshotPieces({ write: (chunk) => void whole.push(chunk), end: () => {} });
   for await (const piece of chunks) {

@@ -19,6 +19,7 @@ export {
 export type * from './backup-options.ts';
 export {
   embeddedInitialState,
+  EmbeddedReplayer,
   isEmbeddedCommand,
   isEmbeddedSnapshot,
   stateBytesOf,
@@ -47,3 +48,10 @@ export { machineReplayer } from './offline.ts';
 export { STATE_FOLDER, StateDirectory } from '../../service/state-directory.ts';
 export { findStoredReplicas, ifReadable } from '../../service/formation/stored-replicas.ts';
 export { lockHolder } from '@bellwether/storage';
+export { DurableReplayer } from './durable-replayer.ts';
+export * from './state-history.ts';
+export * from '../../service/backup/settings.ts';
+export type { BackupStatus } from '../../service/backup/schedule/backup-record.ts';
+export { BackupSchedule } from '../../service/backup/schedule/backup-schedule.ts';
+export { type BackupSource, saveScheduled } from '../../service/backup/schedule/backup-source.ts';
+export { lastBackupDirectory } from '../../service/backup/schedule/backup-store.ts';

@@ -68,12 +68,15 @@ export class ReplicaBackups {
   }
 
   write(file: string, options: CallOptions): Promise<BackupInfo> {
-    return writeBackup({ file, dataDir: this.dataDir }, options, CALL_OPTIONS, async (signal) => {
-      const manifest = await this.manifest('cluster', signal);
-      const nodes = [this.parts.consensus.nodeId];
-      const source = { group: null, nodes, read: () => this.stream(signal) };
-      return { manifest, parts: readPart({ ...source, ...explaining(null) }) };
-    });
+    const place = { file, dataDir: this.dataDir };
+    return writeBackup(place, options, CALL_OPTIONS, (signal) => this.image(signal));
+  }
+
+  async image(signal?: AbortSignal): Promise<Image> {
+    const manifest = await this.manifest('cluster', signal);
+    const nodes = [this.parts.consensus.nodeId];
+    const source = { group: null, nodes, read: () => this.stream(signal) };
+    return { manifest, parts: readPart({ ...source, ...explaining(null) }) };
   }
 
   /** Resolves once this node has every acknowledged write. The manifest lists no groups. */
@@ -250,11 +253,15 @@ export class HostBackups {
 
   write(file: string, options: HostBackupOptions): Promise<BackupInfo> {
     const { dataDir } = this.#defaultGroup;
-    return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, async (signal) => {
-      const manifest = await this.#defaultGroup.manifest('host', signal);
-      const first = { group: null, ...this.#defaultGroup.head(), chunks: [] };
-      return this.#groups.image(manifest, first, { groups: options.groups, signal });
-    });
+    return writeBackup({ file, dataDir }, options, HOST_BACKUP_OPTIONS, (signal) =>
+      this.image({ groups: options.groups, signal }),
+    );
+  }
+
+  async image({ groups, signal }: HostBackupOptions = {}): Promise<Image> {
+    const manifest = await this.#defaultGroup.manifest('host', signal);
+    const first = { group: null, ...this.#defaultGroup.head(), chunks: [] };
+    return this.#groups.image(manifest, first, { groups, signal });
   }
 }
 

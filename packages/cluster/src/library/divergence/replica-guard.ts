@@ -93,7 +93,9 @@ export class ReplicaGuard {
 
   /** Resolves when the record is saved. */
   stop(): Promise<unknown> {
+    if (this.#stopTicking !== undefined) this.#save();
     this.#stopTicking?.();
+    this.#stopTicking = undefined;
     return this.#options.file.idle;
   }
 
@@ -206,20 +208,26 @@ export class ReplicaGuard {
     this.#copy.tick(this.#notices.live);
   }
 
-  #send(): void {
-    const { comparison, consensus, file } = this.#options;
+  /** Returns false if the record has not changed. */
+  #save(): boolean {
     const record = this.#record;
     const text = JSON.stringify(record);
-    const hasChanged = text !== this.#savedText;
+    if (text === this.#savedText) return false;
     this.#savedText = text;
-    if (hasChanged) file.save(record);
+    this.#options.file.save(record);
+    return true;
+  }
+
+  #send(): void {
+    const { comparison, consensus } = this.#options;
+    const hasChanged = this.#save();
     const parts = comparison.unreported.flatMap(({ index, part }) =>
       part ? [[index, part.contents, part.outcomes] as const] : [],
     );
     const isOpen = this.#status !== undefined || this.#copy.pendingAmong(this.#members).length > 0;
     if (hasChanged || isOpen || parts.length > 0) {
       const isCopying = this.#copy.isCopying || consensus.status.repair?.cause === 'diverged';
-      const notice: Notice = { ...record, startIndex: this.#startIndex!, isCopying, parts };
+      const notice: Notice = { ...this.#record, startIndex: this.#startIndex!, isCopying, parts };
       consensus.sendToPeers(jsonMessage(JSON_KINDS.replicaNotice, notice));
     }
     const report = comparison.report();

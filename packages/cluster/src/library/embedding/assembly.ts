@@ -1,6 +1,6 @@
 import { withDefaults } from '@bellwether/basics';
 import type { GroupId } from '@bellwether/storage';
-import { completeTiming, DEFAULT_LIMITS, type ClusterOptions } from '../options.ts';
+import { completeTiming, DEFAULT_LIMITS, historyOf, type ClusterOptions } from '../options.ts';
 import { StateDirectory } from '../../service/state-directory.ts';
 import type { ClusterError } from '../../shared/errors.ts';
 import { secretsOf } from '../../service/formation/discovery-options.ts';
@@ -159,6 +159,7 @@ function consensusOptions<Command, Result, Query, Answer>(
     // Port 0 means a single node that never has peers.
     listenOn: peers.find((peer) => peer.id === id && peer.port > 0),
     stateMachineVersion: declaredVersion(options.stateMachine),
+    history: historyOf(options),
     isDurable: isDurable(options.stateMachine),
     timing: {
       ...completeTiming(options.timing),

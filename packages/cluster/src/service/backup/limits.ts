@@ -32,6 +32,11 @@ export const ARCHIVE_LIMITS = {
   indexesPerTerm: 2 ** 20,
   /** A fencing token is a term times 2^20, and has to stay a safe integer. */
   termMax: 2 ** 32,
+  /** Interval between checks whether a database's history needs a new full snapshot. */
+  baseCheckMsMax: 10_000,
+  baseCheckMsMin: 250,
+  /** A database gets none if it is larger than this share of the history's size limit. */
+  baseShareMax: 1 / 4,
 } as const;
 
 assert(ARCHIVE_LIMITS.silenceMsMax < ARCHIVE_LIMITS.idleMsMax, 'the reader gives up first');

@@ -26,7 +26,7 @@ export function isWritable(directory: string): boolean {
   }
 }
 
-function freeBytes(directory: string): number {
+export function freeBytes(directory: string): number {
   const { bavail, bsize } = statfsSync(directory);
   return bavail * bsize;
 }

@@ -208,6 +208,10 @@ export class ConsensusClient implements Consensus {
     return isAllowed;
   }
 
+  takeFullSnapshot(): void {
+    this.#post({ type: 'takeFullSnapshot' });
+  }
+
   /** A rebuild that was decided once, and so needs no limit. A durable state keeps its own files. */
   copyState(reason: string, donors: readonly NodeId[]): void {
     this.#post({ type: 'rebuild', reason, donors, isKept: this.#options.isDurable });

@@ -1,4 +1,9 @@
-import { type CallHandler, ClusterError, type IncomingCall } from '@bellwether/cluster/internal';
+import {
+  type CallHandler,
+  ClusterError,
+  findMachine,
+  type IncomingCall,
+} from '@bellwether/cluster/internal';
 import type { EmbeddedServer } from '../../embedded/embedded-server.ts';
 import type { GroupHost } from '../../groups/group-host.ts';
 import type { AdminRequest } from '../protocol.ts';
@@ -21,6 +26,12 @@ export function adminCalls(server: EmbeddedServer, groups: GroupHost): CallHandl
         return databasesOf(server);
       case 'removeGroup':
         return groups.remove(request.name, { signal: call.signal });
+      case 'keepReplica': {
+        const group = findMachine(server.node.groups.keeper, request.name);
+        if (group !== undefined) return group.keepReplica(request.node, { signal: call.signal });
+        const remedy = 'give --discovery the address of one that has';
+        throw new ClusterError('NO_GROUP', `the contacted replica has not opened it: ${remedy}`);
+      }
       default:
         throw new ClusterError('VERSION_NOT_SUPPORTED', 'unknown request: upgrade the replicas');
     }

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { historyTag, readManifest, tagOf } from '@bellwether/cluster/internal';
+import { dirname, join } from 'node:path';
 import { PRIVATE_FILE, readIdentity, RealFileSystem } from '@bellwether/storage';
-import type { BackupsConfig, NodeConfig } from '../node-config.ts';
+import { readManifest } from '../archive-file.ts';
+import { historyTag, tagOf } from '../other-history.ts';
+import type { BackupsConfig } from '../settings.ts';
 import type { BackupRecord } from './backup-record.ts';
 
 /**
@@ -13,13 +14,32 @@ const RECORD_FILE = 'last-backup.json';
 
 const BACKUP_FILE = /^\d{8}T\d{6}Z-[\da-f]{8}\.backup(\.partial)?$/;
 
+export interface StoreOwner {
+  readonly dataDir: string;
+  readonly clusterId: string;
+}
+
+/** The directory of the last scheduled backup that the node in `dataDir` knows of. */
+export function lastBackupDirectory(dataDir: string): string | undefined {
+  const file = readRecord(dataDir)?.last?.file;
+  return file && dirname(file);
+}
+
+function readRecord(dataDir: string): (BackupRecord & { readonly tag: string }) | undefined {
+  try {
+    return JSON.parse(readFileSync(join(dataDir, RECORD_FILE), 'utf8')) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The files of scheduled backups on this node. */
 export class BackupStore {
   readonly #config: BackupsConfig;
-  readonly #node: Pick<NodeConfig, 'dataDir' | 'clusterId'>;
+  readonly #node: StoreOwner;
   #saving: Promise<void> = Promise.resolve();
 
-  constructor(config: BackupsConfig, node: Pick<NodeConfig, 'dataDir' | 'clusterId'>) {
+  constructor(config: BackupsConfig, node: StoreOwner) {
     this.#config = config;
     this.#node = node;
   }
@@ -91,13 +111,10 @@ export class BackupStore {
 
   /** Undefined if it is missing, unreadable, or from another identity. */
   loadRecord(): BackupRecord | undefined {
-    try {
-      const text = readFileSync(join(this.#node.dataDir, RECORD_FILE), 'utf8');
-      const { tag, ...record } = JSON.parse(text) as BackupRecord & { readonly tag: string };
-      return tag === this.#tag() && Number.isFinite(record.sinceMs) ? record : undefined;
-    } catch {
-      return undefined;
-    }
+    const stored = readRecord(this.#node.dataDir);
+    if (stored === undefined) return undefined;
+    const { tag, ...record } = stored;
+    return tag === this.#tag() && Number.isFinite(record.sinceMs) ? record : undefined;
   }
 
   /** Never rejects: the peers have the record too, and its loss costs one extra backup. */

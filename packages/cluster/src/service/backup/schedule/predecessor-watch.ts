@@ -1,5 +1,4 @@
-import type { Logger } from '../../common/log/logger.ts';
-import type { BackupSource } from './backup-source.ts';
+import type { BackupSource, ScheduleLog } from './backup-source.ts';
 import type { BackupStore } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
 
@@ -7,12 +6,12 @@ import { SCHEDULE_LIMITS } from './limits.ts';
 export class PredecessorWatch {
   readonly #store: BackupStore;
   readonly #source: BackupSource;
-  readonly #log: Logger;
+  readonly #log: ScheduleLog;
   #found: Awaited<ReturnType<BackupStore['findPredecessor']>>;
   #searchedMs = -Infinity;
   #isSearching = false;
 
-  constructor(store: BackupStore, source: BackupSource, log: Logger) {
+  constructor(store: BackupStore, source: BackupSource, log: ScheduleLog) {
     this.#store = store;
     this.#source = source;
     this.#log = log;

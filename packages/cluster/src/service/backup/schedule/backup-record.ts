@@ -1,5 +1,34 @@
-import type { BackupStatus, FailedBackup, GoodBackup } from '../../remote/reports/node-view.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
+
+/** The cluster's scheduled backups. Times are cluster time, in ms since 1970. */
+export interface BackupStatus {
+  readonly last?: GoodBackup;
+  /** Present only if no backup has succeeded since. */
+  readonly failure?: FailedBackup;
+  /** The last backup of an earlier history, if this node has one and the cluster started empty. */
+  readonly predecessor?: Pick<GoodBackup, 'timeMs' | 'node' | 'file'>;
+  readonly everyMs: number;
+  /** The age of the last good backup, or of the schedule while there is none. */
+  readonly ageMs: number;
+  readonly isOverdue: boolean;
+}
+
+export interface GoodBackup {
+  /** When it started. */
+  readonly timeMs: number;
+  /** The node that wrote it. */
+  readonly node: number;
+  readonly file: string;
+  readonly bytes: number;
+}
+
+export interface FailedBackup {
+  readonly timeMs: number;
+  readonly node: number;
+  readonly reason: string;
+  /** The newest backup of the groups that were up, since the last complete one. */
+  readonly partial?: GoodBackup;
+}
 
 /** The state of the cluster's scheduled backups. Nodes exchange and merge it. */
 export type BackupRecord = {

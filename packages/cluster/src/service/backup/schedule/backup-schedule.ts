@@ -1,14 +1,17 @@
-import { type Consensus, missingText } from '@bellwether/cluster/internal';
 import type { NodeId } from '@bellwether/raft';
-import { serverIdOf } from '../../common/server-id.ts';
-import type { BackupStatus } from '../../remote/reports/node-view.ts';
-import type { BackupsConfig } from '../node-config.ts';
-import type { PeerMessages } from '../peer-messages.ts';
-import { jsonInMessage, jsonMessage, MessageKind } from '../peer-messages.ts';
-import type { ReplicaOptions } from '../replica.ts';
-import { type BackupRecord, isDue, mergeRecords, statusOf } from './backup-record.ts';
-import type { BackupSource } from './backup-source.ts';
-import { BackupStore } from './backup-store.ts';
+import type { Consensus } from '../../../shared/service.ts';
+import { isOfKind, JSON_KINDS, jsonInMessage, jsonMessage } from '../../json-message.ts';
+import { missingText } from '../image.ts';
+import type { BackupsConfig } from '../settings.ts';
+import {
+  type BackupRecord,
+  type BackupStatus,
+  isDue,
+  mergeRecords,
+  statusOf,
+} from './backup-record.ts';
+import type { BackupSource, ScheduleLog } from './backup-source.ts';
+import { BackupStore, type StoreOwner } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
 import { PredecessorWatch } from './predecessor-watch.ts';
 
@@ -30,12 +33,17 @@ interface Peer extends Announcement {
   readonly stateSinceMs: number;
 }
 
-export interface ScheduleParts extends Pick<
-  ReplicaOptions,
-  'settings' | 'log' | 'nowMs' | 'wallMs' | 'every'
-> {
+export interface ScheduleParts {
+  readonly settings: StoreOwner;
+  /** This node's id in reports. */
+  readonly serverId: number;
+  readonly log: ScheduleLog;
+  readonly nowMs: () => number;
+  readonly wallMs: () => number;
+  readonly every: (intervalMs: number, action: () => void) => () => void;
   readonly consensus: Pick<Consensus, 'nodeId' | 'status' | 'sendToPeers'>;
-  readonly messages: PeerMessages;
+  /** Adds a listener for the peers' messages. */
+  readonly listen: (onMessage: (from: NodeId, message: Uint8Array) => void) => void;
   readonly source: BackupSource;
 }
 
@@ -67,14 +75,15 @@ export class BackupSchedule {
     this.#predecessor = new PredecessorWatch(this.#store, parts.source, parts.log);
     this.#record = this.#store.loadRecord() ?? { sinceMs: this.#timeMs };
     this.#stopTicking = parts.every(SCHEDULE_LIMITS.tickMs, () => this.#tick());
-    parts.messages.on(MessageKind.backupRecord, (from, message) => {
+    parts.listen((from, message) => {
+      if (this.#isStopped || !isOfKind(JSON_KINDS.backupRecord, message)) return;
       this.#onAnnouncement(from, jsonInMessage(message) as Announcement);
     });
   }
 
   get status(): BackupStatus {
     const { found } = this.#predecessor;
-    const node = serverIdOf(this.#parts.consensus.nodeId);
+    const node = this.#parts.serverId;
     const status = statusOf(this.#record, this.#config.everyMs, this.#timeMs);
     return { ...status, ...(found && { predecessor: { ...found, node } }) };
   }
@@ -109,6 +118,7 @@ export class BackupSchedule {
     if (this.#attempt !== undefined) return this.#checkDeadline(this.#attempt, nowMs);
     if (!hasListened || !this.#isInCharge(nowMs)) return;
     if (!isDue(this.#record, this.#config.everyMs, this.#timeMs)) return;
+    if (this.#parts.source.isPremature?.() === true) return;
     if (!this.#wouldHidePredecessor(nowMs)) void this.#take();
   }
 
@@ -149,9 +159,9 @@ export class BackupSchedule {
   }
 
   async #take(): Promise<void> {
-    const { log, consensus, source } = this.#parts;
+    const { log, serverId, source } = this.#parts;
     const beganMs = this.#parts.nowMs();
-    const [node, timeMs] = [serverIdOf(consensus.nodeId), this.#timeMs];
+    const [node, timeMs] = [serverId, this.#timeMs];
     const path = this.#store.pathAt(timeMs);
     // Retries are frequent, and save a partial backup only once in each interval.
     const partialMs = this.#record.failure?.partial?.timeMs ?? -Infinity;
@@ -178,9 +188,9 @@ export class BackupSchedule {
 
   #onFailure(message: string, file?: string, partial = this.#record.failure?.partial): void {
     if (this.#isStopped) return;
-    const { log, consensus } = this.#parts;
+    const { log, serverId } = this.#parts;
     const reason = message.slice(0, SCHEDULE_LIMITS.reasonCharactersMax);
-    const [node, timeMs] = [serverIdOf(consensus.nodeId), this.#timeMs];
+    const [node, timeMs] = [serverId, this.#timeMs];
     this.#merge({
       sinceMs: timeMs,
       failure: { timeMs, node, reason, ...(partial && { partial }) },
@@ -203,7 +213,7 @@ export class BackupSchedule {
       state: this.#attempt === undefined ? idle : busy,
       hasPredecessor: this.#predecessor.found !== undefined,
     };
-    this.#parts.consensus.sendToPeers(jsonMessage(MessageKind.backupRecord, announcement));
+    this.#parts.consensus.sendToPeers(jsonMessage(JSON_KINDS.backupRecord, announcement));
     this.#announcedMs = this.#parts.nowMs();
   }
 }

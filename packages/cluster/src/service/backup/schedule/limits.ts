@@ -1,4 +1,4 @@
-import { assert } from '../../common/assert.ts';
+import { assert } from '../../../shared/assert.ts';
 
 export const SCHEDULE_LIMITS = {
   tickMs: 250,

@@ -1,0 +1,87 @@
+/*
+ * A database's log is compacted with checkpoints, from which nothing can be replayed. So that its
+ * history stays usable, a replica sometimes takes a full snapshot, which is retired like any other.
+ */
+import { statSync } from 'node:fs';
+import { realTime } from '@bellwether/basics';
+import {
+  findDirectoryOwner,
+  HISTORY_LIMITS,
+  listRetired,
+  LogHistory,
+  RealFileSystem,
+} from '@bellwether/storage';
+import type { GroupId, HistoryBase, HistoryBounds } from '@bellwether/storage';
+import { ARCHIVE_LIMITS } from '../../service/backup/limits.ts';
+import { freeBytes } from '../../service/backup/temporary-directory.ts';
+import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
+import { ifReadable } from '../../service/formation/stored-replicas.ts';
+import { decodePreamble } from '../../shared/snapshot-preamble.ts';
+import { databaseFactsOf, type Inspection } from '../inspection.ts';
+import { historyOf } from '../options.ts';
+
+type Options = Inspection['options'] & { readonly stateMachine: object };
+
+/** The bound of a snapshot's timestamps; undefined for a checkpoint or an unreadable file. */
+export function timeOfSnapshot(log: LogHistory, base: HistoryBase): number | undefined {
+  const reader = ifReadable(() => log.openSnapshot(base));
+  const preamble = reader && ifReadable(() => decodePreamble(reader.readChunk()));
+  reader?.close();
+  return preamble?.isCheckpoint === false ? preamble.timeMs : undefined;
+}
+
+/** Runs until `stopped` aborts. */
+export function keepHistoryBases(
+  options: Options,
+  group: GroupId | undefined,
+  consensus: ConsensusClient,
+  stopped: AbortSignal,
+): void {
+  const [database, bounds] = [databaseFactsOf(options.stateMachine), historyOf(options)];
+  if (database === undefined || bounds === undefined || bounds.ageMsMax === 0) return;
+  // A group has the history of its node.
+  if (group !== undefined && options.history === undefined) return;
+  const { baseCheckMsMax, baseCheckMsMin, baseShareMax } = ARCHIVE_LIMITS;
+  // A base that the disk had no room for is not taken again until the log has moved on.
+  let taken = { firstIndex: 0, ms: 0 };
+  const check = (): void => {
+    const {
+      raft: { firstIndex },
+      repair,
+    } = consensus.status;
+    if (firstIndex <= 1 || repair !== undefined) return;
+    if (firstIndex === taken.firstIndex && realTime.nowMs() - taken.ms < bounds.ageMsMax / 2)
+      return;
+    if (
+      ifReadable(
+        () =>
+          database.bytes() <= roomOf(options, bounds) * baseShareMax &&
+          isDue(options, group, bounds),
+      ) !== true
+    )
+      return;
+    taken = { firstIndex, ms: realTime.nowMs() };
+    consensus.takeFullSnapshot();
+  };
+  const intervalMs = Math.max(baseCheckMsMin, Math.min(baseCheckMsMax, bounds.ageMsMax / 8));
+  const timer = realTime.setInterval(check, intervalMs).unref();
+  stopped.addEventListener('abort', () => realTime.clearTimeout(timer));
+}
+
+/** The size that the history may reach. */
+function roomOf({ dataDir }: Options, { bytesMax }: HistoryBounds): number {
+  return Math.min(bytesMax, freeBytes(dataDir) * HISTORY_LIMITS.diskShareMax);
+}
+
+/** True if the newest base is halfway to its removal. */
+function isDue(options: Options, group: GroupId | undefined, bounds: HistoryBounds): boolean {
+  const { dataDir, dataLogDir = dataDir } = options;
+  const fileSystem = new RealFileSystem();
+  const { clusterId } = findDirectoryOwner(fileSystem, dataDir)!;
+  const log = new LogHistory({ fileSystem, directory: dataDir, clusterId, group });
+  const stamp = log.bases.findLast((base) => timeOfSnapshot(log, base) !== undefined)?.file?.stamp;
+  if (stamp === undefined || realTime.wallMs() - stamp > bounds.ageMsMax / 2) return true;
+  const later = listRetired(fileSystem, [dataDir, dataLogDir]).filter((it) => it.stamp >= stamp);
+  const bytes = later.reduce((sum, { path }) => sum + statSync(path).size, 0);
+  return bytes > roomOf(options, bounds) / 2;
+}

@@ -1,0 +1,39 @@
+import { realTime } from '@bellwether/basics';
+import {
+  BackupSchedule,
+  type ScheduleParts,
+} from '../../service/backup/schedule/backup-schedule.ts';
+import { resolveBackups } from '../../service/backup/settings.ts';
+import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
+import type { Inspection } from '../inspection.ts';
+import type { Image } from '../../service/backup/image.ts';
+import { saveScheduled } from '../../service/backup/schedule/backup-source.ts';
+
+/** Starts the scheduled backups of a `Cluster` or a `ClusterHost`, if it has that option. */
+export function librarySchedule(
+  { options, listen, database }: Inspection,
+  consensus: ConsensusClient,
+  source: { image(): Promise<Image> },
+): BackupSchedule | undefined {
+  const { backups, dataDir, clusterId = 'bellwether', onEvent } = options;
+  if (backups === undefined) return undefined;
+  const event: ScheduleParts['log']['event'] = (name, text, { file, reason }) => {
+    const line = `${text}: ${reason ?? file}`;
+    if (onEvent !== undefined) onEvent(line);
+    else if (name !== 'scheduledBackupTaken') process.emitWarning(line, 'ClusterDataWarning');
+  };
+  return new BackupSchedule(resolveBackups(backups), {
+    settings: { dataDir, clusterId },
+    serverId: consensus.nodeId,
+    log: { event },
+    nowMs: () => realTime.nowMs(),
+    wallMs: () => realTime.wallMs(),
+    every: (intervalMs, action) => consensus.every(intervalMs, action),
+    consensus,
+    listen,
+    source: {
+      isPremature: () => database?.isImporting() === true,
+      save: async (file, downGroups) => saveScheduled(await source.image(), file, downGroups),
+    },
+  });
+}
