@@ -2,6 +2,7 @@
 export { isSqlError } from './errors.ts';
 export { type DatabaseSummary, saveDatabase, summarizeDatabase } from './files/offline.ts';
 export { copyWithJournals } from './import/source.ts';
+export { appliedIndexOf, replayMachine, statementsIn } from './history.ts';
 export { databaseStateMachine } from './recovery.ts';
 export { loadDriver } from './sql/driver.ts';
 export { classify } from './sql/classify.ts';

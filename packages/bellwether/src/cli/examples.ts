@@ -34,6 +34,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   backup: 'bellwether backup /backups/monday.backup --all',
   restore: 'bellwether restore /backups/monday.backup --check',
   recover: 'bellwether recover node1/data node2/data --to recovered',
+  keep: 'bellwether keep web-1 --database shop',
   history: 'bellwether history /app --kind deleted',
   inspect: 'bellwether inspect /var/lib/zookeeper --path /app/leader',
   import: 'bellwether import zk1/data zk2/data --to /var/lib/bellwether',

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { packageVersion } from '../common/release.ts';
 import { DEV_NODES_MAX, DEV_SUPER_USER } from '../tools/dev/dev-limits.ts';
 import type { DevOptions } from '../tools/dev/dev.ts';
+import { addKeep } from './app/keep-command.ts';
 import { portArgument, timeoutArgument, wholeArgument } from './arguments.ts';
 import { addBackup, addRecover } from './backup/backup-command.ts';
 import { addCertificates } from './certificates/certificates-command.ts';
@@ -40,7 +41,7 @@ Examples:
 Select servers with --server, or for all commands with BELLWETHER_SERVER=host:port,...
 --tls or --ca FILE connects over TLS, as do BELLWETHER_TLS=1 and BELLWETHER_TLS_CA=FILE.
 On a node, --config FILE or BELLWETHER_CONFIG=FILE uses its own address and keys.
-With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, backup and sql reach an application.
+With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, backup, keep and sql reach an application.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments or configuration, 70 a node stopped
 because it was unsafe to continue. "bellwether health" has its own codes.`;
@@ -83,6 +84,7 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   addBackup(program, onExitCode);
   addHistory(program, onExitCode);
   addRecover(program, onExitCode);
+  addKeep(program, onExitCode);
   addInspect(program, onExitCode);
   addImport(program, onExitCode);
   addTakeover(program, onExitCode);

@@ -21,7 +21,10 @@ or snapshot.<zxid> for one tree.
 The command uses a node's admin server, which accepts only local requests unless admin.snapshot
 allows others. You need all five permissions on / and read on every znode of each group, or a super user.
 An application needs only its secret or a certificate, and its backup always includes its databases.
-See docs/operating/backup.md.`;
+See docs/operating/backup.md.
+
+With --database, FILE is an SQLite file with an earlier state of that database, rebuilt from the data
+directory of one replica, which may be running. See docs/operating/sqlite.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot from ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
@@ -50,7 +53,7 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         'read stopped nodes instead: the data directories of a majority',
       ).conflicts('admin'),
     )
-    .option('--state-machines <file>', `with --all --from: ${STATE_MACHINES}`);
+    .option('--state-machines <file>', `with --all --from, or --database: ${STATE_MACHINES}`);
   withApp(withCluster(withPointInTime(backup)))
     .addHelpText('after', BACKUP_HELP)
     .action(async (file: string, options: BackupOptions) => {
@@ -90,8 +93,8 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
     )
     .addOption(
       new Option(
-        '--database <name>',
-        "write this database of an application's backup to the SQLite file that --to names",
+        '--database [name]',
+        "write this database, or the backup's only one, to the SQLite file that --to names",
       ).conflicts(['group', 'subtree', 'clusterId', 'above']),
     );
   withCluster(withSubtree(restore))

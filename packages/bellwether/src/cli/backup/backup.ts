@@ -21,12 +21,14 @@ import { withPastTree } from '../history/past-tree.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { backUpAll, keptNotes, type Report } from './backup-all.ts';
 import { counted } from './restore-text.ts';
+import { savePastDatabase } from '../history/past-database.ts';
 
 export interface BackupOptions extends ClusterOptions, AppOptions {
   readonly from?: readonly string[];
   readonly all: boolean;
   readonly at?: PointInTime;
   readonly group?: string;
+  readonly database?: string | true;
   readonly json: boolean;
 }
 
@@ -47,6 +49,7 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
   }
   const progress = new ProgressLine();
   const report = await withFileErrors(async () => {
+    if (options.database !== undefined) return await savePastDatabase(wanted, options);
     if (options.isForApp === true) return await backUpApp(wanted, options, progress);
     if (options.all) return await backUpAll(wanted, options, progress);
     return reportOf(await backUp(wanted, options, progress));

@@ -33,7 +33,7 @@ import { planFields, planText, START_REPLICAS } from './restore-text.ts';
 export interface RestoreOptions extends SubtreeRestoreOptions {
   readonly subtree?: string;
   readonly to?: string;
-  readonly database?: string;
+  readonly database?: string | true;
   readonly group?: string;
   readonly clusterId?: string;
 }

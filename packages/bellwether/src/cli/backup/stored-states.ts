@@ -13,7 +13,7 @@ import {
 } from '@bellwether/cluster/internal';
 import type { DatabaseSummary } from '@bellwether/sqlite/internal';
 import { DataError } from '../../common/data-error.ts';
-import { DriverMissing, loadSqlite } from '../../tools/backup/sqlite.ts';
+import { DATABASE_FILE, DriverMissing, loadSqlite } from '../../tools/backup/sqlite.ts';
 import { removingOnSignal } from '../file-work.ts';
 
 /** A database or a state machine. */
@@ -28,7 +28,6 @@ export interface StoredState extends Partial<DatabaseSummary> {
 type Contents = Omit<StoredState, 'name' | 'kind'>;
 type Sqlite = Awaited<ReturnType<typeof loadSqlite>>;
 
-const DATABASE_FILE = 'database.sqlite';
 /** In SQLite's header, this byte is 1 unless the file uses a WAL. */
 const WRITE_VERSION_AT = 18;
 

@@ -25,7 +25,12 @@ To undo an accidental delete:
   bellwether backup before.snapshot --at ZXID
   bellwether restore before.snapshot --subtree /app
 
-You need the same permissions as for a backup. See docs/operating/point-in-time.md.`;
+You need the same permissions as for a backup. See docs/operating/point-in-time.md.
+
+With --database, it lists the statements in the data directory of one replica, which may be running.
+An entry's number takes the place of a zxid. See docs/operating/sqlite.md.
+  bellwether history --database shop --from data --match "drop table"
+  bellwether backup before.db --database shop --from data --before ENTRY`;
 
 export function addHistory(program: Command, onExitCode: (code: number) => void): void {
   const { burstsListedDefault, burstsListedMax } = POINT_IN_TIME_LIMITS;
@@ -33,13 +38,16 @@ export function addHistory(program: Command, onExitCode: (code: number) => void)
   const history = program
     .command('history')
     .argument('[PATH]', 'a znode, which may have been deleted', znodeArgument, '/')
-    .description('show when znodes were changed or deleted, and how far back they can be restored')
+    .description(
+      'show when znodes or a database were changed, and how far back they can be restored',
+    )
     .option('--since <when>', 'list changes from then on', pointArgument)
     .addOption(new Option('--kind <kind>', 'list only these changes').choices(CHANGE_KINDS))
     .option('--limit <n>', 'list at most this many rows', limitArgument, burstsListedDefault)
     .addOption(new Option('--from <dir>', 'read a data directory instead').conflicts('admin'))
-    .option('--group <name>', 'a named group instead of the default one');
-  withCluster(history)
+    .option('--group <name>', 'a named group instead of the default one')
+    .option('--match <text>', 'with --database: only statements that contain this, in any case');
+  withCluster(withDatabase(history))
     .addHelpText('after', HISTORY_HELP)
     .action(async (path: string, options: HistoryOptions) => {
       const { showHistory } = await import('./history.ts');
@@ -47,11 +55,34 @@ export function addHistory(program: Command, onExitCode: (code: number) => void)
     });
 }
 
-/** The options of `backup` for a past tree. */
+/** The options of `backup` for a past tree or database. */
 export function withPointInTime(backup: Command): Command {
-  return backup
-    .option('--at <when>', `one tree as it was at ${POINT_HELP}`, pointArgument)
+  const before = new Option('--before <entry>', 'with --database: as it was just before this entry')
+    .argParser((text) => wholeArgument(text, 1, Number.MAX_SAFE_INTEGER))
+    .conflicts('at');
+  return withDatabase(backup)
+    .addOption(before)
+    .option('--at <when>', `one tree or database as it was at ${POINT_HELP}`, pointArgument)
     .option('--group <name>', 'with --at: a named group instead of the default one');
+}
+
+function withDatabase(command: Command): Command {
+  const database = new Option(
+    '--database [name]',
+    'the past of this database, in --from or BELLWETHER_DATA_DIR; a standalone one has no name',
+  );
+  return command
+    .addOption(database.conflicts(['group', 'all', 'kind', 'admin']))
+    .option(
+      '--backups <path>',
+      'with --database: a backup, or a directory of them (default: the scheduled ones)',
+    )
+    .hook('preAction', (_, called) => {
+      const given = called.opts();
+      const flag = ['match', 'before', 'backups'].find((name) => given[name] !== undefined);
+      if (flag && given['database'] === undefined)
+        called.error(`error: --${flag} needs --database`);
+    });
 }
 
 /** The options of `restore` for a part of the tree. */

@@ -20,9 +20,12 @@ import { counted } from '../backup/restore-text.ts';
 import { withFileErrors } from '../file-work.ts';
 import type { GroupOptions } from '../admin/group-link.ts';
 import { linkToHistory } from './past-tree.ts';
+import { jsonForTerminal } from '../keys/text.ts';
+import { searchDatabase } from './past-database.ts';
 
 export interface HistoryOptions extends GroupOptions, Omit<ChangeQuery, 'path'> {
   readonly from?: string;
+  readonly database?: string | true;
   readonly json: boolean;
 }
 
@@ -32,6 +35,11 @@ const OWNER_OF_FILES = [{ scheme: 'super', id: '' }];
 /** @throws UserError */
 export async function showHistory(path: string, options: HistoryOptions): Promise<number> {
   const { from, json } = options;
+  if (options.database !== undefined) {
+    const { text, fields } = await withFileErrors(() => searchDatabase(options));
+    process.stdout.write(`${json ? jsonForTerminal(fields, 2) : text}\n`);
+    return EXIT_DONE;
+  }
   const query = { ...options, path };
   const report = await (from === undefined ? askNode(query) : readDirectory(from, query));
   const text = json ? JSON.stringify(report, withHexZxids, 2) : textOf(report, path, options);

@@ -1,6 +1,8 @@
 import type * as Internal from '@bellwether/sqlite/internal';
 import { DataError } from '../../common/data-error.ts';
 
+export const DATABASE_FILE = 'database.sqlite';
+
 /** This Node.js has no SQLite driver. */
 export class DriverMissing extends DataError {}
 

@@ -1,14 +1,18 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import {
   Catalogue,
   checkIsNotInnerFolder,
   COMMAND_HEADER_BYTES,
   historyTag,
+  StateDirectory,
 } from '@bellwether/cluster/internal';
 import {
   findDirectoryOwner,
   type GroupId,
   type HistoryBase,
   LogHistory,
+  type LogHistoryOptions,
   RealFileSystem,
 } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
@@ -16,6 +20,7 @@ import type { Progress } from '../../common/progress.ts';
 import { applyMarked, isOfCatalogue, unmarked } from '../../node/groups/catalogue-format.ts';
 import { TreeHistory } from '../../zookeeper/history/tree-history.ts';
 import { findOwnSource } from '../migrate/sources.ts';
+import { DATABASE_FILE } from './sqlite.ts';
 
 /**
  * The history in a data directory, whose node may be running.
@@ -28,12 +33,11 @@ export function storedHistory(
   groupName: string | undefined,
   progress: Progress,
 ): { readonly history: TreeHistory; readonly tag: string | undefined } {
-  const fileSystem = new RealFileSystem();
-  const directory = findOwnSource(path).name;
-  checkIsNotInnerFolder(directory);
-  const owner = findDirectoryOwner(fileSystem, directory);
-  if (owner === undefined) throw new DataError(`${directory}: no Bellwether log found`);
-  const place = { fileSystem, directory, clusterId: owner.clusterId };
+  const place = storedNode(path);
+  const { directory } = place;
+  if (existsSync(join(new StateDirectory(directory, undefined).path, DATABASE_FILE))) {
+    throw new DataError(`${directory} holds a database: add --database`);
+  }
   const group = groupName === undefined ? undefined : findGroup(new LogHistory(place), groupName);
   if (groupName !== undefined && group === undefined) {
     throw new DataError(`${directory} has no group ${JSON.stringify(groupName)}`);
@@ -44,8 +48,18 @@ export function storedHistory(
   return { history, tag: historyTag({ dataDir: directory, groupId: group }) };
 }
 
+/** @throws DataError */
+export function storedNode(path: string): LogHistoryOptions {
+  const fileSystem = new RealFileSystem();
+  const directory = findOwnSource(path).name;
+  checkIsNotInnerFolder(directory);
+  const owner = findDirectoryOwner(fileSystem, directory);
+  if (owner === undefined) throw new DataError(`${directory}: no Bellwether log found`);
+  return { fileSystem, directory, clusterId: owner.clusterId };
+}
+
 /** The last group of that name, even if it has been removed. */
-function findGroup(log: LogHistory, name: string): GroupId | undefined {
+export function findGroup(log: LogHistory, name: string): GroupId | undefined {
   for (const base of log.bases.toReversed()) {
     const catalogue = catalogueAt(log, base);
     let id = catalogue.groups.get(name)?.id;

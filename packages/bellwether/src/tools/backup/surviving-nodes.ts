@@ -42,7 +42,15 @@ export async function withSurvivors<T>(
   for (const group of survivors.groups.filter(({ kind }) => kind !== undefined)) {
     replayers.set(group.name, await replayerOf(group, program, target));
   }
-  return await use(survivors).catch((error: unknown) => {
+  return await withProgramRemedy(use(survivors), stateMachines);
+}
+
+/** A replay may have failed for lack of the program's code. */
+export function withProgramRemedy<T>(
+  replay: Promise<T>,
+  stateMachines: string | undefined,
+): Promise<T> {
+  return replay.catch((error: unknown) => {
     if (!isClusterError(error, 'STATE_MACHINE_FAILED') || stateMachines !== undefined) throw error;
     throw new DataError(`${error.message}\n${REMEDY}`);
   });
@@ -63,7 +71,7 @@ async function replayerOf(
   return machineReplayer(name, databaseStateMachine(), { ...options, prefersState: true });
 }
 
-async function loadProgram(file: string): Promise<Program> {
+export async function loadProgram(file: string): Promise<Program> {
   const loaded = (await import(pathToFileURL(resolve(file)).href).catch((error: unknown) => {
     throw new DataError(`--state-machines: cannot load ${file}: ${String(error)}`);
   })) as Program & { readonly default?: Program };
