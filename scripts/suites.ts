@@ -46,6 +46,7 @@ const INTEGRATION = [
   ...tests(
     'cluster',
     `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
+     embedding/engines
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
@@ -121,6 +122,7 @@ export const ISOLATED = [
      e2e/private-files e2e/security-matrix e2e/tls fuzz/* interop/bad-links interop/containers
      interop/discovery log/logger node/* server/failed-reports server/report-costs testing/*`,
   ),
+  ...tests('bellwether', 'app/node/diverged-databases'),
   ...tests('client', 'name-servers node-runtime'),
   ...tests(
     'cluster',

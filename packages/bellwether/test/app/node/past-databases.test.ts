@@ -79,8 +79,10 @@ describe('a database before an accidental DROP TABLE', { timeout: 60_000 }, () =
     const source = ['--database', '--from', dataDir];
     const db = await open({ dataDir, retention, history: { ageMsMax: 16_000 } });
     await releaseLog(db);
-    rmSync(join(dataDir, 'history'), { recursive: true });
-    await releaseLog(db);
+    const folder = join(dataDir, 'history');
+    const firstSegment = () => readdirSync(folder).find((name) => /log-0+1\.seg$/.test(name));
+    await expect.poll(firstSegment, SLOW).toBeDefined();
+    rmSync(join(folder, firstSegment()!));
     const firstIndex = async () => (await search(...source)).ranges[0]?.from.index ?? 0;
     await expect.poll(firstIndex, SLOW).toBeGreaterThan(0);
     await orderAndDrop(db);

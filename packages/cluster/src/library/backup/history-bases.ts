@@ -2,7 +2,8 @@
  * A database's log is compacted with checkpoints, from which nothing can be replayed. So that its
  * history stays usable, a replica sometimes takes a full snapshot, which is retired like any other.
  */
-import { statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import {
   findDirectoryOwner,
@@ -19,6 +20,7 @@ import { ifReadable } from '../../service/formation/stored-replicas.ts';
 import { decodePreamble } from '../../shared/snapshot-preamble.ts';
 import { databaseFactsOf, type Inspection } from '../inspection.ts';
 import { historyOf } from '../options.ts';
+import { STATE_FOLDER } from '../../service/state-directory.ts';
 
 type Options = Inspection['options'] & { readonly stateMachine: object };
 
@@ -42,30 +44,28 @@ export function keepHistoryBases(
   // A group has the history of its node.
   if (group !== undefined && options.history === undefined) return;
   const { baseCheckMsMax, baseCheckMsMin, baseShareMax } = ARCHIVE_LIMITS;
-  // A base that the disk had no room for is not taken again until the log has moved on.
-  let taken = { firstIndex: 0, ms: 0 };
+  // A base that had no room is not tried again until the log or the time has moved on.
+  let tried = { firstIndex: 0, untilMs: 0 };
   const check = (): void => {
-    const {
-      raft: { firstIndex },
-      repair,
-    } = consensus.status;
-    if (firstIndex <= 1 || repair !== undefined) return;
-    if (firstIndex === taken.firstIndex && realTime.nowMs() - taken.ms < bounds.ageMsMax / 2)
-      return;
-    if (
-      ifReadable(
-        () =>
-          database.bytes() <= roomOf(options, bounds) * baseShareMax &&
-          isDue(options, group, bounds),
-      ) !== true
-    )
-      return;
-    taken = { firstIndex, ms: realTime.nowMs() };
-    consensus.takeFullSnapshot();
+    const { firstIndex } = consensus.status.raft;
+    if (firstIndex <= 1 || consensus.status.repair !== undefined) return;
+    if (firstIndex === tried.firstIndex && realTime.nowMs() < tried.untilMs) return;
+    if (!isDue(options, group, bounds)) return;
+    const fits = stateBytesIn(options) <= roomOf(options, bounds) * baseShareMax;
+    tried = { firstIndex, untilMs: realTime.nowMs() + bounds.ageMsMax / 4 };
+    if (fits) consensus.takeFullSnapshot();
   };
   const intervalMs = Math.max(baseCheckMsMin, Math.min(baseCheckMsMax, bounds.ageMsMax / 8));
-  const timer = realTime.setInterval(check, intervalMs).unref();
+  const timer = realTime.setInterval(() => ifReadable(check), intervalMs).unref();
   stopped.addEventListener('abort', () => realTime.clearTimeout(timer));
+}
+
+/** The databases of a node share its history, and must not push out each other's bases. */
+function stateBytesIn({ dataDir }: Options): number {
+  const folder = join(dataDir, STATE_FOLDER);
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const files = names.filter((name) => name.endsWith('.sqlite'));
+  return files.reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
 }
 
 /** The size that the history may reach. */

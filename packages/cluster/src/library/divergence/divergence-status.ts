@@ -1,6 +1,6 @@
 /* Describes differences between replicas for their operator. */
 import type { NodeId } from '@bellwether/raft';
-import type { Choice, ComparisonRecord } from '../../service/comparison-file.ts';
+import type { Choice, ComparisonRecord, Difference } from '../../service/comparison-file.ts';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import type { DivergenceStatus } from '../../shared/service.ts';
 import type { Divergence } from '../embedding/replica-comparison.ts';
@@ -20,6 +20,14 @@ const CHOOSE =
 const AFTER_UPGRADE =
   'all keep serving, and become equal by themselves once all are up with the same version';
 
+/** Oldest first. A node may not have heard yet that its peer has copied another state. */
+export function differencesIn(records: Records): readonly (Difference & { id: NodeId })[] {
+  return [...records]
+    .flatMap(([id, { differences }]) => differences.map((it) => ({ ...it, id })))
+    .filter(({ peer, index }) => index > (records.get(peer)?.copiedIndex ?? 0))
+    .sort((a, b) => a.index - b.index || a.id - b.id || a.peer - b.peer);
+}
+
 /**
  * @param copying the choice that is being carried out
  * @param isUpgrade true if differences of contents alone are resolved automatically
@@ -28,9 +36,7 @@ export function divergenceStatus(
   records: Records,
   { copying, isUpgrade }: { readonly copying: Choice | undefined; readonly isUpgrade: boolean },
 ): DivergenceStatus | undefined {
-  const all = [...records]
-    .flatMap(([id, { differences }]) => differences.map((it) => ({ ...it, id })))
-    .sort((a, b) => a.index - b.index || a.id - b.id || a.peer - b.peer);
+  const all = differencesIn(records);
   const index = all[0]?.index ?? copying?.index;
   if (index === undefined) return undefined;
   const chosen = copying ? [copying.keep, ...copying.nodes] : [];

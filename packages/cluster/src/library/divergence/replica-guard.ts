@@ -9,7 +9,7 @@ import type { DivergenceStatus } from '../../shared/service.ts';
 import type { Divergence, ReplicaComparison } from '../embedding/replica-comparison.ts';
 import { replicasOf } from '../embedding/version-gate.ts';
 import { Differences } from './differences.ts';
-import { CONSEQUENCES, divergenceStatus, findingText } from './divergence-status.ts';
+import { CONSEQUENCES, differencesIn, divergenceStatus, findingText } from './divergence-status.ts';
 import { NOT_DETERMINISTIC, type Records } from './divergence-status.ts';
 import { type Notice, PeerNotices } from './peer-notices.ts';
 import { type CopyParts, PlannedCopy } from './planned-copy.ts';
@@ -273,12 +273,13 @@ export class ReplicaGuard {
   #updateStatus(): void {
     const { engine, selfRepair, onEvent, onDivergence } = this.#options;
     const before = this.#status;
-    const copying = this.#isCopying ? this.#copy.choice : undefined;
+    const records = this.#records;
+    const pending = this.#copy.pendingAmong(this.#members);
+    const known = differencesIn(records);
+    const isDecided = known.length > 0 && known.every(({ peer }) => pending.includes(peer));
+    const copying = this.#isCopying || isDecided ? this.#copy.choice : undefined;
     const isUpgrade = selfRepair && this.#isMixed;
-    const status = divergenceStatus(this.#records, { copying, isUpgrade });
-    // The peers' notices are a moment behind the last copy.
-    const isSettling = before?.waitsFor === 'copies' && this.#differences.unresolved.length === 0;
-    if (isSettling && status !== undefined && copying === undefined) return;
+    const status = divergenceStatus(records, { copying, isUpgrade });
     this.#status = status;
     if (status === undefined) return before && onEvent?.('the replicas no longer differ');
     const { index, nodes, subjects, waitsFor, message, advice } = status;

@@ -35,7 +35,7 @@ export const ARCHIVE_LIMITS = {
   /** Interval between checks whether a database's history needs a new full snapshot. */
   baseCheckMsMax: 10_000,
   baseCheckMsMin: 250,
-  /** A database gets none if it is larger than this share of the history's size limit. */
+  /** A node's databases get none if they are larger than this share of the history's size limit. */
   baseShareMax: 1 / 4,
 } as const;
 
