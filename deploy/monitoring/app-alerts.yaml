@@ -53,6 +53,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: no running replica of {{ $labels.job }} opens one of its databases or groups
+      - alert: BellwetherReplicasDiffer
+        expr: max by (job, group, subject) (bellwether_divergence{waits_for="operator"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: the replicas of {{ $labels.job }} {{ $labels.group }} differ in {{ $labels.subject }}; choose the one to keep
+      - alert: BellwetherReplicasStillDiffer
+        expr: max by (job, group) (bellwether_divergence{waits_for!="operator"}) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: the replicas of {{ $labels.job }} {{ $labels.group }} differ until an upgrade or a copy is complete
       - alert: BellwetherAppErrors
         expr: sum by (job) (increase(bellwether_app_errors_total[15m])) > 0
         labels: { severity: warning }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { DIVERGENCE_METRICS } from '../../src/node/handler/divergences.ts';
 import { STANDALONE_METRICS } from '../../src/node/handler/standalone-metrics.ts';
 import { GROUP_METRICS, MACHINE_METRICS } from '../../src/node/metrics/group-metrics.ts';
 import { NODE_METRICS } from '../../src/node/metrics/node-metrics.ts';
@@ -37,6 +38,7 @@ it('every metric is in the metrics reference', () => {
     ...GROUP_METRICS,
     ...MACHINE_METRICS,
     ...STANDALONE_METRICS,
+    ...DIVERGENCE_METRICS,
     ...ZOOKEEPER_GROUP_DETAILS,
   ];
   const all = [...ZOOKEEPER_METRICS, ...NODE_METRICS, ...SERVICE_METRICS, ...ofGroups].map(

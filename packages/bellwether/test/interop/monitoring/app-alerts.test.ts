@@ -40,6 +40,10 @@ const FAULTS = [
   after(FRAGILE_GROUP, 'GroupNoFailureTolerated'),
   after({ 'bellwether_group_voters{group="db"}': '1x30' }, 'GroupLacksCopies'),
   after(UNKNOWN, 'GroupNotOpen'),
+  after(
+    { 'bellwether_divergence{subject="table t",waits_for="operator"}': '1x30' },
+    'ReplicasDiffer',
+  ),
   after({ 'bellwether_app_errors_total{}': '0x15 1x15' }, 'AppErrors'),
   after(
     {
@@ -52,6 +56,7 @@ const FAULTS = [
 
 const HARMLESS = {
   healthy: after({}),
+  upgrade: after({ 'bellwether_divergence{subject="table t",waits_for="upgrade"}': '1x30' }),
   alone: after({ ...FRAGILE, 'bellwether_peer_connected{peer="2"}': '_' }),
   anotherProgram: after({ ...NO_APP, 'up{}': '0x30' }),
   deploy: after({ 'bellwether_group_voters{group="db"}': '_x15 1x8 3x8' }),
