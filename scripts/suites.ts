@@ -61,7 +61,7 @@ const INTEGRATION = [
   ),
   ...tests(
     'sqlite',
-    `node/database node/import-backup node/repair node/temporary-files sql/property`,
+    `cluster/* node/database node/import-backup node/repair node/temporary-files sql/property`,
   ),
   ...tests('storage', 'crash file-guard log-place model shared-log torn-tail'),
   ...tests('testbed', 'node-faults'),

@@ -6,6 +6,7 @@ import { basename, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
 import { HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import { COMMENTS, filesBeside, INLINE_MANIFEST } from './plugins.mjs';
+import { SQL_PROGRAM } from './sql-program.mjs';
 import { CLUSTER_THREAD } from './thread-source.mjs';
 
 /** `bellwether` contains its dependencies. */
@@ -29,7 +30,7 @@ export async function buildCommonJs(home) {
     cwd: PACKAGES,
     input: Object.fromEntries(entries.map(inputOf)),
     platform: 'node',
-    plugins: [filesBeside(directory), INLINE_MANIFEST],
+    plugins: [SQL_PROGRAM, filesBeside(directory), INLINE_MANIFEST],
     logLevel: 'warn',
     checks: { pluginTimings: false },
   });

@@ -13,6 +13,7 @@ import {
   INLINE_MANIFEST,
   ONE_BYTE_TEXT,
 } from './plugins.mjs';
+import { SQL_PROGRAM } from './sql-program.mjs';
 
 const INPUT = {
   cwd: PACKAGES,
@@ -46,6 +47,7 @@ export async function buildModules() {
     preserveEntrySignatures: 'strict',
     plugins: [
       FACADES,
+      SQL_PROGRAM,
       filesBeside(BUNDLE, ['cli.js', 'consensus-process.js']),
       INLINE_MANIFEST,
       DIRECT_BUILTINS,

@@ -69,6 +69,7 @@ export type {
   AnyStateMachine,
   Codec,
   CommandContext,
+  CommitContext,
   DurableStateMachine,
   RestoreSink,
   StateMachine,

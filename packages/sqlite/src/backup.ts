@@ -139,9 +139,9 @@ async function copyTo(
   replica: Replica,
   { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
 ): Promise<number> {
-  const pin = async ({ store, writer }: OpenState) => {
-    const index = writer.appliedIndex;
-    return { store, index, snapshot: await store.beginSnapshot() };
+  const pin = async (state: OpenState) => {
+    const index = state.writer.appliedIndex;
+    return { store: state.store, index, snapshot: await state.beginSnapshot() };
   };
   const { store, index, snapshot } = await readCurrent(replica, pin, { signal, timeoutMs });
   const dataDir = dataDirOf(replica);

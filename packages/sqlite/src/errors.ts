@@ -7,8 +7,14 @@ export type SqlErrorCode =
   | 'SQL_BAD_ARGUMENT'
   /** A statement, its parameters, a batch or a result exceeds its limit. */
   | 'SQL_TOO_LARGE'
-  /** A transaction function is asynchronous, or used its `tx` after it had returned. */
+  /** A statement took longer than `statementTimeoutMs`. */
+  | 'SQL_TIMED_OUT'
+  /** A transaction used `db` instead of `tx`, or `tx` after its end; a named one is asynchronous. */
   | 'TRANSACTION_MISUSED'
+  /** A transaction was open for longer than `transactionTimeoutMs`. */
+  | 'TRANSACTION_TIMED_OUT'
+  /** A transaction lost the write lock, and what it had read has changed. It may be run again. */
+  | 'TRANSACTION_CONFLICT'
   /** A migration differs from the one that was applied with its number. */
   | 'MIGRATION_CHANGED'
   /** An earlier migration has not been applied. */

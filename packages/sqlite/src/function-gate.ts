@@ -8,8 +8,10 @@ import type { Announcements } from './machine/open-state.ts';
 import { awaitControl, ignore, readCurrent, untimed, type Replica } from './replica.ts';
 
 /**
- * Keeps a transaction function out of the log while a member lacks it, because that member would
- * stop at the entry. Each replica announces its functions through the log.
+ * For version 1, in which every replica runs a transaction function: keeps it out of the log while a
+ * member lacks it, because that member would stop at the entry.
+ *
+ * Each replica announces its functions through the log.
  */
 export class FunctionGate {
   readonly #replica: Replica;
@@ -33,13 +35,8 @@ export class FunctionGate {
     else await this.#propose(command, untimed(signal));
   }
 
-  /**
-   * True if the function may be proposed at once. Otherwise `awaitSupport` decides.
-   *
-   * @throws SqlError SQL_BAD_ARGUMENT if this replica lacks it
-   */
+  /** True if the function may be proposed at once. Otherwise `awaitSupport` decides. */
   isSupported(name: string): boolean {
-    if (!this.#names.includes(name)) throw unknownFunction(name, this.#names);
     const announcements = this.#announcements;
     return this.#peers.every((id) => announcements[id]?.includes(name) ?? this.#silent.has(id));
   }
@@ -96,9 +93,7 @@ export class FunctionGate {
 export function unknownFunction(name: unknown, names: readonly string[]): SqlError {
   const option = 'the `transactions` option of openDatabase';
   if (typeof name !== 'string') {
-    const message =
-      `transaction() takes a name, not ${kindOf(name)}, because every replica runs the function: ` +
-      `define it in ${option}, or use batch()`;
+    const message = `transaction() takes a callback or a name, not ${kindOf(name)}`;
     return new SqlError('SQL_BAD_ARGUMENT', message);
   }
   const hint = names.length > 0 ? suggestion(name, names) : `define it in ${option}`;

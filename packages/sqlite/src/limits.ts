@@ -35,6 +35,69 @@ export const SQL_LIMITS = {
 assert(SQL_LIMITS.statementBytesMax < SQL_LIMITS.commandBytesMax, 'a statement fits a write');
 assert(SQL_LIMITS.randomBlobBytesMax < SQL_LIMITS.resultBytesMax, 'a random blob fits a result');
 
+/** Where statements run, and for how long. These decide no result of a committed write. */
+export const TIME_LIMITS = {
+  /** The defaults of `statementTimeoutMs`: for writes, and for reads and migrations. */
+  writeMs: 10_000,
+  longMs: 300_000,
+  /** The default of `slowStatementMs`. */
+  slowMs: 1000,
+  /** The same slow statement or stuck entry is reported this often. */
+  reportGapMs: 60_000,
+  /** A write that may visit more rows than this, or has run for this long, leaves the event loop. */
+  inlineRowsMax: 20_000,
+  inlineMsMax: 250,
+  /** So does a query with this many visits in nested loops, or whose last run took this long. */
+  inlineNestedRowsMax: 1_000_000,
+  inlineQueryMsMax: 100,
+  /** A query that was this quick returns to the event loop, unless it may visit this many rows. */
+  quickMs: 20,
+  trustedRowsMax: 100_000_000,
+  /** A low guess of SQLite's speed, to decide whether a statement can reach its time limit. */
+  rowsPerMs: 200,
+  /** A write that has timed out is refused for this long without another try. */
+  refusedMs: 60_000,
+  readProcessesMax: 4,
+  processIdleMs: 30_000,
+  processStartMsMax: 30_000,
+  /** The pauses after a process could not start, and after one has died. */
+  processRetryMs: 10_000,
+  processRestartMs: 1000,
+  /** An attempt at another program's lock blocks this long. Attempts are at most this far apart. */
+  lockedBlockMs: 10,
+  lockedRetryMsMax: 250,
+  lockedReportMs: 1000,
+  /** Clocks that differ by less than this count as equal. They are compared this often. */
+  clockToleranceMs: 1000,
+  clockCheckMs: 1000,
+} as const;
+
+export const TRANSACTION_LIMITS = {
+  /** The default of `transactionTimeoutMs`. */
+  timeoutMs: 5000,
+  /** All statements with their parameters, which the caller keeps in memory. */
+  bytesMax: 64 * MIB,
+  statementsMax: 1_000_000,
+  /** A replica that does not renew the write lock for this long loses it to the next. */
+  leaseMs: 2000,
+  renewMs: 100,
+  /** While others wait, a holder begins no further transaction after this long. */
+  turnMs: 10,
+  /** An idle holder keeps the lock this long, unless another replica wants it. */
+  lingerMs: 10,
+  /** A transaction may build on this many statements that are not committed yet. */
+  pipelinedStatementsMax: 256,
+  /** Statements that follow each other without I/O give the event loop a turn this often. */
+  sliceMs: 10,
+  /** The writes and transactions of one replica that wait for the lock. */
+  waitingMax: 65_536,
+} as const;
+
+assert(
+  TRANSACTION_LIMITS.leaseMs > 4 * TRANSACTION_LIMITS.renewMs,
+  'a lease survives late renewals',
+);
+
 /** Limits of a replica's files. They may differ between replicas. */
 export const FILE_LIMITS = {
   /** A chunk of a snapshot or an import. The cluster would split a larger snapshot chunk. */

@@ -110,7 +110,9 @@ function targetOn(
   return {
     read: (sql) => readCurrent(replica, ({ reader }) => reader.execute(sql), call),
     async write(command) {
-      const outcome = await replica.cluster.propose(command, call);
+      const outcome = await replica.writes
+        .write(command, call)
+        .catch((error: unknown) => ({ ok: false as const, error }));
       if (!outcome.ok) throw failureOf(migration, outcome.error);
       if (command.kind !== 'migrate' || outcome.value !== true) return;
       const title = titleOf(migration);

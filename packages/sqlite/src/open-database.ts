@@ -24,6 +24,11 @@ export async function openDatabase<T extends Transactions = Transactions>(
     migrations: migrateCommands(options.migrations ?? []),
     importFrom: options.importFrom ?? undefined,
     signal: options.signal,
+    timing: {
+      statementTimeoutMs: options.statementTimeoutMs,
+      transactionTimeoutMs: options.transactionTimeoutMs,
+      slowStatementMs: options.slowStatementMs,
+    },
   };
   const host: object = plan.placement.app?.groupHost ?? {};
   if ('connect' in host) return connectDatabase(host as RemoteGroupHost, plan);

@@ -4,15 +4,25 @@ import { Cluster, isClusterError } from '@bellwether/cluster';
 import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
 import type { AppGroupHost, AttachedGroup } from '@bellwether/cluster/internal';
 import { startChecks } from './checks.ts';
+import { DatabaseClock } from './clock.ts';
 import { FunctionGate } from './function-gate.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
 import { NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
-import { type DatabaseCluster, ignore, logTo, untimed, type Replica } from './replica.ts';
+import {
+  type DatabaseCluster,
+  ignore,
+  logTo,
+  type Node,
+  untimed,
+  type Replica,
+} from './replica.ts';
 import type { Outcome } from './sql/writer.ts';
+import { Timing, type TimingOptions } from './timing.ts';
 import type { Transactions } from './types.ts';
+import { WriteQueue } from './writes/write-queue.ts';
 
 type NodeOptions = ClusterOptions<DatabaseCommand, Outcome, Query>;
 
@@ -31,14 +41,15 @@ export interface ReplicaPlan {
   readonly migrations: readonly MigrateCommand[];
   readonly importFrom: string | undefined;
   readonly signal: AbortSignal | undefined;
+  readonly timing: TimingOptions;
 }
 
-interface StartedReplica extends Replica {
+interface StartedReplica extends Node {
   /** Present in an application. */
   readonly attached?: AttachedGroup;
 }
 
-export interface OpenReplica extends StartedReplica {
+export interface OpenReplica extends StartedReplica, Replica {
   readonly gate: FunctionGate;
 }
 
@@ -49,12 +60,17 @@ const NO_MAJORITY =
 /** @throws as `openDatabase` */
 export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
   const { placement, transactions, migrations, importFrom, signal } = plan;
-  const replica = await startOnUsableDirectory(plan);
-  const { cluster, attached } = replica;
+  // An application's log is known only after the start, which may already have to report.
+  let log = logTo(placement.onEvent);
+  const timing = new Timing(plan.timing, (text, level) => log(text, level));
+  const node = await startOnUsableDirectory(plan, timing);
+  const { cluster, attached } = node;
+  const clock = new DatabaseClock(cluster);
+  const replica = { ...node, clock, writes: new WriteQueue(node, clock) };
   const gate = new FunctionGate(replica, Object.keys(transactions));
   // Until the caller can listen, a failure rejects this call.
   cluster.on('error', ignore);
-  const log = attached?.log ?? logTo(placement.onEvent);
+  log = attached?.log ?? log;
   const timer = setTimer(() => {
     if (cluster.leadership.leaderId === 0) log(NO_MAJORITY, 'warn');
   }, NODE_LIMITS.leaderlessWarningMs);
@@ -82,11 +98,11 @@ export async function closeReplica({ cluster, attached }: StartedReplica): Promi
 }
 
 /** Starts again if the voter in a shared `dataDir` stops meanwhile, to take over its directory. */
-async function startOnUsableDirectory(plan: ReplicaPlan): Promise<StartedReplica> {
+async function startOnUsableDirectory(plan: ReplicaPlan, timing: Timing): Promise<StartedReplica> {
   const { transactions, placement } = plan;
   for (;;) {
     try {
-      return await startReplica(new DatabaseMachine(transactions), placement, plan);
+      return await startReplica(new DatabaseMachine(transactions, timing), placement, plan);
     } catch (error) {
       // An operator has discarded the database for which this replica was waiting.
       if (placement.app !== undefined && isClusterError(error, 'NO_GROUP')) continue;

@@ -16,6 +16,9 @@ const SQLITE_OPTIONS: KnownOptions<SqliteOptions> = {
   transactions: true,
   importFrom: 'text',
   signal: 'signal',
+  statementTimeoutMs: 'positive',
+  transactionTimeoutMs: 'positive',
+  slowStatementMs: 'positive',
 };
 
 const NODE_OPTIONS: Known = { ...CLUSTER_OPTIONS, ...DISCOVERY_OPTIONS };
@@ -117,7 +120,8 @@ function problemsInTransactions(transactions: unknown): readonly string[] {
     if (typeof body !== 'function') return [`${where}: must be a function, not ${kindOf(body)}`];
     if (!isAsyncFunction(body) && !isGeneratorFunction(body)) return [];
     return [
-      `${where}: must not be async or a generator, because the methods of tx are synchronous`,
+      `${where}: must not be async or a generator, because the methods of tx are synchronous. ` +
+        'Pass an async function to db.transaction() instead',
     ];
   });
 }

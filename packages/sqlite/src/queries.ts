@@ -1,20 +1,20 @@
-import {
-  CALL_OPTIONS,
-  NO_OPTIONS,
-  realTime,
-  rethrowLater,
-  type KnownOptions,
-} from '@bellwether/basics';
-import type { CallOptions, ReadOptions } from '@bellwether/cluster';
+import { CALL_OPTIONS, NO_OPTIONS, rethrowLater, type KnownOptions } from '@bellwether/basics';
+import type { ReadOptions } from '@bellwether/cluster';
 import { checkCall, isClusterError } from '@bellwether/cluster/internal';
 import type { OpenReplica } from './open-replica.ts';
-import { inSteps, valueOf } from './replica.ts';
+import { valueOf } from './replica.ts';
 import { classify } from './sql/classify.ts';
 import { batchCommand, scriptCommand, statementCommand } from './sql/commands.ts';
-import { transactionCommand, type Command } from './sql/commands.ts';
-import { parametersOf } from './sql/parameters.ts';
+import type { Command } from './sql/commands.ts';
+import { badArgument, parametersOf } from './sql/parameters.ts';
+import type { ReadMethod } from './sql/reader.ts';
 import { toRunResult } from './sql/rows.ts';
 import type { Outcome } from './sql/writer.ts';
+import { type Callback, Handle } from './transactions/handle.ts';
+import { LocalSession } from './transactions/local-session.ts';
+import { runNamed } from './transactions/named.ts';
+import { Scope } from './transactions/scope.ts';
+import type { Session } from './transactions/session.ts';
 import type {
   Queries,
   QueryOptions,
@@ -27,6 +27,8 @@ import type {
 const QUERY_OPTIONS: KnownOptions<QueryOptions> = {
   ...CALL_OPTIONS,
   consistency: ['linearizable', 'lease', 'stale'],
+  statementTimeoutMs: 'positive',
+  transactionTimeoutMs: 'positive',
 };
 
 const setsOf = (outcome: Outcome): ResultSet[] => valueOf(outcome) as ResultSet[];
@@ -36,82 +38,96 @@ const runResultsOf = (outcome: Outcome) => setsOf(outcome).map((set) => toRunRes
 const rowsOf = (outcome: Outcome) => runResultOf(outcome).rows;
 const firstRowOf = (outcome: Outcome) => rowsOf(outcome)[0];
 
-export type ReadMethod = 'all' | 'get' | 'execute';
-
 /** Runs statements, on this process's replica or on another's. Its methods may throw at once. */
 export interface Runner {
+  /** @param waiting the options that concern the wait for the cluster */
   read(
     method: ReadMethod,
     sql: string,
     params: SqlParameters | undefined,
     options: QueryOptions,
+    waiting: ReadOptions,
   ): Promise<unknown>;
-  write(command: Command, options: CallOptions): Promise<Outcome>;
-  transaction(name: string, args: unknown[], options: CallOptions): Promise<Outcome>;
+  write(command: Command, options: QueryOptions): Promise<Outcome>;
+  transaction(name: string, args: unknown[], options: QueryOptions): Promise<Outcome>;
+  begin(options: QueryOptions): Promise<Session>;
 }
 
 /** @param current throws if the database is closed */
 export function localRunner(current: () => OpenReplica): Runner {
   return {
-    read: (method, sql, params, options) =>
-      current().cluster.read(({ reader }) => reader[method](sql, params), options as ReadOptions),
-    write: (command, options) => current().cluster.propose(command, options),
-    transaction: (name, args, options) => proposeTransaction(current(), name, args, options),
+    read(method, sql, params, options, waiting) {
+      const { cluster, clock } = current();
+      return cluster.read(
+        ({ reads }) => reads.read(method, sql, params, options, clock.forQuery),
+        waiting,
+      );
+    },
+    write: (command, options) => current().writes.write(command, options),
+    transaction: (name, args, options) => runNamed(current(), name, args, options),
+    begin: (options) => LocalSession.begin(current(), options),
   };
 }
 
 /** Returns the calls of a database with the given options. They need no `this`. */
-export function createQueries(runner: Runner, options: QueryOptions = NO_OPTIONS): Queries {
-  const { signal, timeoutMs } = options;
-  const writing =
-    signal === undefined && timeoutMs === undefined ? NO_OPTIONS : { signal, timeoutMs };
-  const write = (command: Command) => runner.write(command, writing);
+export function createQueries(
+  runner: Runner,
+  options: QueryOptions = NO_OPTIONS,
+  scope = new Scope(),
+): Queries {
+  const { statementTimeoutMs: _statement, transactionTimeoutMs: _transaction, ...rest } = options;
+  const waiting = (options === NO_OPTIONS ? options : rest) as ReadOptions;
+  const outside = (): Runner => {
+    scope.checkOutside();
+    return runner;
+  };
+  const read = (method: ReadMethod, sql: string, params: SqlParameters | undefined) =>
+    (options.consistency === 'stale' ? runner : outside()).read(
+      method,
+      sql,
+      params,
+      options,
+      waiting,
+    );
+  const write = (command: Command) => outside().write(command, options);
+  const begin = () =>
+    outside()
+      .begin(options)
+      .then((session) => new Handle(session, scope));
   const writeOne = (sql: string, args: SqlArguments) =>
     write(statementCommand({ sql, params: parametersOf(args) }));
   const calls = {
     run: rejecting((sql: string, ...args: SqlArguments) => writeOne(sql, args).then(runResultOf)),
     all: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(rowsOf);
-      return runner.read('all', sql, parametersOf(args), options);
+      return read('all', sql, parametersOf(args));
     }),
     get: rejecting((sql: string, ...args: SqlArguments) => {
       if (!classify(sql).isQuery) return writeOne(sql, args).then(firstRowOf);
-      return runner.read('get', sql, parametersOf(args), options);
+      return read('get', sql, parametersOf(args));
     }),
     execute: rejecting((statement: Statement) => {
       if (!classify(statement?.sql).isQuery) return write(statementCommand(statement)).then(setOf);
-      return runner.read('execute', statement.sql, statement.params, options);
+      return read('execute', statement.sql, statement.params);
     }),
     batch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(runResultsOf)),
     executeBatch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(setsOf)),
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
-    transaction: rejecting((name: string, ...args: unknown[]) =>
-      runner.transaction(name, args, writing).then(valueOf),
-    ),
+    transaction: rejecting((what: string | Callback, ...args: unknown[]) => {
+      if (typeof what !== 'function')
+        return outside().transaction(what, args, options).then(valueOf);
+      if (args.length > 0)
+        throw badArgument('a callback takes no arguments: for options, use db.with()');
+      return begin().then((handle) => handle.runCallback(what));
+    }),
+    begin: rejecting(() => begin().then((handle) => handle.open())),
     with(more: QueryOptions): Queries {
       checkCall(more, QUERY_OPTIONS);
       const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      return createQueries(runner, { ...options, ...Object.fromEntries(given) });
+      return createQueries(runner, { ...options, ...Object.fromEntries(given) }, scope);
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
-}
-
-export function proposeTransaction(
-  { cluster, gate }: OpenReplica,
-  name: string,
-  args: unknown[],
-  options: CallOptions,
-): Promise<Outcome> {
-  const isSupported = gate.isSupported(name);
-  const command = transactionCommand(name, args);
-  if (isSupported) return cluster.propose(command, options);
-  const beganMs = realTime.nowMs();
-  const what = `the transaction "${name}"`;
-  return inSteps(what, options, (signal) => gate.awaitSupport(name, signal)).then(() => {
-    const timeoutMs = options.timeoutMs && options.timeoutMs - (realTime.nowMs() - beganMs);
-    return cluster.propose(command, { ...options, timeoutMs });
-  });
 }
 
 /** Turns an exception into a rejection. An async function would add turns to every call. */

@@ -1,19 +1,28 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
 import type { CallOptions, Cluster } from '@bellwether/cluster';
 import { withSteps } from '@bellwether/cluster/internal';
+import type { DatabaseClock } from './clock.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import type { DatabaseMachine, Query } from './machine/database-machine.ts';
 import type { OpenState } from './machine/open-state.ts';
 import type { Outcome } from './sql/writer.ts';
+import type { Log } from './timing.ts';
+import type { WriteQueue } from './writes/write-queue.ts';
 
 export type DatabaseCluster = Cluster<DatabaseCommand, Outcome, Query>;
 
 /** A running node and its state machine. */
-export interface Replica {
+export interface Node {
   readonly cluster: DatabaseCluster;
   readonly machine: DatabaseMachine;
   /** True if it has no network, so that it will never have a peer. */
   readonly isAlone: boolean;
+}
+
+export interface Replica extends Node {
+  readonly clock: DatabaseClock;
+  /** Every write goes through it, because the write lock may block one. */
+  readonly writes: WriteQueue;
 }
 
 export function valueOf(outcome: Outcome): unknown {
@@ -23,7 +32,7 @@ export function valueOf(outcome: Outcome): unknown {
 
 /** Calls `query` once the state has every write that was acknowledged before. */
 export function readCurrent<T>(
-  { cluster }: Replica,
+  { cluster }: Node,
   query: (state: OpenState) => T,
   options: CallOptions,
 ): Promise<Awaited<T>> {
@@ -73,8 +82,7 @@ export function inSteps<T>(
 /** For the steps of `openDatabase`. Catching up can take far longer than `requestTimeoutMs`. */
 export const untimed = (signal?: AbortSignal): CallOptions => ({ signal, timeoutMs: Infinity });
 
-/** A warning needs an operator. */
-export type Log = (text: string, level: 'info' | 'warn') => void;
+export type { Log };
 
 /** Without an `onEvent`, warnings go to the process. */
 export function logTo(onEvent: ((text: string) => void) | undefined): Log {

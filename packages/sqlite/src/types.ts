@@ -47,7 +47,7 @@ export interface ResultSet extends RunResult<SqlValue[]> {
 
 /** The database inside a transaction function. Its methods are synchronous. */
 export interface Transaction {
-  /** The cluster's time of this transaction, in ms since 1970. Use it instead of `Date.now()`. */
+  /** The cluster's time of this transaction, in ms since 1970, as in SQL's date functions. */
   readonly timeMs: number;
   run<R = Row>(sql: string, ...params: SqlArguments): RunResult<R>;
   all<R = Row>(sql: string, ...params: SqlArguments): R[];
@@ -56,8 +56,8 @@ export interface Transaction {
 }
 
 /**
- * Functions that every replica runs, by name. They must be synchronous and deterministic. One that
- * throws is rolled back, and its caller receives the error.
+ * Synchronous transaction functions, by name. One may be run again after a conflict, so it should have
+ * no other effects. One that throws is rolled back, and its caller receives the error.
  */
 export type Transactions = Readonly<Record<string, (tx: Transaction, ...args: never[]) => unknown>>;
 
@@ -67,8 +67,35 @@ export type ArgumentsOf<F> = F extends (tx: Transaction, ...args: infer A) => un
 /** A schema change: one or more statements, which run in one transaction. */
 export type Migration = string | { readonly name: string; readonly sql: string };
 
+/** Time limits in ms, which may be Infinity. */
+export interface TimeLimits {
+  /** Stops a statement with SQL_TIMED_OUT. Default: 10 s for a write, and 5 minutes for a query. */
+  readonly statementTimeoutMs?: number | undefined;
+  /** Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. Default: 5 s. */
+  readonly transactionTimeoutMs?: number | undefined;
+}
+
+/** The database inside an interactive transaction. It sees its own writes. */
+export interface InteractiveTransaction
+  extends Omit<Queries, 'transaction' | 'begin' | 'with'>, Pick<Transaction, 'timeMs'> {
+  /** Runs the callback in a savepoint. If it throws, only its own writes are rolled back. */
+  transaction<R>(callback: (tx: InteractiveTransaction) => R): Promise<Awaited<R>>;
+}
+
+/** A transaction that its caller ends. Disposing of it rolls it back, unless it has ended. */
+export interface OpenTransaction extends InteractiveTransaction {
+  commit(): Promise<void>;
+  /** Does nothing after the end. @throws SqlError TRANSACTION_CONFLICT if its reads were outdated */
+  rollback(): Promise<void>;
+  /** Sets the time limit of the transaction from now on, and that of its statements. */
+  extend(timeoutMs: number): void;
+  /** Runs `work` so that its calls on the database itself reject, as in a transaction's callback. */
+  within<R>(work: () => R): R;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
 /** Options for the calls of a `Queries` object. */
-export interface QueryOptions extends CallOptions {
+export interface QueryOptions extends CallOptions, TimeLimits {
   /** Default: 'linearizable'. */
   readonly consistency?: ReadConsistency | undefined;
 }
@@ -92,11 +119,18 @@ export interface Queries<T extends Transactions = Transactions> {
   executeBatch(statements: readonly Statement[]): Promise<ResultSet[]>;
   /** Executes a script of statements without parameters, atomically. */
   exec(script: string): Promise<void>;
-  /** Runs a function of the `transactions` option on every replica, atomically. */
+  /**
+   * Runs the callback once, in a serializable transaction, which commits unless the callback throws.
+   * The writes of all replicas wait meanwhile; queries do not.
+   */
+  transaction<R>(callback: (tx: InteractiveTransaction) => R): Promise<Awaited<R>>;
+  /** Runs a function of the `transactions` option, atomically. */
   transaction<Name extends keyof T & string>(
     name: Name,
     ...args: ArgumentsOf<T[Name]>
   ): Promise<ReturnType<T[Name]>>;
+  /** Begins a transaction like that of a callback. */
+  begin(): Promise<OpenTransaction>;
   /** Returns the same calls with other options. */
   with(options: QueryOptions): Queries<T>;
 }
@@ -133,7 +167,9 @@ export interface Database<T extends Transactions = Transactions>
 }
 
 /** The options that do not depend on how the replicas find each other. */
-export interface SqliteOptions<T extends Transactions = Transactions> {
+export interface SqliteOptions<T extends Transactions = Transactions> extends TimeLimits {
+  /** Statements that take this long are logged. Default: 1 s. */
+  readonly slowStatementMs?: number | undefined;
   /** Applied once each, in order. Only append to this list. */
   readonly migrations?: readonly Migration[] | undefined;
   readonly transactions?: T | undefined;

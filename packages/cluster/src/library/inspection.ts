@@ -68,6 +68,7 @@ export interface Inspection {
     | 'clusterId'
     | 'history'
     | 'backups'
+    | 'requestTimeoutMs'
   >;
   readonly times: LeadershipTimes;
   readonly database: DatabaseFacts | undefined;

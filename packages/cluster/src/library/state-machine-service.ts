@@ -97,7 +97,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
       fail: (error: ClusterError) => this.#fail(error),
     };
     this.#replica = new Replica(this.#machine, node, options);
-    this.#versions = new VersionGate(this.#machine.version, options.consensus, this.#proposals);
+    this.#versions = new VersionGate(this.#machine, options.consensus, this.#proposals);
     this.#reads = new Reads(options.limits.readsMax, options.consensus);
     const { stateMachine, durable } = options;
     if (!isDurable(stateMachine)) return;

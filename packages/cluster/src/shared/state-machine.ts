@@ -13,6 +13,14 @@ export interface CommandContext {
   readonly timeMs: number;
 }
 
+/** Helps a durable state machine whose `commit` can take long. */
+export interface CommitContext {
+  /** Aborts when the node stops, which waits for the commit to resolve or reject. */
+  readonly signal: AbortSignal;
+  /** The id by which `skipEntries` names one of the commands since the last commit. */
+  entryId(index: LogIndex): string;
+}
+
 /** Encodes commands for the log. All nodes must be able to decode every command that it keeps. */
 export interface Codec<T> {
   /** If this throws, `propose` rejects with BAD_COMMAND and nothing is written. */
@@ -112,8 +120,10 @@ export interface DurableStateMachine<
    * Stores the changes since the last commit together with `index`, atomically: after a crash or a
    * power cut, `open` must find both or neither. They need not be flushed. Callers get their
    * results after this. `apply` may also commit early, with `context.index`.
+   *
+   * @param context absent after a restore, and while a log is replayed without a node
    */
-  commit(index: LogIndex): void | Promise<void>;
+  commit(index: LogIndex, context?: CommitContext): void | Promise<void>;
   /** Read after each `apply`. If true, `commit` follows before the next command. */
   readonly needsCommit?: boolean;
   /**
@@ -146,6 +156,8 @@ export interface DurableStateMachine<
   close(): void | Promise<void>;
   /** Selects the commands whose results `compareReplicas` compares. Default: all. */
   shouldCompare?(command: Command): boolean;
+  /** @internal True for a member that has never run, and whose version therefore does not count. */
+  isNewcomer?(id: NodeId): boolean;
 }
 
 /** A state machine of either kind. */

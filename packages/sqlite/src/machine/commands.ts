@@ -20,6 +20,16 @@ export type ImportStep = { readonly kind: 'import' } & (
 
 export type DatabaseCommand = Command | Announce | ImportStep;
 
+export const isSql = (command: DatabaseCommand): command is Command =>
+  command.kind !== 'announce' && command.kind !== 'import';
+
+/** The state machine's version. 2 has the write lock, rehearsed transactions and timed commands. */
+export const VERSION = 2;
+
+export function requiredVersion(command: DatabaseCommand): number {
+  return command.kind === 'lock' || 'timeMs' in command ? VERSION : 1;
+}
+
 /** The first byte of an SQL command is lower. */
 const CONTROL_TAG = 128;
 const HEAD_BYTES = 5;
@@ -28,9 +38,7 @@ const STEPS = new Set(['begin', 'heartbeat', 'cancel', 'chunk', 'finish']);
 /** Other commands than SQL are the tag, a 32-bit length, that much JSON, and a chunk's bytes. */
 export const databaseCodec: Codec<DatabaseCommand> = {
   encode(command) {
-    if (command.kind !== 'announce' && command.kind !== 'import') {
-      return commandCodec.encode(command);
-    }
+    if (isSql(command)) return commandCodec.encode(command);
     const json = Buffer.from(JSON.stringify({ ...command, bytes: undefined }));
     const head = Buffer.alloc(HEAD_BYTES, CONTROL_TAG);
     head.writeUInt32BE(json.length, 1);

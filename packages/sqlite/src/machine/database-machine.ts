@@ -2,15 +2,24 @@ import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { CommandRejected, isClusterError } from '@bellwether/cluster';
-import type { CommandContext, DurableStateMachine } from '@bellwether/cluster';
+import type { CommandContext, CommitContext, DurableStateMachine } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
 import { databaseFacts } from '../database-facts.ts';
 import { removeDatabase } from '../files/journals.ts';
 import { provideTemporaryFiles } from '../files/temporary-files.ts';
 import { extractImport, installImport } from '../import/install.ts';
-import type { Outcome } from '../sql/writer.ts';
+import { checkHasFunction } from '../sql/interpreter.ts';
+import type { LockState } from '../sql/write-lock.ts';
+import type { Outcome, Unstored } from '../sql/writer.ts';
+import { Timing } from '../timing.ts';
 import type { Change, Transactions } from '../types.ts';
-import { databaseCodec, type DatabaseCommand } from './commands.ts';
+import {
+  databaseCodec,
+  type DatabaseCommand,
+  isSql,
+  requiredVersion,
+  VERSION,
+} from './commands.ts';
 import { OpenState } from './open-state.ts';
 
 export const DATABASE_FILE = 'database.sqlite';
@@ -26,6 +35,8 @@ interface MachineEvents {
   control: [];
   /** A read has found damage, which the next commit reports to the node. */
   damage: [];
+  /** The write lock has changed. */
+  lock: [];
 }
 
 /** What the leader needs to pace the comparison of replicas. It is not replicated. */
@@ -45,12 +56,21 @@ export class DatabaseMachine
 {
   readonly durable = true;
   readonly codec = databaseCodec;
+  readonly version = VERSION;
+  readonly requiredVersion = requiredVersion;
   readonly checks: CheckProgress = { cursor: '', needsPass: false, tookMs: 0 };
   readonly databaseFacts = databaseFacts(
     () => join(this.#directory, DATABASE_FILE),
     () => this.#state,
   );
   readonly transactions: Transactions;
+  readonly timing: Timing;
+  /** The time of the latest entry. */
+  lastEntryMs = 0;
+  #committedAtMs = 0;
+  #reportedLock: LockState | undefined;
+  /** Kept here, because the node expects all commits when it reopens the state. */
+  #unstored: Unstored | undefined;
   #directory = '';
   #state: OpenState | undefined;
   #endTemporaryFiles: (() => void) | undefined;
@@ -59,8 +79,9 @@ export class DatabaseMachine
   #installing: Promise<void> | undefined;
   #flushed: Promise<unknown> = Promise.resolve();
 
-  constructor(transactions: Transactions) {
+  constructor(transactions: Transactions, timing = new Timing()) {
     super();
+    this.timing = timing;
     this.setMaxListeners(0);
     this.transactions = transactions;
   }
@@ -75,6 +96,17 @@ export class DatabaseMachine
     return this.#state;
   }
 
+  /** The log's time, if this replica has just applied a new entry. */
+  get nowMs(): number {
+    if (this.lastEntryMs === 0) return realTime.wallMs();
+    return this.lastEntryMs + Math.floor(realTime.nowMs() - this.#committedAtMs);
+  }
+
+  /** Every release announces its functions when it opens the database. */
+  isNewcomer(id: number): boolean {
+    return this.#state !== undefined && this.#state.control.announcements[id] === undefined;
+  }
+
   async open(directory: string): Promise<number> {
     this.#directory = directory;
     await removeDatabase(join(directory, IMPORT_COPY_FILE));
@@ -85,8 +117,19 @@ export class DatabaseMachine
   }
 
   apply(command: DatabaseCommand, context: CommandContext): Outcome {
+    // An exception names its entry only here.
+    if (command.kind === 'transaction') checkHasFunction(this.transactions, command.name);
+    this.lastEntryMs = context.timeMs;
+    if ('seed' in command) {
+      this.checks.needsPass = true;
+      this.#lastWriteIndex = context.index;
+    }
+    return this.#open.applier.apply(command, context);
+  }
+
+  #applyHere(command: DatabaseCommand, context: CommandContext): Outcome {
     const state = this.#open;
-    if (command.kind === 'announce' || command.kind === 'import') {
+    if (!isSql(command)) {
       realTime.queueMicrotask(() => this.emit('control'));
       return state.applyControl(command, context);
     }
@@ -95,24 +138,34 @@ export class DatabaseMachine
       return { ok: false, error: new CommandRejected(message) };
     }
     if (command.kind === 'check') return this.#check(command, context);
-    this.checks.needsPass = true;
-    this.#lastWriteIndex = context.index;
     return state.writer.apply(command, context);
   }
 
   /** The commands after an import must find the imported database. */
   get needsCommit(): boolean {
-    return this.#state?.control.import?.phase === 'staged';
+    const state = this.#state;
+    return state?.control.import?.phase === 'staged' || state?.applier.needsCommit === true;
   }
 
   shouldCompare(command: DatabaseCommand): boolean {
     return command.kind === 'check';
   }
 
-  commit(index: number): Promise<void> | undefined {
-    const { store, writer, control } = this.#open;
-    store.checkHealth();
-    const tables = writer.commit(index);
+  commit(index: number, context?: CommitContext): Promise<void> | undefined {
+    this.#committedAtMs = realTime.nowMs();
+    return this.#open.applier.commit(index, context);
+  }
+
+  #onCommitted(unstored: Unstored | undefined): void {
+    const { lock } = this.#open.writer;
+    this.#unstored = unstored;
+    if (lock !== this.#reportedLock) realTime.queueMicrotask(() => this.emit('lock'));
+    this.#reportedLock = lock;
+  }
+
+  #onStored(tables: readonly string[]): Promise<void> | undefined {
+    const { store, control } = this.#open;
+    this.#onCommitted(undefined);
     if (control.import?.phase === 'staged') {
       return (this.#installing = this.#install().finally(() => (this.#installing = undefined)));
     }
@@ -123,7 +176,9 @@ export class DatabaseMachine
   query(query: Query): unknown {
     if (this.#installing !== undefined) return this.#installing.then(() => this.query(query));
     try {
-      return query(this.#open);
+      const answer = query(this.#open);
+      if (answer instanceof Promise) answer.catch((error: unknown) => this.reportIfDamage(error));
+      return answer;
     } catch (error) {
       this.reportIfDamage(error);
       throw error;
@@ -139,7 +194,7 @@ export class DatabaseMachine
 
   async flush(): Promise<void> {
     if (this.#installing !== undefined) await this.#installing;
-    const flushed = this.#open.store.files.flush();
+    const flushed = this.#open.flush();
     this.#flushed = Promise.allSettled([this.#flushed, flushed]).then(() => undefined);
     await flushed;
   }
@@ -148,7 +203,7 @@ export class DatabaseMachine
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const { store } = this.#open;
     try {
-      const snapshot = await store.beginSnapshot();
+      const snapshot = await this.#open.beginSnapshot();
       try {
         yield* snapshot.chunks();
       } finally {
@@ -172,7 +227,7 @@ export class DatabaseMachine
     const state = this.#state;
     this.#state = undefined;
     await this.#flushed;
-    await state?.store.close();
+    await state?.close();
     this.#endTemporaryFiles?.();
     this.#endTemporaryFiles = undefined;
   }
@@ -186,7 +241,16 @@ export class DatabaseMachine
     const path = join(this.#directory, DATABASE_FILE);
     await installImport(path);
     this.#endTemporaryFiles ??= provideTemporaryFiles(this.#directory);
-    this.#state = await OpenState.open(path, this.transactions);
+    const state = await OpenState.open(path, {
+      transactions: this.transactions,
+      timing: this.timing,
+      applyHere: (command, context) => this.#applyHere(command, context),
+      checkHealth: () => this.#open.store.checkHealth(),
+      onStored: (tables) => this.#onStored(tables),
+      onUnstored: (unstored) => this.#onCommitted(unstored),
+    });
+    if (this.#unstored !== undefined) state.writer.adopt(this.#unstored);
+    this.#state = state;
   }
 
   async #install(): Promise<void> {

@@ -1,10 +1,18 @@
 import { StateDamaged, type CommandContext } from '@bellwether/cluster';
+import type { Snapshot } from '../files/snapshot.ts';
 import { Store } from '../files/store.ts';
 import { applyImportStep, isEmpty, type ImportState } from '../import/staging.ts';
-import { Reader } from '../sql/reader.ts';
+import { isBusy, Postponed } from '../sql/failures.ts';
+import type { Reader } from '../sql/reader.ts';
 import { Writer, type Outcome } from '../sql/writer.ts';
+import type { Timing } from '../timing.ts';
 import type { Transactions } from '../types.ts';
+import { Applier, type ApplierOwner, isUsersTable } from './applier.ts';
 import type { Announce, ImportStep } from './commands.ts';
+import { ForeignLock } from './foreign-lock.ts';
+import { Reads } from './reads.ts';
+import { Rehearsals } from './rehearsals.ts';
+import { WriteAccess } from './write-access.ts';
 
 /** The names of each replica's transaction functions, by its id. */
 export type Announcements = Readonly<Record<number, readonly string[] | undefined>>;
@@ -15,28 +23,51 @@ export interface Control {
   readonly import?: ImportState | undefined;
 }
 
+export interface StateOwner extends ApplierOwner {
+  readonly transactions: Transactions;
+  readonly timing: Timing;
+}
+
 const CONTROL_KEY = 'control';
+const TABLES = 'PRAGMA main.table_list';
 
 /** A replica's database while it is open. */
 export class OpenState {
   readonly store: Store;
   readonly writer: Writer;
   readonly reader: Reader;
+  readonly reads: Reads;
+  readonly applier: Applier;
+  readonly rehearsals: Rehearsals;
+  readonly #access: WriteAccess;
   #control: Control;
 
-  private constructor(store: Store, transactions: Transactions) {
+  private constructor(store: Store, owner: StateOwner) {
+    const { transactions, timing } = owner;
     this.store = store;
     this.writer = new Writer(store.writing, transactions);
-    this.reader = new Reader(store.reading, this.writer);
+    this.#access = new WriteAccess(store, this.writer, timing.log);
+    this.applier = new Applier(this.writer, this.#access, timing, owner);
+    this.rehearsals = new Rehearsals(this.writer, this.#access, timing);
+    this.reads = new Reads(store, this.applier, timing);
+    this.reader = this.reads.readers.usual;
     const stored = this.writer.getMeta(CONTROL_KEY);
     this.#control = typeof stored === 'string' ? JSON.parse(stored) : { announcements: {} };
   }
 
   /** @throws StateDamaged; system errors */
-  static async open(path: string, transactions: Transactions): Promise<OpenState> {
+  static open(path: string, owner: StateOwner): Promise<OpenState> {
+    return new ForeignLock(path, owner.timing.log).outlast(() =>
+      OpenState.#open(path, owner).catch((error: unknown) => {
+        throw isBusy(error) ? new Postponed('locked') : error;
+      }),
+    );
+  }
+
+  static async #open(path: string, owner: StateOwner): Promise<OpenState> {
     const store = await Store.open(path);
     try {
-      const state = new OpenState(store, transactions);
+      const state = new OpenState(store, owner);
       if (state.writer.appliedIndex > 0 || state.isEmpty) return state;
       throw new StateDamaged(`${path} was not written by this replica: to use it, set importFrom`);
     } catch (error) {
@@ -50,14 +81,46 @@ export class OpenState {
   }
 
   get isEmpty(): boolean {
-    return isEmpty(this.store.writing);
+    return isEmpty(this.store.reading);
   }
 
   get tables(): string[] {
-    const list = this.store.writing.query('PRAGMA main.table_list') as [string, string, string][];
+    // The pragma does not notice by itself that another connection has changed the schema.
+    this.store.reading.exec('SELECT 1 FROM sqlite_schema LIMIT 1');
+    const list = this.store.reading.query(TABLES) as [string, string, string][];
     const tables = list.filter(([, , type]) => type === 'table' || type === 'virtual');
     const names = tables.map(([, name]) => name);
-    return names.filter((name) => !/^(?:_bellwether|sqlite)_/.test(name)).toSorted();
+    return names.filter(isUsersTable).toSorted();
+  }
+
+  /** Why this replica applies no writes, although its peers may. */
+  get problem(): string | undefined {
+    return this.#access.foreignLock.problem;
+  }
+
+  /** Runs `work` while nothing else writes, and with every commit in the file. */
+  exclusively<T>(work: () => T | Promise<T>): Promise<T> {
+    return this.#access.take('write', async () => {
+      if (!this.writer.isStored) await this.#access.patiently(() => this.writer.store());
+      return work();
+    });
+  }
+
+  /** Pins the state of the last commit, or of the one that is in progress. */
+  beginSnapshot(): Promise<Snapshot> {
+    const begin = (): Promise<Snapshot> => this.store.beginSnapshot();
+    const isInFile = this.writer.isStored || this.store.files.lostPath !== undefined;
+    return isInFile && !this.#access.isWriting ? begin() : this.exclusively(begin);
+  }
+
+  async flush(): Promise<void> {
+    if (!this.writer.isStored) await this.exclusively(() => undefined);
+    await this.store.files.flush();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#access.close(), this.reads.close()]);
+    await this.store.close();
   }
 
   /** The value of an import step is the attempt that it has advanced, or undefined if refused. */

@@ -19,7 +19,7 @@ const CHANGE_RETRY_MS = 500;
 export async function connectDatabase(host: RemoteGroupHost, plan: ReplicaPlan): Promise<Database> {
   const { placement, signal } = plan;
   const link = await host.connect(placement.name!, signal);
-  const runner = new RemoteRunner(link, placement.requestTimeoutMs);
+  const runner = new RemoteRunner(link, placement.requestTimeoutMs, plan.timing);
   const close = (): Promise<void> => link.close();
   try {
     for (const migration of plan.migrations) {

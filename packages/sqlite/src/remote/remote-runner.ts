@@ -1,23 +1,36 @@
 import type { CallOptions } from '@bellwether/cluster';
-import type { CallLink } from '@bellwether/cluster/internal';
+import { type CallLink, withSteps } from '@bellwether/cluster/internal';
 import { unknownFunction } from '../function-gate.ts';
-import type { ReadMethod, Runner } from '../queries.ts';
+import type { Runner } from '../queries.ts';
 import { classify } from '../sql/classify.ts';
 import { type Command, commandCodec, transactionCommand } from '../sql/commands.ts';
 import { valuesFor } from '../sql/parameters.ts';
+import type { ReadMethod } from '../sql/reader.ts';
 import { toRunResult } from '../sql/rows.ts';
 import type { Outcome } from '../sql/writer.ts';
-import type { QueryOptions, ResultSet, SqlParameters } from '../types.ts';
-import { type Reply, type Request, restoreThrown } from './messages.ts';
+import { restoreThrown } from '../thrown.ts';
+import type { Session } from '../transactions/session.ts';
+import type { QueryOptions, ResultSet, SqlParameters, TimeLimits } from '../types.ts';
+import type { Begun, Reply, Request } from './messages.ts';
+import { RemoteSession } from './remote-session.ts';
+
+const WAIT = { what: 'waiting for the write lock', afterwards: 'nothingHappens' } as const;
 
 /** Runs a script's statements on a replica. */
 export class RemoteRunner implements Runner {
   readonly #link: CallLink;
   readonly #timeoutMs: number | undefined;
+  readonly #limits: TimeLimits;
   #seen = 0;
+  /**
+   * Set until the last transaction has ended. Writes wait for it here, because they could take all of
+   * the connection's places for running calls, and leave none for the transaction's statements.
+   */
+  #transactions: Promise<unknown> | undefined;
 
-  /** @param timeoutMs for calls that have none of their own */
-  constructor(link: CallLink, timeoutMs: number | undefined) {
+  /** The timeout and the limits apply to calls that have none of their own. */
+  constructor(link: CallLink, timeoutMs: number | undefined, limits: TimeLimits) {
+    this.#limits = limits;
     this.#link = link;
     this.#timeoutMs = timeoutMs;
   }
@@ -38,20 +51,53 @@ export class RemoteRunner implements Runner {
     const { consistency = 'linearizable' } = options;
     const value = await this.call(
       'read',
-      { type, sql, values, consistency, seen: this.#seen },
+      { type, sql, values, consistency, seen: this.#seen, limits: this.#limitsOf(options) },
       options,
     );
     return method === 'all' ? toRunResult(value as ResultSet).rows : value;
   }
 
-  async write(command: Command, options: CallOptions): Promise<Outcome> {
-    const request = { type: 'write', command: commandCodec.encode(command) } as const;
+  async write(command: Command, options: QueryOptions): Promise<Outcome> {
+    const limits = this.#limitsOf(options);
+    const request = { type: 'write', command: commandCodec.encode(command), limits } as const;
+    if (this.#transactions !== undefined) await this.#waitFor(this.#transactions, options);
     return { ok: true, value: await this.call('write', request, options) };
   }
 
-  transaction(name: string, args: unknown[], options: CallOptions): Promise<Outcome> {
+  transaction(name: string, args: unknown[], options: QueryOptions): Promise<Outcome> {
     if (typeof name !== 'string') throw unknownFunction(name, []);
     return this.write(transactionCommand(name, args), options);
+  }
+
+  async begin(options: QueryOptions): Promise<Session> {
+    const earlier = this.#transactions;
+    let onEnded!: () => void;
+    const all = Promise.all([earlier, new Promise<void>((resolve) => (onEnded = resolve))]).then(
+      () => {
+        if (this.#transactions === all) this.#transactions = undefined;
+        return undefined;
+      },
+    );
+    this.#transactions = all;
+    try {
+      if (earlier !== undefined) await this.#waitFor(earlier, options);
+      const { timeoutMs = this.#timeoutMs } = options;
+      const request = { type: 'begin', limits: this.#limitsOf(options), timeoutMs } as const;
+      const begun = (await this.call('read', request, options)) as Begun;
+      return new RemoteSession(begun, (...args) => this.call(...args), options, onEnded);
+    } catch (error) {
+      onEnded();
+      throw error;
+    }
+  }
+
+  #waitFor(ended: Promise<unknown>, { signal, timeoutMs = this.#timeoutMs }: CallOptions) {
+    return withSteps(WAIT, { signal, timeoutMs }, () => ended);
+  }
+
+  #limitsOf(options: TimeLimits): TimeLimits {
+    const { statementTimeoutMs, transactionTimeoutMs } = { ...this.#limits, ...options };
+    return { statementTimeoutMs, transactionTimeoutMs };
   }
 
   async call(

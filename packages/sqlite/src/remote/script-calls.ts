@@ -1,14 +1,11 @@
-import { NO_OPTIONS } from '@bellwether/basics';
 import { ClusterError, type IncomingCall } from '@bellwether/cluster/internal';
 import { sendBackup } from '../backup.ts';
 import { isSqlError } from '../errors.ts';
 import type { OpenState } from '../machine/open-state.ts';
 import { bringUpToDate } from '../migrations.ts';
 import type { OpenReplica } from '../open-replica.ts';
-import { proposeTransaction } from '../queries.ts';
 import { ignore } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
-import type { BoundStatement } from '../sql/command-codec.ts';
 import {
   argumentsCodec,
   batchCommand,
@@ -18,20 +15,26 @@ import {
   scriptCommand,
 } from '../sql/commands.ts';
 import { badArgument } from '../sql/parameters.ts';
+import { unbound } from '../sql/reader.ts';
 import type { Outcome } from '../sql/writer.ts';
-import type { Statement } from '../types.ts';
+import { describeThrown } from '../thrown.ts';
+import { runNamed } from '../transactions/named.ts';
+import type { TimeLimits } from '../types.ts';
 import { ChangeLog } from './change-log.ts';
-import { describeThrown, type ReadRequest, type Reply, type Request } from './messages.ts';
+import type { ReadRequest, Reply, Request } from './messages.ts';
+import { ScriptSessions } from './script-sessions.ts';
 
 /** Runs the calls of scripts on one replica of a database. */
 export class ScriptCalls {
   readonly #replica: OpenReplica;
   readonly #changes: ChangeLog;
+  readonly #sessions: ScriptSessions;
   /** Backups take turns, because each needs a copy on the disk. */
   #backups: Promise<unknown> = Promise.resolve();
 
   constructor(replica: OpenReplica) {
     this.#replica = replica;
+    this.#sessions = new ScriptSessions(replica);
     this.#changes = new ChangeLog(replica.machine);
   }
 
@@ -59,8 +62,17 @@ export class ScriptCalls {
       case 'get':
       case 'execute':
         return this.#read(request, call);
-      case 'write':
-        return this.#replyToWrite(call, await this.#write(commandCodec.decode(request.command)));
+      case 'write': {
+        const command = commandCodec.decode(request.command);
+        return this.#replyToWrite(call, await this.#write(command, request.limits ?? {}));
+      }
+      case 'begin':
+      case 'steps':
+      case 'extend':
+      case 'commit':
+      case 'rollback':
+      case 'abandon':
+        return this.#reply(call, { value: await this.#sessions.serve(request, signal) });
       case 'change':
         return this.#reply(call, { value: await this.#change(request.after, signal) });
       case 'index':
@@ -80,9 +92,14 @@ export class ScriptCalls {
     const { sql, params } = unbound(request);
     if (!classify(sql).isQuery) throw badArgument('the statement is not a query: use run()');
     // The reads of one barrier run together, so each result must count before the next is built.
-    const answer = ({ reader }: OpenState): boolean => {
+    const answer = ({ reads }: OpenState): boolean | Promise<boolean> => {
       if (!call.hasRoom) return false;
-      this.#reply(call, { value: reader[request.type](sql, params) });
+      const limits = { ...request.limits, signal: call.signal };
+      const result = reads.read(request.type, sql, params, limits, this.#replica.clock.forQuery);
+      return result instanceof Promise ? result.then(send) : send(result);
+    };
+    const send = (value: unknown): boolean => {
+      this.#reply(call, { value });
       return true;
     };
     const consistency = this.#index < request.seen ? undefined : request.consistency;
@@ -94,20 +111,15 @@ export class ScriptCalls {
    * Builds the command again, so that only what this release accepts enters the log. It has no
    * signal, because a write counts against the limits until it ends, even if its script has gone.
    */
-  async #write(command: Command): Promise<Outcome> {
+  async #write(command: Command, limits: TimeLimits): Promise<Outcome> {
     const replica = this.#replica;
     switch (command.kind) {
       case 'statements':
-        return replica.cluster.propose(batchCommand(command.statements.map(unbound)));
+        return replica.writes.write(batchCommand(command.statements.map(unbound)), limits);
       case 'script':
-        return replica.cluster.propose(scriptCommand(command.sql));
+        return replica.writes.write(scriptCommand(command.sql), limits);
       case 'transaction':
-        return proposeTransaction(
-          replica,
-          command.name,
-          [...argumentsCodec.decode(command.args)],
-          NO_OPTIONS,
-        );
+        return runNamed(replica, command.name, argumentsCodec.decode(command.args), limits);
       case 'migrate': {
         const migration = migrateCommand(command.number, command.name, command.sql);
         const log = replica.attached?.log ?? ignore;
@@ -140,12 +152,6 @@ export class ScriptCalls {
     // An index that the log has not reached is that of an earlier database with this name.
     return this.#changes.after(after > this.#index ? 0 : after, signal);
   }
-}
-
-function unbound({ sql, values }: BoundStatement): Statement {
-  const { names, isPositional } = classify(sql).placeholders;
-  if (isPositional) return { sql, params: values };
-  return { sql, params: Object.fromEntries(names!.map((name, at) => [name, values[at]!])) };
 }
 
 const unknownCall = (): ClusterError =>

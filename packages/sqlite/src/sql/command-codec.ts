@@ -2,12 +2,19 @@
  * The layout of a command in the log. Numbers are little-endian.
  *
  *     format u8 (1) | kind u8 | fields
+ *     format u8 (2) | kind u8 | time f64 | fields
  *
  *     1 statements    seed | count u32 | count x (sql | count u32 | count x value)
  *     2 script        seed | sql
  *     3 transaction   seed | name | arguments, as bytes of valueCodec
  *     4 migrate       seed | number u32 | name | sql
  *     5 check         cursor
+ *     6 replay        seed | after f64 | foreign keys off u8 | number u32 | count u32 | count x step
+ *     7 part          as replay
+ *     8 lock          action u8 | value f64
+ *
+ * A step is: has failed u8 | text number u32 | sql, if that number is new | count u32 | count x value.
+ * Format 2 and the kinds from 6 need version 2 of the state machine.
  *
  * A seed has 16 bytes. Bytes are a length u32 and the contents; text is its bytes in UTF-8. A value
  * is a tag u8 and then nothing (0, NULL), an f64 (1), an i64 (2), text (3) or bytes (4).
@@ -21,22 +28,62 @@ export interface BoundStatement {
   readonly values: readonly SqlValue[];
 }
 
-/** The seed is the proposer's randomness for `random()` and `randomblob()`. */
-type Write<Kind, Fields> = Readonly<{ kind: Kind; seed: Uint8Array } & Fields>;
+export interface LoggedStep extends BoundStatement {
+  /** The transaction caught its error. */
+  readonly hasFailed: boolean;
+}
 
-export type Command =
+export interface TransactionHeader {
+  readonly seed: Uint8Array;
+  readonly timeMs: number;
+  readonly areForeignKeysOff: boolean;
+}
+
+interface Rehearsed extends TransactionHeader {
+  /** The lock's `lastWrite` in the state on which the transaction was rehearsed. */
+  readonly after: number;
+  /** The count of parts before this entry. */
+  readonly number: number;
+  readonly statements: readonly LoggedStep[];
+}
+
+const ACTIONS = ['joinExclusive', 'joinShared', 'renew', 'leave', 'evict'] as const;
+
+/**
+ * The seed is the proposer's randomness for `random()` and `randomblob()`. Without a time, that of
+ * the log entry counts.
+ */
+type Write<Kind, Fields> = Readonly<{ kind: Kind; seed: Uint8Array; timeMs?: number } & Fields>;
+
+export type WriteCommand =
   | Write<'statements', { statements: readonly BoundStatement[] }>
   | Write<'script', { sql: string }>
   | Write<'transaction', { name: string; args: Uint8Array }>
   | Write<'migrate', { number: number; name: string; sql: string }>
-  | { readonly kind: 'check'; readonly cursor: string };
+  | Write<'replay', Rehearsed>
+  | Write<'part', Rehearsed>;
+
+export type Command =
+  | WriteCommand
+  | { readonly kind: 'check'; readonly cursor: string }
+  /** The value is the lease of a join in ms, or the replica to evict. */
+  | { readonly kind: 'lock'; readonly action: (typeof ACTIONS)[number]; readonly value: number };
 
 export type CommandOf<Kind> = Extract<Command, { kind: Kind }>;
 
 export const SEED_BYTES = 16;
 
-const FORMAT = 1;
-const KIND = { statements: 1, script: 2, transaction: 3, migrate: 4, check: 5 } as const;
+const FORMAT = { plain: 1, timed: 2 } as const;
+const KIND = {
+  statements: 1,
+  script: 2,
+  transaction: 3,
+  migrate: 4,
+  check: 5,
+  replay: 6,
+  part: 7,
+  lock: 8,
+} as const;
 const TAG = { null: 0, number: 1, bigint: 2, text: 3, bytes: 4 } as const;
 
 export const commandCodec: Codec<Command> = {
@@ -55,7 +102,10 @@ export function encodedBytes(command: Command): number {
 }
 
 function writeCommand(output: Output, command: Command): Output {
-  output.u8(FORMAT).u8(KIND[command.kind]);
+  const { timeMs } = command as Partial<WriteCommand>;
+  output.u8(timeMs === undefined ? FORMAT.plain : FORMAT.timed).u8(KIND[command.kind]);
+  if (timeMs !== undefined) output.f64(timeMs);
+  if (command.kind === 'lock') return output.u8(ACTIONS.indexOf(command.action)).f64(command.value);
   if (command.kind === 'check') return output.text(command.cursor);
   output.raw(command.seed);
   switch (command.kind) {
@@ -72,7 +122,37 @@ function writeCommand(output: Output, command: Command): Output {
         for (const value of values) writeValue(output, value);
       }
       return output;
+    case 'replay':
+    case 'part':
+      output.f64(command.after).u8(Number(command.areForeignKeysOff)).u32(command.number);
+      return writeSteps(output, command.statements);
   }
+}
+
+function writeSteps(output: Output, steps: readonly LoggedStep[]): Output {
+  const numbers = new Map<string, number>();
+  output.u32(steps.length);
+  for (const step of steps) writeStep(output, step, numbers);
+  return output;
+}
+
+function writeStep(output: Output, step: LoggedStep, numbers: Map<string, number>): Output {
+  const { sql, values, hasFailed } = step;
+  output.u8(Number(hasFailed)).u32(numbers.get(sql) ?? numbers.size);
+  if (!numbers.has(sql)) {
+    numbers.set(sql, numbers.size);
+    output.text(sql);
+  }
+  output.u32(values.length);
+  for (const value of values) writeValue(output, value);
+  return output;
+}
+
+/** Returns a function that measures consecutive steps of one entry. */
+export function stepMeter(): (step: BoundStatement) => number {
+  const numbers = new Map<string, number>();
+  return ({ sql, values }) =>
+    writeStep(new Output(undefined), { sql, values, hasFailed: false }, numbers).offset;
 }
 
 function writeValue(output: Output, value: SqlValue): Output {
@@ -84,8 +164,15 @@ function writeValue(output: Output, value: SqlValue): Output {
 
 function readCommand(input: Input): Command {
   const format = input.u8();
-  if (format !== FORMAT) throw unknown('format', format);
+  if (format === FORMAT.plain) return readFields(input, input.u8(), 0);
+  if (format !== FORMAT.timed) throw unknown('format', format);
   const kind = input.u8();
+  const timeMs = input.f64();
+  return Object.assign(readFields(input, kind, timeMs), { timeMs });
+}
+
+function readFields(input: Input, kind: number, timeMs: number): Command {
+  if (kind === KIND.lock) return { kind: 'lock', action: readAction(input), value: input.f64() };
   if (kind === KIND.check) return { kind: 'check', cursor: input.text() };
   const seed = input.raw(SEED_BYTES);
   switch (kind) {
@@ -97,9 +184,34 @@ function readCommand(input: Input): Command {
       return { kind: 'transaction', seed, name: input.text(), args: input.bytes() };
     case KIND.migrate:
       return { kind: 'migrate', seed, number: input.u32(), name: input.text(), sql: input.text() };
+    case KIND.replay:
+      return { kind: 'replay', seed, timeMs, ...readRehearsed(input) };
+    case KIND.part:
+      return { kind: 'part', seed, timeMs, ...readRehearsed(input) };
     default:
       throw unknown('kind', kind);
   }
+}
+
+function readAction(input: Input): CommandOf<'lock'>['action'] {
+  const number = input.u8();
+  if (number >= ACTIONS.length) throw unknown('lock action', number);
+  return ACTIONS[number]!;
+}
+
+function readRehearsed(input: Input): Omit<Rehearsed, 'seed' | 'timeMs'> {
+  const texts: string[] = [];
+  const readStep = (): LoggedStep => ({
+    hasFailed: input.u8() === 1,
+    sql: (texts[input.u32()] ??= input.text()),
+    values: input.list(readValue),
+  });
+  return {
+    after: input.f64(),
+    areForeignKeysOff: input.u8() === 1,
+    number: input.u32(),
+    statements: input.list(readStep),
+  };
 }
 
 const readStatement = (input: Input): BoundStatement => ({

@@ -88,7 +88,7 @@ const SEEDS_PER_POOL = 256;
 let pool = new Uint8Array(0);
 let poolOffset = 0;
 
-function newSeed(): Uint8Array {
+export function newSeed(): Uint8Array {
   if (poolOffset === pool.length) {
     pool = randomFillSync(new Uint8Array(SEEDS_PER_POOL * SEED_BYTES));
     poolOffset = 0;

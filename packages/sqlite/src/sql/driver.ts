@@ -83,6 +83,11 @@ export function loadDriver(): Driver {
   return (loaded ??= loadBuiltIn() ?? loadAddon());
 }
 
+/** For a child process, which must use its parent's driver and has no file to search from. */
+export function useDriver(specifier: string): void {
+  loaded = specifier === 'node:sqlite' ? loadBuiltIn() : loadAddon(specifier);
+}
+
 function loadBuiltIn(): Driver | undefined {
   const sqlite = process.getBuiltinModule('node:sqlite') as
     { DatabaseSync: BuiltInClass; StatementSync: { prototype: object } } | undefined;
@@ -116,8 +121,8 @@ function adaptBuiltIn(database: InstanceType<BuiltInClass>): NativeDatabase {
   };
 }
 
-function loadAddon(): Driver {
-  const found = findAddon();
+function loadAddon(specifier?: string): Driver {
+  const found = findAddon(specifier);
   if (found === undefined) throw missing(`${ADDON} is not installed`);
   const { version } = found.load(`${ADDON}/package.json`) as { version: string };
   const major = Number.parseInt(version, 10);
@@ -157,9 +162,11 @@ function adaptAddon(database: InstanceType<AddonClass>): NativeDatabase {
 }
 
 /** Searches from this file, then from the program. Bundlers do not follow these calls. */
-function findAddon(): { specifier: string; load: (id: string) => unknown } | undefined {
+function findAddon(
+  known?: string,
+): { specifier: string; load: (id: string) => unknown } | undefined {
   const { createRequire } = process.getBuiltinModule('node:module');
-  for (const start of [ownFile(), process.argv[1], join(process.cwd(), 'package.json')]) {
+  for (const start of [known, ownFile(), process.argv[1], join(process.cwd(), 'package.json')]) {
     if (start === undefined) continue;
     try {
       const load = createRequire(start === process.argv[1] ? realpathSync(start) : start);

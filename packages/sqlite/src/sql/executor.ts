@@ -3,6 +3,7 @@ import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
+import { Costs } from './costs.ts';
 import { type NativeStatement, type Prepared, readRows } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
@@ -40,13 +41,20 @@ export class Executor {
   changed: (readonly string[])[] = [];
   /** Whether the current command has tried to change the schema. */
   hasDefined = false;
+  /** Grows by about the number of rows that change, so that `Costs` knows when to count again. */
+  changedRows = 0;
+  /** Called before each statement. It may throw Postponed. */
+  gate: ((statement: Classified) => void) | undefined;
   readonly #connection: Connection;
   readonly #functions: DeterministicFunctions;
   readonly #recursion: RecursionLimit;
   readonly #plans = new SqlCache((sql) => this.#planFor(classify(sql)), release);
+  readonly #queries = new SqlCache(localPlan, release);
   readonly #counters: NativeStatement;
   #schema: Schema | undefined;
   #isSchemaStale = true;
+  #costs: Costs | undefined;
+  #uncommittedRows = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -62,6 +70,30 @@ export class Executor {
     this.#functions.startCommand(inputs);
     this.changed = [];
     this.hasDefined = false;
+  }
+
+  startStep(number: number): void {
+    this.#functions.startStep(number);
+  }
+
+  /** Call it before the commit of a command that is not grouped. */
+  endCommand(): void {
+    // A schema that cannot be guarded fails the command that creates it.
+    this.currentSchema();
+  }
+
+  onCommitted(): void {
+    this.#uncommittedRows = 0;
+  }
+
+  /** Also for the rollback to a savepoint. */
+  onRolledBack(): void {
+    this.changedRows += this.#uncommittedRows;
+    if (this.hasDefined) this.#forgetSchema();
+  }
+
+  get costs(): Costs {
+    return (this.#costs ??= new Costs(this.#connection, this));
   }
 
   /** Returns the schema, after updating it and the guards if a statement has changed it. */
@@ -125,6 +157,7 @@ export class Executor {
   execute(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
     const { statement } = plan;
     const args = nativeArguments(statement.placeholders, values);
+    this.gate?.(statement);
     this.#recursion.startStatement();
     try {
       if (isModification(statement)) return this.#modify(plan, args, budget);
@@ -137,8 +170,19 @@ export class Executor {
     }
   }
 
+  /** Executes a transaction's query, which runs only here and so need not be deterministic. */
+  query(sql: string, values: readonly SqlValue[], mode: 'execute' | 'first'): ResultSet {
+    this.#functions.isLocal = true;
+    try {
+      return this[mode](this.#queries.get(sql), values, new ResultBudget());
+    } finally {
+      this.#functions.isLocal = false;
+    }
+  }
+
   /** Executes a query as far as its first row. */
   first(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
+    this.gate?.(plan.statement);
     this.#recursion.startStatement();
     try {
       const { native } = this.#prepared(plan);
@@ -180,9 +224,11 @@ export class Executor {
       result = { changes: Number(changes), lastInsertRowid: rowid, columns: NO_COLUMNS, rows: [] };
     }
     for (const check of plan.rowidChecks) check();
-    if (result.changes > 0 || (plan.hasTriggers && this.#readCounters()[2] !== totalBefore)) {
-      this.changed.push(plan.tables);
-    }
+    const total = totalBefore === undefined ? 0 : Number(this.#readCounters()[2] - totalBefore);
+    const rows = Math.max(total, result.changes);
+    this.changedRows += rows;
+    this.#uncommittedRows += rows;
+    if (rows > 0) this.changed.push(plan.tables);
     return result;
   }
 
@@ -212,7 +258,14 @@ export class Executor {
   #forgetSchema(): void {
     this.#isSchemaStale = true;
     this.#plans.clear();
+    this.#queries.clear();
+    this.#costs = undefined;
   }
+}
+
+function localPlan(sql: string): Plan {
+  const effects = { isGroupable: true, tables: [], hasTriggers: false, rowidChecks: [] };
+  return { statement: classify(sql), ...effects, prepared: undefined, columns: undefined };
 }
 
 function release(plan: Plan): void {

@@ -49,6 +49,21 @@ const DISK_FULL = /^SQLITE_(?:FULL|IOERR_SHMSIZE)$/;
 const DAMAGED = /^SQLITE_(?:CORRUPT|NOTADB|IOERR_SHORT_READ)/;
 export const CANNOT_OPEN = 'SQLITE_CANTOPEN';
 
+/** A statement has not been executed, and must be executed later or elsewhere. */
+export class Postponed extends Error {
+  /** It would block the event loop, or another program has locked the file. */
+  readonly reason: 'costly' | 'locked';
+
+  constructor(reason: Postponed['reason']) {
+    super(`the statement was postponed (${reason})`);
+    this.reason = reason;
+  }
+}
+
+/** True if another connection has a lock on the file. */
+export const isBusy = (error: unknown): boolean =>
+  codeOf(error)?.startsWith('SQLITE_BUSY') === true;
+
 /** Converts a driver's error. Only an SqlError may become the result of a command. */
 export function translate(error: unknown): unknown {
   if (isSqlError(error)) return error;

@@ -27,6 +27,8 @@ const VOLATILE = { deterministic: false, varargs: false };
 /** SQLite allows only such functions in indexes and generated columns. */
 const PURE = { deterministic: true, varargs: true };
 
+const AGGREGATES = /^(?:median|percentile)/;
+
 /** Evaluates built-in functions, which the writer's connection can no longer reach. */
 let builtIns: SqlCache<NativeStatement> | undefined;
 
@@ -42,26 +44,50 @@ function evaluate(expression: string, args: readonly SqlValue[]): SqlValue {
   }
 }
 
-export class DeterministicFunctions {
+const call = (name: string, args: readonly SqlValue[]): SqlValue =>
+  evaluate(`${name}(${args.map(() => '?').join()})`, args);
+
+interface Clock {
+  readonly timeMs: number;
+  /** Set while a query runs that no other replica repeats. */
+  readonly isLocal: boolean;
   /** Set while a statement computes an index or a constraint for existing rows. */
+  readonly isClockRefused?: boolean;
+}
+
+/** Makes the date and time functions read `clock`. */
+export function defineClock(connection: Connection, clock: Clock): void {
+  const now = (): string => new Date(clock.timeMs).toISOString().replace('T', ' ');
+  connection.define('current_date', VOLATILE, () => now().slice(0, 10));
+  connection.define('current_time', VOLATILE, () => now().slice(11, 19));
+  connection.define('current_timestamp', VOLATILE, () => now().slice(0, 19));
+  for (const name of DATE_FUNCTIONS) {
+    const allowedNow = (): string => {
+      if (clock.isClockRefused === true) throw clockRefused(name);
+      return now();
+    };
+    connection.define(name, PURE, (...args) =>
+      call(name, (clock.isLocal ? replaceNow : withTime)(name, args, allowedNow)),
+    );
+  }
+}
+
+export class DeterministicFunctions implements Clock {
   isClockRefused = false;
+  isLocal = false;
   #inputs: Inputs = { index: 0, timeMs: 0, seed: new Uint8Array(0) };
   #generator: Cipher | undefined;
 
   constructor(connection: Connection) {
     connection.define('random', VOLATILE, () => this.#random());
     connection.define('randomblob', VOLATILE, (length) => this.#randomBlob(length));
-    connection.define('current_date', VOLATILE, () => this.#now().slice(0, 10));
-    connection.define('current_time', VOLATILE, () => this.#now().slice(11, 19));
-    connection.define('current_timestamp', VOLATILE, () => this.#now().slice(0, 19));
-    for (const name of DATE_FUNCTIONS) {
-      connection.define(name, PURE, (...args) => this.#date(name, args));
-    }
+    defineClock(connection, this);
     // A view or trigger of an imported file has not passed the checks of a statement's text.
     for (const name of LOCAL_FUNCTIONS) {
       // The executor calls it; `checkImportable` covers it.
       if (name === 'total_changes') continue;
-      connection.define(name, PURE, () => {
+      connection.define(name, PURE, (...args) => {
+        if (this.isLocal && !AGGREGATES.test(name)) return call(name, args);
         throw localFunctionRefused(name);
       });
     }
@@ -72,16 +98,13 @@ export class DeterministicFunctions {
     this.#generator = undefined;
   }
 
-  #now(): string {
-    return new Date(this.#inputs.timeMs).toISOString().replace('T', ' ');
+  /** A transaction's queries are not logged, so each step has random numbers of its own. */
+  startStep(number: number): void {
+    this.startCommand({ index: number, seed: this.#inputs.seed, timeMs: this.timeMs });
   }
 
-  #date(name: string, args: readonly SqlValue[]): SqlValue {
-    const fixed = withTime(name, args, () => {
-      if (this.isClockRefused) throw clockRefused(name);
-      return this.#now();
-    });
-    return evaluate(`${name}(${fixed.map(() => '?').join()})`, fixed);
+  get timeMs(): number {
+    return this.#inputs.timeMs;
   }
 
   /** Like SQLite's, it never returns the one integer on which abs() fails. */
@@ -111,11 +134,17 @@ export class DeterministicFunctions {
   }
 }
 
-/** Returns a date function's arguments, with `now()` wherever SQLite would read its clock. */
+/** Like `replaceNow`, for a write. */
 export function withTime(name: string, args: readonly SqlValue[], now: () => string): SqlValue[] {
+  const modifiers = name === 'timediff' ? [] : args.slice(name === 'strftime' ? 2 : 1);
+  for (const modifier of modifiers) checkTimeModifier(wordOf(modifier));
+  return replaceNow(name, args, now);
+}
+
+/** Returns a date function's arguments, with `now()` wherever SQLite would read its clock. */
+function replaceNow(name: string, args: readonly SqlValue[], now: () => string): SqlValue[] {
   if (name === 'timediff') return args.map((arg) => (readsClock(wordOf(arg)) ? now() : arg));
   const timeAt = name === 'strftime' ? 1 : 0;
-  for (const modifier of args.slice(timeAt + 1)) checkTimeModifier(wordOf(modifier));
   if (args.length === timeAt) return [...args, now()];
   const time = wordOf(args[timeAt] ?? null);
   if (!readsClock(time)) return [...args];

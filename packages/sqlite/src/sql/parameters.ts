@@ -88,10 +88,19 @@ export function valuesFor(placeholders: Placeholders, params: SqlParameters = []
 function checkedValue(value: unknown, label: number | string): SqlValue {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
   if (typeof value === 'string' && !value.includes('\0')) return wellFormed(value);
-  if (value === null || types.isUint8Array(value)) return value;
+  if (value === null) return value;
+  if (types.isUint8Array(value)) return copyOf(value);
   if (typeof value === 'boolean') return value ? 1 : 0;
   if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) return value;
   throw badArgument(`parameter ${label} ${problemOf(value)}`);
+}
+
+/** The statement may run after the caller has reused its buffer. */
+function copyOf(bytes: Uint8Array): Uint8Array {
+  // node:sqlite binds an empty buffer that has no memory as NULL.
+  const copy = Buffer.allocUnsafe(bytes.length + 1).subarray(0, -1);
+  copy.set(bytes);
+  return copy;
 }
 
 function problemOf(value: unknown): string {

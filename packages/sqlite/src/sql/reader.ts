@@ -1,8 +1,10 @@
 import { strict as assert } from 'node:assert';
-import type { ResultSet, Row, SqlParameters } from '../types.ts';
+import type { ResultSet, Row, SqlParameters, Statement } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { classify } from './classify.ts';
+import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
+import { Costs } from './costs.ts';
 import { type NativeStatement, readRows } from './driver.ts';
 import { translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
@@ -15,24 +17,41 @@ interface Query {
   columns: readonly string[] | undefined;
 }
 
-/** Answers queries from the last commit, with SQLite's own functions. */
+/** What the writers have committed. */
+export interface Commits {
+  readonly schemaGeneration: number;
+  readonly changedRows: number;
+  /** True while another process may change the schema at any moment. */
+  readonly isSchemaVolatile: boolean;
+}
+
+export type ReadMethod = 'all' | 'get' | 'execute';
+
+/** Answers queries from the last commit. */
 export class Reader {
   readonly #connection: Connection;
   readonly #recursion: RecursionLimit;
   readonly #queries: SqlCache<Query>;
-  readonly #writer: { readonly schemaGeneration: number };
+  readonly #commits: Commits;
+  #costs: Costs | undefined;
   #schemaGeneration: number;
 
   /** @param connection a read-only connection to the writer's file */
-  constructor(connection: Connection, writer: { readonly schemaGeneration: number }) {
+  constructor(connection: Connection, commits: Commits) {
     this.#connection = connection;
     this.#recursion = new RecursionLimit(connection);
-    this.#writer = writer;
-    this.#schemaGeneration = writer.schemaGeneration;
+    this.#commits = commits;
+    this.#schemaGeneration = commits.schemaGeneration;
     this.#queries = new SqlCache(
       (sql) => prepareQuery(connection, sql),
       ({ native }) => native.close?.(),
     );
+  }
+
+  /** Also for writes, which a read-only connection can explain. */
+  get costs(): Costs {
+    this.#followSchema();
+    return (this.#costs ??= new Costs(this.#connection, this.#commits));
   }
 
   get(sql: string, params?: SqlParameters): Row | undefined {
@@ -62,15 +81,21 @@ export class Reader {
   }
 
   #prepared(sql: string): Query {
-    // The columns of a SELECT * change with the schema.
-    if (this.#schemaGeneration !== this.#writer.schemaGeneration) {
-      this.#schemaGeneration = this.#writer.schemaGeneration;
-      this.#queries.clear();
-      // SQLite would not load the statistics of a later ANALYZE by itself.
-      this.#connection.exec('PRAGMA writable_schema = RESET');
-    }
+    this.#followSchema();
     this.#recursion.startStatement();
-    return this.#queries.get(sql);
+    const query = this.#queries.get(sql);
+    if (this.#commits.isSchemaVolatile) query.columns = undefined;
+    return query;
+  }
+
+  /** The columns of a SELECT * change with the schema. */
+  #followSchema(): void {
+    if (this.#schemaGeneration === this.#commits.schemaGeneration) return;
+    this.#schemaGeneration = this.#commits.schemaGeneration;
+    this.#queries.clear();
+    this.#costs = undefined;
+    // SQLite would not load the statistics of a later ANALYZE by itself.
+    this.#connection.exec('PRAGMA writable_schema = RESET');
   }
 }
 
@@ -82,3 +107,9 @@ function prepareQuery(connection: Connection, sql: string): Query {
 
 const argumentsFor = ({ placeholders }: Query, params: SqlParameters | undefined): unknown[] =>
   nativeArguments(placeholders, valuesFor(placeholders, params));
+
+export function unbound({ sql, values }: BoundStatement): Statement {
+  const { names, isPositional } = classify(sql).placeholders;
+  if (isPositional) return { sql, params: values };
+  return { sql, params: Object.fromEntries(names!.map((name, at) => [name, values[at]!])) };
+}

@@ -7,107 +7,169 @@
  * - A command that cannot be grouped (see `Plan`) has a transaction of its own.
  */
 import type { CommandContext } from '@bellwether/cluster';
-import { isSqlError, SqlError } from '../errors.ts';
-import type { ResultSet, SqlValue, Transactions } from '../types.ts';
-import { type Classified, classifyScript } from './classify.ts';
-import type { BoundStatement, Command, CommandOf } from './command-codec.ts';
-import { argumentsCodec } from './commands.ts';
+import { isSqlError } from '../errors.ts';
+import type { SqlValue, Transactions } from '../types.ts';
+import type { Command, WriteCommand } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { hashSlice, type Slice } from './digest.ts';
 import { Executor } from './executor.ts';
-import { atStatement } from './failures.ts';
+import { Postponed } from './failures.ts';
 import type { Inputs } from './functions.ts';
+import { Interpreter, type Work } from './interpreter.ts';
 import { Meta } from './meta.ts';
-import { CREATE_MIGRATIONS, isApplied, recordMigration } from './migrations.ts';
-import { ResultBudget } from './rows.ts';
-import { FunctionFailed, TransactionRunner } from './transaction.ts';
+import { CREATE_MIGRATIONS } from './migrations.ts';
+import { Rehearsal } from './rehearsal.ts';
+import { StepRunner } from './steps.ts';
+import { FunctionFailed } from './transaction.ts';
+import { admits, afterBlocked, afterRequest, afterWrite } from './write-lock.ts';
+import { type LockState, transactionId } from './write-lock.ts';
 
 export type Outcome<T = unknown> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown };
+  | { readonly ok: true; readonly value: T }
+  /** A blocked write had no effect because of the write lock, and may be proposed again. */
+  | { readonly ok: false; readonly error: unknown; readonly isBlocked?: true };
+
+export const isBlocked = (outcome: Outcome): boolean => !outcome.ok && outcome.isBlocked === true;
 
 export interface CheckResult extends Slice {
   /** A hash of the outcomes of all writes so far. */
   readonly outcomeHash: number;
 }
 
-interface Grouped extends Inputs {
-  readonly statements: readonly BoundStatement[];
+/** The entries after `storedIndex` that changed no table, and are not in the file yet. */
+export interface Unstored {
+  readonly storedIndex: number;
+  readonly index: number;
+  readonly outcomeHash: number;
+  readonly lock: LockState;
+}
+
+interface Entry extends Inputs {
+  readonly work: Work;
+  /** The lock's `lastWrite` if the work succeeds. */
+  readonly id: number;
 }
 
 const NO_SEED = new Uint8Array(0);
+const DONE: Outcome = { ok: true, value: undefined };
+const BLOCKED: Outcome = { ok: false, error: 'the write lock is taken', isBlocked: true };
 
-/** Its methods throw only if this replica cannot continue. The connection must then be closed. */
+/**
+ * After Postponed, a method has had no effect and may be called again. Any other exception means that
+ * this replica cannot continue, and the connection must be closed.
+ */
 export class Writer {
   /** Grows whenever a commit may have changed the schema. */
   schemaGeneration = 0;
+  readonly executor: Executor;
+  /** It may begin only between runs. */
+  readonly rehearsal: Rehearsal;
   readonly #connection: Connection;
-  readonly #transactions: Transactions;
   readonly #meta: Meta;
-  readonly #executor: Executor;
-  readonly #runner: TransactionRunner;
+  readonly #interpreter: Interpreter;
   readonly #changed = new Set<string>();
-  /** The successful commands of the open SQLite transaction. */
-  #run: Grouped[] = [];
+  /** The successful commands since the last commit. */
+  #run: Entry[] = [];
+  #isRunRolledBack = false;
+  /** The last command that has an outcome. */
+  #index: number;
+  #appliedIndex: number;
 
   constructor(connection: Connection, transactions: Transactions = {}) {
     this.#connection = connection;
-    this.#transactions = transactions;
-    this.#meta = new Meta(connection);
+    const meta = (this.#meta = new Meta(connection));
+    this.#index = this.#appliedIndex = meta.storedIndex;
     connection.exec(CREATE_MIGRATIONS);
-    this.#executor = new Executor(connection);
-    this.#runner = new TransactionRunner(connection, this.#executor, (result) =>
-      this.#meta.recordResult(result),
-    );
+    const executor = (this.executor = new Executor(connection));
+    const parts = { connection, meta, executor, steps: new StepRunner(connection, executor) };
+    this.#interpreter = new Interpreter(parts, transactions);
+    this.rehearsal = new Rehearsal({ ...parts, reloadSchema: () => this.#reloadSchema() });
     this.#reloadSchema();
   }
 
-  /** The index that is stored with the last commit. */
+  /** Readers see the effect of all entries up to here. */
   get appliedIndex(): number {
-    return this.#meta.appliedIndex;
+    return this.#appliedIndex;
+  }
+
+  get lock(): LockState {
+    return this.#meta.lock;
+  }
+
+  get isStored(): boolean {
+    return this.#appliedIndex === this.#meta.storedIndex;
   }
 
   apply(command: Command, context: CommandContext): Outcome {
-    const { index, timeMs } = context;
-    if (command.kind === 'check') return { ok: true, value: this.#check(command.cursor) };
-    const inputs = { index, timeMs, seed: command.seed };
-    switch (command.kind) {
-      case 'statements':
-        return this.#isGroupable(command.statements)
-          ? this.#applyGrouped({
-              index,
-              timeMs,
-              seed: command.seed,
-              statements: command.statements,
-            })
-          : this.#applyAlone(inputs, () => this.#recorded(this.#execute(command.statements)));
-      case 'script':
-        return this.#applyScript(inputs, command.sql, (run) => run());
-      case 'migrate':
-        return this.#applyMigration(inputs, command);
-      case 'transaction':
-        return this.#applyFunction(inputs, command);
+    if (this.changesTables(command, context)) return this.#write(command as WriteCommand, context);
+    const meta = this.#meta;
+    let outcome = DONE;
+    if (command.kind === 'check') outcome = { ok: true, value: this.#check(command.cursor) };
+    else if (command.kind === 'lock') meta.lock = afterRequest(meta.lock, command, context);
+    else if (!admits(meta.lock, command, context)) {
+      meta.lock = afterBlocked(meta.lock, context);
+      outcome = BLOCKED;
     }
+    this.#index = context.index;
+    return outcome;
+  }
+
+  changesTables(command: Command, context: CommandContext): boolean {
+    if (command.kind === 'check' || command.kind === 'lock') return false;
+    if (command.kind === 'replay' && command.statements.length === 0) return false;
+    return admits(this.lock, command, context);
   }
 
   /** Applies a command of trusted SQL. An SqlError from `work` undoes it, and is its outcome. */
   applyWith<T>(context: CommandContext, work: (connection: Connection) => T): Outcome<T> {
-    return this.#applyAlone({ index: context.index, timeMs: context.timeMs, seed: NO_SEED }, () => {
-      this.#executor.hasDefined = true;
+    const { index, timeMs } = context;
+    const run = (): T => {
+      this.executor.hasDefined = true;
       return work(this.#connection);
-    });
+    };
+    this.rehearsal.discard();
+    const entry = { index, timeMs, seed: NO_SEED, work: { run }, id: this.lock.lastWrite };
+    return this.#applyAlone(entry) as Outcome<T>;
   }
 
   /** Commits the run, and returns the tables that may have changed since the previous call. */
   commit(index: number): string[] {
-    this.#commitRun(index);
+    this.#index = index;
+    this.store();
     const tables = [...this.#changed];
     this.#changed.clear();
     return tables;
   }
 
-  /** @throws SqlError MIGRATION_CHANGED */
-  hasMigration(migration: CommandOf<'migrate'>): boolean {
-    return isApplied(this.#connection, migration);
+  /** Commits all commands so far. */
+  store(): void {
+    this.rehearsal.discard();
+    this.#repeatRun();
+    this.#commit(this.#index);
+  }
+
+  /** Like `commit` where there is no run, but leaves the file alone, and so does not need its lock. */
+  commitInMemory(index: number): Unstored {
+    this.#index = this.#appliedIndex = index;
+    const { storedIndex, outcomeHash, lock } = this.#meta;
+    return { storedIndex, index, outcomeHash, lock };
+  }
+
+  /** Continues from another writer's `commitInMemory`, if the file is as that one left it. */
+  adopt({ storedIndex, index, outcomeHash, lock }: Unstored): void {
+    if (storedIndex !== this.#meta.storedIndex) return;
+    Object.assign(this.#meta, { outcomeHash, lock });
+    this.commitInMemory(index);
+  }
+
+  /** Call it when another connection has committed. This one must have nothing to commit. */
+  reload(schema: 'same' | 'changed'): void {
+    this.rehearsal.discard();
+    this.#meta.load();
+    this.#index = this.#appliedIndex = this.#meta.storedIndex;
+    if (schema === 'same') return;
+    this.#meta.resetTemporaryObjects();
+    this.#reloadSchema();
   }
 
   getMeta(key: string): SqlValue | undefined {
@@ -119,181 +181,119 @@ export class Writer {
     this.#meta.set(key, value);
   }
 
-  #isGroupable(statements: readonly BoundStatement[]): boolean {
+  #write(command: WriteCommand, context: CommandContext): Outcome {
+    const { index } = context;
+    const { kind, seed, timeMs = context.timeMs } = command;
+    this.rehearsal.discard();
+    if (this.#isRunRolledBack) this.store();
+    const work = this.#interpreter.workOf(command, timeMs);
+    const id =
+      kind === 'replay'
+        ? transactionId(seed, command.after)
+        : kind === 'part'
+          ? command.after
+          : index;
+    const entry = { index, timeMs, seed, work, id };
+    return work.isGroupable === true ? this.#applyGrouped(entry) : this.#applyAlone(entry);
+  }
+
+  #applyGrouped(entry: Entry): Outcome {
+    const meta = this.#meta;
+    const { outcomeHash } = meta;
+    meta.begin();
+    this.executor.startCommand(entry);
     try {
-      for (const { sql } of statements) if (!this.#executor.plan(sql).isGroupable) return false;
-      return true;
+      const value = entry.work.run();
+      meta.lock = afterWrite(meta.lock, entry.id);
+      this.#run.push(entry);
+      return this.#succeeded(entry, value);
     } catch (error) {
-      if (isSqlError(error)) return false;
-      throw error;
+      meta.outcomeHash = outcomeHash;
+      return this.#failed(entry, error);
     }
   }
 
-  #applyGrouped(command: Grouped): Outcome {
-    this.#meta.begin();
-    this.#executor.startCommand(command);
+  #applyAlone(entry: Entry): Outcome {
+    const meta = this.#meta;
+    if (this.#run.length > 0) this.store();
+    const { outcomeHash, lock } = meta;
+    const { areForeignKeysOff = false, run } = entry.work;
+    if (areForeignKeysOff) this.#connection.exec('PRAGMA foreign_keys = OFF');
+    this.executor.startCommand(entry);
     try {
-      const value = this.#recorded(this.#execute(command.statements));
-      this.#run.push(command);
-      this.#keepChanged();
-      return { ok: true, value };
+      meta.beginAlone();
+      const value = run();
+      this.executor.endCommand();
+      meta.lock = afterWrite(lock, entry.id);
+      this.#commit(entry.index);
+      return this.#succeeded(entry, value);
     } catch (error) {
-      if (!isSqlError(error)) throw error;
-      this.#meta.rollback();
-      this.#meta.recordFailure(error.code);
-      if (this.#run.length > 0) this.#repeatRun(command.index);
-      return { ok: false, error };
+      Object.assign(meta, { outcomeHash, lock });
+      return this.#failed(entry, error);
+    } finally {
+      if (areForeignKeysOff) this.#connection.exec('PRAGMA foreign_keys = ON');
+      if (this.executor.hasDefined && !this.#connection.inTransaction) this.#reloadSchema();
     }
   }
 
-  /** Commits afterwards, so that no command is repeated twice. */
-  #repeatRun(index: number): void {
+  #succeeded({ index }: Entry, value: unknown): Outcome {
+    this.#index = index;
+    for (const tables of this.executor.changed) for (const name of tables) this.#changed.add(name);
+    return { ok: true, value };
+  }
+
+  #failed({ index }: Entry, error: unknown): Outcome {
+    const isResult = isSqlError(error) || error instanceof FunctionFailed;
+    if (!isResult && !(error instanceof Postponed)) throw error;
+    this.#meta.rollback();
+    this.executor.onRolledBack();
+    this.#isRunRolledBack = this.#run.length > 0;
+    if (!isResult) throw error;
+    this.#meta.recordFailure(isSqlError(error) ? error.code : 'FUNCTION_FAILED');
+    this.#index = index;
+    return { ok: false, error: isSqlError(error) ? error : error.cause };
+  }
+
+  /** A commit follows, so that no command is repeated twice. */
+  #repeatRun(): void {
+    if (!this.#isRunRolledBack) return;
+    const { executor } = this;
+    const { gate } = executor;
+    const { outcomeHash } = this.#meta;
     this.#meta.begin();
-    for (const command of this.#run) {
-      this.#executor.startCommand(command);
+    executor.gate = undefined;
+    for (const entry of this.#run) {
+      executor.startCommand(entry);
       try {
-        this.#execute(command.statements);
+        entry.work.run();
       } catch (cause) {
         if (!isSqlError(cause)) throw cause;
-        throw new Error(`the write at index ${command.index} could not be repeated`, { cause });
+        throw new Error(`the write at index ${entry.index} could not be repeated`, { cause });
       }
     }
-    this.#commitRun(index);
+    executor.gate = gate;
+    this.#meta.outcomeHash = outcomeHash;
+    this.#isRunRolledBack = false;
   }
 
-  #commitRun(index: number): void {
+  #commit(index: number): void {
     this.#meta.commit(index);
+    this.executor.onCommitted();
+    this.#appliedIndex = index;
     this.#run = [];
-  }
-
-  #endRun(): void {
-    const last = this.#run.at(-1);
-    if (last !== undefined) this.#commitRun(last.index);
-  }
-
-  #applyAlone<T>(inputs: Inputs, work: () => T): Outcome<T> {
-    this.#endRun();
-    const { outcomeHash } = this.#meta;
-    this.#meta.beginAlone();
-    this.#executor.startCommand(inputs);
-    let outcome: Outcome<T>;
-    try {
-      outcome = { ok: true, value: work() };
-      // A schema that cannot be guarded fails the command that creates it.
-      this.#executor.currentSchema();
-      this.#meta.commit(inputs.index);
-      this.#keepChanged();
-    } catch (error) {
-      if (!isSqlError(error) && !(error instanceof FunctionFailed)) throw error;
-      this.#meta.rollback();
-      this.#meta.outcomeHash = outcomeHash;
-      this.#meta.recordFailure(isSqlError(error) ? error.code : 'FUNCTION_FAILED');
-      outcome = { ok: false, error: isSqlError(error) ? error : error.cause };
-    }
-    if (this.#executor.hasDefined) this.#reloadSchema();
-    return outcome;
-  }
-
-  #applyScript<T>(inputs: Inputs, sql: string, around: (run: () => void) => T): Outcome<T> {
-    let statements: Classified[];
-    try {
-      statements = classifyScript(sql);
-    } catch (error) {
-      return this.#applyAlone(inputs, () => {
-        throw error;
-      });
-    }
-    const kept = statements.filter(({ kind }) => kind !== 'foreignKeysOff');
-    if (kept.length === statements.length) {
-      return this.#applyAlone(inputs, () => around(() => this.#executeScript(statements)));
-    }
-    // SQLite's procedure for rebuilding a table: sqlite.org/lang_altertable.html#otheralter
-    this.#endRun();
-    this.#connection.exec('PRAGMA foreign_keys = OFF');
-    const outcome = this.#applyAlone(inputs, () =>
-      around(() => {
-        this.#executeScript(statements);
-        checkForeignKeys(this.#connection);
-      }),
-    );
-    this.#connection.exec('PRAGMA foreign_keys = ON');
-    return outcome;
-  }
-
-  #applyMigration(inputs: Inputs, migration: CommandOf<'migrate'>): Outcome<boolean> {
-    return this.#applyScript(inputs, migration.sql, (run) => {
-      if (isApplied(this.#connection, migration)) return false;
-      recordMigration(this.#connection, migration, inputs.timeMs);
-      run();
-      return true;
-    });
-  }
-
-  #applyFunction(inputs: Inputs, { name, args }: CommandOf<'transaction'>): Outcome {
-    if (!Object.hasOwn(this.#transactions, name)) {
-      throw new Error(
-        `the log calls the transaction function "${name}", which this replica does not have: ` +
-          'add it to the `transactions` option, and restart',
-      );
-    }
-    const body = this.#transactions[name]!;
-    const values = argumentsCodec.decode(args);
-    return this.#applyAlone(inputs, () => this.#runner.run(name, body, values, inputs.timeMs));
-  }
-
-  #execute(statements: readonly BoundStatement[]): ResultSet[] {
-    const budget = new ResultBudget();
-    const results: ResultSet[] = [];
-    try {
-      for (const { sql, values } of statements) {
-        results.push(this.#executor.execute(this.#executor.plan(sql), values, budget));
-      }
-      return results;
-    } catch (error) {
-      throw atStatement(error, results.length);
-    }
-  }
-
-  #executeScript(statements: readonly Classified[]): void {
-    for (const [at, statement] of statements.entries()) {
-      if (statement.kind === 'foreignKeysOff') continue;
-      try {
-        this.#meta.recordResult(this.#executor.executeOnce(statement));
-      } catch (error) {
-        throw atStatement(error, at);
-      }
-    }
-  }
-
-  #recorded(results: ResultSet[]): ResultSet[] {
-    for (const result of results) this.#meta.recordResult(result);
-    return results;
-  }
-
-  #keepChanged(): void {
-    for (const tables of this.#executor.changed) for (const name of tables) this.#changed.add(name);
   }
 
   /** Runs outside of a transaction, so that no rollback removes the guards. */
   #reloadSchema(): void {
-    this.#executor.reloadSchema();
-    this.#executor.currentSchema();
+    this.executor.reloadSchema();
+    this.executor.currentSchema();
     this.schemaGeneration++;
   }
 
   #check(cursor: string): CheckResult {
-    const slice = hashSlice(this.#connection, this.#executor.currentSchema(), cursor);
+    this.rehearsal.discard();
+    if (this.#isRunRolledBack) this.store();
+    const slice = hashSlice(this.#connection, this.executor.currentSchema(), cursor);
     return { ...slice, outcomeHash: this.#meta.outcomeHash };
   }
-}
-
-function checkForeignKeys(connection: Connection): void {
-  const [violation] = connection.query(
-    'SELECT "table", parent FROM pragma_foreign_key_check LIMIT 1',
-  ) as [string, string][];
-  if (violation === undefined) return;
-  throw new SqlError(
-    'SQLITE_CONSTRAINT_FOREIGNKEY',
-    `FOREIGN KEY constraint failed: a row of ${violation[0]} has no parent in ${violation[1]}`,
-  );
 }

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { findFreePortBlock } from '@bellwether/testbed';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { openDatabase, recoverDatabase } from '../../src/index.ts';
 import type { Change, DatabaseOptions, Transaction } from '../../src/index.ts';
 import { countOf, layOutThree, NOTES, open, PATIENT, temporaryDirectory } from './support.ts';
 import { SHORT_LOG, useHosts } from './support.ts';
+import { DatabaseMachine } from '../../src/machine/database-machine.ts';
 
 const INSERT = 'INSERT INTO notes (body) VALUES (?)';
 const add = (tx: Transaction, body: string) => tx.run(INSERT, body).lastInsertRowid;
@@ -40,7 +41,7 @@ describe('a single node', () => {
     await expect(db.execute(undefined as never)).rejects.toMatchObject({ name: 'SqlError' });
     await expect(db.transaction('ad' as 'add', '')).rejects.toThrow(/transaction "ad".*add/);
     await expect(db.transaction(add as unknown as 'add', '')).rejects.toThrow(
-      'takes a name, not a function',
+      'a callback takes no arguments',
     );
     const aborted = db.with({ signal: AbortSignal.abort() });
     await expect(aborted.run(INSERT, 'a')).rejects.toMatchObject({ code: 'ABORTED' });
@@ -158,19 +159,28 @@ describe('groups of a ClusterHost', { timeout: 60_000 }, () => {
     expect([await countOf(older, 'tags'), await countOf(older)]).toEqual([0, 1]);
   });
 
-  it('refuses a transaction until every replica has its function', async () => {
-    const { start, startAll } = newDatabase();
-    const [one, two, three] = await startAll({ migrations: [NOTES], transactions: { add } });
-    await Promise.all([one.close(), two.close()]);
-    const upgraded = { transactions: { add, clear } };
-    const [db] = await Promise.all([start(1, upgraded), start(2, upgraded)]);
+  it('runs functions on every replica, and no callbacks, while a member has version 1', async () => {
+    const { start, startMachine } = newDatabase();
+    const options = { migrations: [NOTES], transactions: { add, clear } };
+    const addOnThree = vi.fn(add);
+    const older = Object.assign(new DatabaseMachine({ add: addOnThree }), { version: 1 });
+    const [db, , three] = await Promise.all([
+      start(1, options),
+      start(2, options),
+      startMachine(3, older),
+    ]);
+    await three.propose({ kind: 'announce', names: ['add'], forget: [] });
     await db.transaction('add', 'a');
-    const refused = { code: 'VERSION_NOT_SUPPORTED', message: expect.stringContaining('node 3.') };
+    const refused = { code: 'VERSION_NOT_SUPPORTED', message: expect.stringContaining('node 3') };
     await expect(db.transaction('clear')).rejects.toMatchObject(refused);
-    expect(await countOf(three)).toBe(1);
-    await three.close();
-    await start(3, upgraded);
+    await expect(db.begin()).rejects.toMatchObject(refused);
+    await three.readBarrier();
+    expect(addOnThree).toHaveBeenCalledOnce();
+    await three.stop();
+    const upgraded = await start(3);
+    await expect.poll(() => db.cluster.lowestVersion).toBe(2);
     expect(await db.transaction('clear')).toBe(1);
+    expect(await countOf(upgraded)).toBe(0);
   });
 
   it('keeps two databases apart', async () => {

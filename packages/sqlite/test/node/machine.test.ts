@@ -25,8 +25,9 @@ async function openMachine(directory = temporaryDirectory()) {
   };
   const commit = () => machine.commit(index);
   const write = (sql: string) => {
-    expect(apply(scriptCommand(sql))).toMatchObject({ ok: true });
-    return commit();
+    const outcome = apply(scriptCommand(sql));
+    const check = (): undefined => void expect(outcome).toMatchObject({ ok: true });
+    return commit()?.then(check) ?? check();
   };
   const value = (sql: string) =>
     machine.query(({ reader }) => reader.execute(sql, []).rows[0]![0]) as number;

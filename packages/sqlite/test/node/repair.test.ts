@@ -70,7 +70,11 @@ describe('a damaged replica', { timeout: 60_000 }, () => {
     renameSync(dataDirOf(2), `${dataDirOf(2)}.moved`);
     rmSync(wals[2]!);
     let count = 200;
-    for (; !wals.every(existsSync); count += 1) await all[count % 3]!.run(fill('notes', 1));
+    const costly = `WITH RECURSIVE n(i) AS (SELECT 1 UNION SELECT i FROM n)
+      INSERT INTO notes (body) SELECT i FROM n`;
+    for (; !wals.every(existsSync); count += 1) {
+      await all[count % 3]!.run(count % 2 === 0 ? fill('notes', 1) : costly);
+    }
     await Promise.all(all.map((db) => db.close()));
     for (const db of await startAll(options)) expect(await countOf(db)).toBe(count);
   });

@@ -6,6 +6,7 @@ import { findFreePorts } from '@bellwether/testbed';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { openDatabase } from '../../src/index.ts';
 import type { Database, DatabaseOptions, SqliteOptions, Transactions } from '../../src/index.ts';
+import type { DatabaseMachine } from '../../src/machine/database-machine.ts';
 import { openConnection, type Connection } from '../../src/sql/connection.ts';
 
 /** For `expect.poll`. */
@@ -45,10 +46,10 @@ export function fileIn(dataDir: string): string {
   return join(states, readdirSync(states)[0]!, 'database.sqlite');
 }
 
-/** Inserts `count` rows of about 1 kB into the columns `id` and `body`. */
+/** Inserts `count` rows of about 1 kB into the columns `id` and `body`, without a child process. */
 export const fill = (table: string, count: number): string => `
-  WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${count})
-  INSERT INTO ${table} (body) SELECT printf('%d %.1000c', i, 'x') FROM n`;
+  INSERT INTO ${table} (body) SELECT printf('%d %.1000c', key + 1, 'x')
+  FROM json_each('[${new Array(count).fill(0).join()}]')`;
 
 export const NOTES = 'CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT)';
 
@@ -100,7 +101,14 @@ export function useHosts(count: number, options: Partial<HostOptions> = {}) {
       open<T>({ clusterHost: hosts[id - 1]!, name, ...extra });
     const startAll = <T extends Transactions>(extra: Extra<T> = {}) =>
       Promise.all([start(1, extra), start(2, extra), start(3, extra)]);
-    return { start, startAll, dataDirOf: (id: number) => join(directory, `node-${id}`) };
+    const startMachine = (id: number, machine: DatabaseMachine) =>
+      hosts[id - 1]!.group(name, machine);
+    return {
+      start,
+      startAll,
+      startMachine,
+      dataDirOf: (id: number) => join(directory, `node-${id}`),
+    };
   };
 }
 

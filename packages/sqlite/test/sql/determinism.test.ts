@@ -89,6 +89,7 @@ describe('the date functions', () => {
   ])("keep a row's 'now' out of: %s", (schema) => {
     const replica = new Replica().exec(schema);
     replica.run("INSERT INTO t (a, b) VALUES (date('now'), datetime('now'))");
+    replica.commit();
     for (const sql of ["INSERT INTO t (a, b) VALUES ('now', 1)", "UPDATE t SET a = 'now'"]) {
       expect(() => replica.run(sql)).toThrow('non-deterministic use');
       replica.reopen();

@@ -15,7 +15,7 @@ import {
 } from '../../src/sql/commands.ts';
 import { type Connection, openConnection } from '../../src/sql/connection.ts';
 import { parametersOf } from '../../src/sql/parameters.ts';
-import { Reader } from '../../src/sql/reader.ts';
+import { type Commits, Reader } from '../../src/sql/reader.ts';
 import { type CheckResult, type Outcome, Writer } from '../../src/sql/writer.ts';
 import type {
   ResultSet,
@@ -115,7 +115,7 @@ export class Replica {
     this.connection.exec('PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL');
     this.writer = new Writer(this.connection, this.#transactions);
     this.#readOnly = openConnection(this.#file, { readOnly: true });
-    this.reader = new Reader(this.#readOnly, this.writer);
+    this.reader = new Reader(this.#readOnly, commitsOf(this.writer));
     this.index = this.writer.appliedIndex;
   }
 
@@ -124,6 +124,16 @@ export class Replica {
     this.connection.close();
   }
 }
+
+const commitsOf = (writer: Writer): Commits => ({
+  get schemaGeneration() {
+    return writer.schemaGeneration;
+  },
+  get changedRows() {
+    return writer.executor.changedRows;
+  },
+  isSchemaVolatile: false,
+});
 
 /** Returns what `action` throws. */
 export function errorOf(action: () => unknown): SqlError {

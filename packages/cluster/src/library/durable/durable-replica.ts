@@ -2,11 +2,11 @@ import { realTime, sleep } from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { isDiskFull, isFileLoss, isOutOfDescriptors } from '@bellwether/storage';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
-import { machineFailure } from '../embedding/machine-failure.ts';
+import { entryId, machineFailure } from '../embedding/machine-failure.ts';
 import type { Applied, Machine } from '../embedding/machine.ts';
 import type { Replica } from '../embedding/replica.ts';
 import { snapshotHeader, versionOfSnapshot } from '../embedding/snapshot-frames.ts';
-import { ClusterError, StateDamaged } from '../../shared/errors.ts';
+import { ClusterError, isClusterError, StateDamaged } from '../../shared/errors.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import { NO_DESCRIPTORS } from '../../shared/repair/texts.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
@@ -17,7 +17,7 @@ import type {
   DurableEvents,
   StoredLog,
 } from '../../shared/service.ts';
-import type { DurableStateMachine } from '../../shared/state-machine.ts';
+import type { CommitContext, DurableStateMachine } from '../../shared/state-machine.ts';
 import { DurableState } from './durable-state.ts';
 import { isLocalFailure, isStateDamaged } from './local-failure.ts';
 import type { StateDirectory } from '../../service/state-directory.ts';
@@ -59,6 +59,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   readonly #owner: Owner<Result>;
   readonly #options: DurableOptions;
   readonly #state: DurableState;
+  readonly #closing = new AbortController();
   /** The event that is being handled. Events never overlap. */
   #work: Promise<unknown> = Promise.resolve();
   /** Set while an event waits for the state's files to be written back, or would have to. */
@@ -139,7 +140,9 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       if (this.#checkFiles()) throw new SnapshotFailure('the state has lost its files', { cause });
       if (isStateDamaged(cause)) this.#flushDamage = cause;
       // A later flush could succeed without having written what this one lost.
-      else if (!isDiskFull(cause)) this.#owner.fail(this.#failure('flush()', cause));
+      else if (!isDiskFull(cause) && !isClusterError(cause, 'STOPPED')) {
+        this.#owner.fail(this.#failure('flush()', cause));
+      }
       throw new SnapshotFailure(`the state machine threw in flush(): ${String(cause)}`, { cause });
     }
     yield snapshotHeader(this.#machine.versionUsed);
@@ -188,6 +191,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
   close(): Promise<void> {
     realTime.clearTimeout(this.#checkTimer);
     this.#checkFiles();
+    this.#closing.abort();
     return (this.#closed ??= this.#work
       .then(() => this.#state.close())
       .catch((cause) => this.#report(`the state machine threw in close(): ${String(cause)}`)));
@@ -319,9 +323,11 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       this.#hasUncommitted = true;
       const index = this.#applySlice(entries, from, outcomes, beganMs);
       if (this.isStopped) return from;
-      if (index > this.#state.index) await this.#state.commit(index);
+      if (index > this.#state.index) await this.#state.commit(index, this.#contextOf(entries));
+      this.#replica.afterCommit('done');
       this.#onSpace();
     } catch (error) {
+      this.#replica.afterCommit('failed');
       if (this.#state.hasLostFiles) await this.#rescue();
       else if (isLocalFailure(error)) await this.#recover(error);
       else throw error;
@@ -335,6 +341,13 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
     if (this.#isRunning) this.#owner.onProgress(this.#state.index);
     await this.#pace(realTime.nowMs() - beganMs);
     return at;
+  }
+
+  #contextOf(entries: readonly CommittedEntry[]): CommitContext {
+    return {
+      signal: this.#closing.signal,
+      entryId: (index) => entryId(entries.find((entry) => entry.index === index)!),
+    };
   }
 
   /** Returns the index of the last entry. */

@@ -2,7 +2,7 @@ import { kindOf } from '@bellwether/basics';
 import type { LogIndex } from '@bellwether/raft';
 import { StorageError } from '@bellwether/storage';
 import { assert } from '../../shared/assert.ts';
-import type { DurableStateMachine } from '../../shared/state-machine.ts';
+import type { CommitContext, DurableStateMachine } from '../../shared/state-machine.ts';
 import type { StateDirectory } from '../../service/state-directory.ts';
 import { StreamedRestore } from './streamed-restore.ts';
 import { StreamedSnapshot } from './streamed-snapshot.ts';
@@ -80,8 +80,8 @@ export class DurableState {
     this.#isOpen = true;
   }
 
-  async commit(index: LogIndex): Promise<void> {
-    await this.#machine.commit(index);
+  async commit(index: LogIndex, context?: CommitContext): Promise<void> {
+    await this.#machine.commit(index, context);
     if (this.#index === 0) this.directory.onOpened();
     this.#index = index;
   }

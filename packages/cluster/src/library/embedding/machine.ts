@@ -1,5 +1,6 @@
 import { isUint8Array } from 'node:util/types';
 import { kindOf } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
 import { assert } from '../../shared/assert.ts';
 import { isClusterError } from '../../shared/errors.ts';
 import { FIRST_VERSION } from '../../shared/membership/self-report.ts';
@@ -58,6 +59,14 @@ export class Machine<Command, Result, Query, Answer> {
   /** True while the state is being replaced and must not be read. */
   get isRestoring(): boolean {
     return this.#restoring !== undefined;
+  }
+
+  /** False if a member's version is no reason to refuse a command that needs `version`. */
+  mustWaitFor(id: NodeId, version: number, phase: 'reporting' | 'reported'): boolean {
+    const machine = this.#machine;
+    if (!isDurable(machine) || machine.isNewcomer === undefined) return true;
+    // A member that lacks a version that is already in use could not run anyway.
+    return version > this.#versionUsed && (phase === 'reporting' || !machine.isNewcomer(id));
   }
 
   get answersQueries(): boolean {

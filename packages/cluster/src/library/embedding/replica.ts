@@ -35,6 +35,7 @@ export class Replica<Command, Result, Query, Answer> {
   readonly #options: ReplicaOptions<Query>;
   readonly #skippedIndexes: ReadonlySet<LogIndex>;
   readonly #snapshots = new SnapshotTurns();
+  #uncompared: [LogIndex, Applied<Result>][] = [];
 
   constructor(
     machine: Machine<Command, Result, Query, Answer>,
@@ -64,9 +65,21 @@ export class Replica<Command, Result, Query, Answer> {
     }
     if (applied.outcome === 'done') snapshotCheck?.onCommand();
     if (comparison === undefined || !this.#machine.isCompared) return applied;
-    const where = `the result of apply() at index ${entry.index}`;
-    this.#guard({ where }, () => comparison.onOutcome(entry.index, applied));
+    if (this.#machine.isDurable) this.#uncompared.push([entry.index, applied]);
+    else this.#compare(entry.index, applied);
     return this.#node.hasFailed() ? undefined : applied;
+  }
+
+  /** A durable state machine may complete its results in `commit`, so they are compared after it. */
+  afterCommit(outcome: 'done' | 'failed'): void {
+    const results = this.#uncompared;
+    this.#uncompared = [];
+    if (outcome === 'done') for (const [index, applied] of results) this.#compare(index, applied);
+  }
+
+  #compare(index: LogIndex, applied: Applied<Result>): void {
+    const where = `the result of apply() at index ${index}`;
+    this.#guard({ where }, () => this.#options.comparison?.onOutcome(index, applied));
   }
 
   /** Passes an entry that a durable state already has. Only its version is recorded. */

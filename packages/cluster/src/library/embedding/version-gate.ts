@@ -5,6 +5,7 @@ import { participants, type Member } from '../../shared/membership/members.ts';
 import { FIRST_VERSION, versionOf } from '../../shared/membership/self-report.ts';
 import type { Consensus, NodeStatus } from '../../shared/service.ts';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
+import type { Machine } from './machine.ts';
 import type { Proposals } from './proposals.ts';
 import { forgotten, type Forget, type Waiter } from '../../service/waiter.ts';
 
@@ -23,6 +24,8 @@ export function lowestVersion(status: NodeStatus): number {
   return versions.length === 0 ? FIRST_VERSION : Math.min(...versions);
 }
 
+type Versions = Pick<Machine<never, never, never, never>, 'version' | 'mustWaitFor'>;
+
 interface Queued<Result> {
   readonly bytes: Uint8Array;
   readonly version: number;
@@ -37,6 +40,7 @@ interface Queued<Result> {
  * queued instead, as are the commands after it, to preserve their order.
  */
 export class VersionGate<Result> {
+  readonly #machine: Versions;
   readonly #consensus: Pick<Consensus, 'status'>;
   readonly #proposals: Proposals<Result>;
   readonly #queue = new Set<Queued<Result>>();
@@ -44,15 +48,15 @@ export class VersionGate<Result> {
   #timer: Timer;
   #isHeld = false;
 
-  /** @param ownVersion the highest version that this node's commands can need */
   constructor(
-    ownVersion: number,
+    machine: Versions,
     consensus: Pick<Consensus, 'status'>,
     proposals: Proposals<Result>,
   ) {
+    this.#machine = machine;
     this.#consensus = consensus;
     this.#proposals = proposals;
-    this.#phase = ownVersion === FIRST_VERSION ? 'reported' : 'leaderless';
+    this.#phase = machine.version === FIRST_VERSION ? 'reported' : 'leaderless';
   }
 
   propose(bytes: Uint8Array, version: number, waiter: Waiter<Result>): Forget {
@@ -107,13 +111,20 @@ export class VersionGate<Result> {
   }
 
   #isSupported(version: number): boolean {
-    return version === FIRST_VERSION || version <= lowestVersion(this.#consensus.status);
+    if (version === FIRST_VERSION) return true;
+    const replicas = replicasOf(this.#consensus.status);
+    return replicas.length > 0 && !replicas.some((member) => this.#isBehind(member, version));
+  }
+
+  #isBehind(member: Member, version: number): boolean {
+    const phase = this.#phase === 'reported' ? 'reported' : 'reporting';
+    return versionOf(member) < version && this.#machine.mustWaitFor(member.id, version, phase);
   }
 
   #decide(bytes: Uint8Array, version: number, waiter: Waiter<Result>): Forget {
     if (this.#isSupported(version)) return this.#proposals.add(bytes, waiter);
     const behind = replicasOf(this.#consensus.status)
-      .filter((member) => versionOf(member) < version)
+      .filter((member) => this.#isBehind(member, version))
       .map((member) => `node ${member.id} has version ${versionOf(member)}`);
     const message =
       `the command needs version ${version} of the state machine, but ${behind.join(', ')}. ` +

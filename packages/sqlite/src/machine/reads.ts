@@ -1,0 +1,113 @@
+import { clearTimer, realTime, setTimer } from '@bellwether/basics';
+import { ClusterError } from '@bellwether/cluster';
+import { withSteps } from '@bellwether/cluster/internal';
+import type { Store } from '../files/store.ts';
+import { TIME_LIMITS } from '../limits.ts';
+import type { Read } from '../process/calls.ts';
+import { interrupted, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
+import { classify } from '../sql/classify.ts';
+import { valuesFor } from '../sql/parameters.ts';
+import { type Commits, type ReadMethod, unbound } from '../sql/reader.ts';
+import { Readers } from '../sql/readers.ts';
+import type { Timing } from '../timing.ts';
+import type { QueryOptions, SqlParameters } from '../types.ts';
+
+const READ = { what: 'the read', afterwards: 'nothingHappens' } as const;
+
+/** Runs queries on the event loop, or the costly ones in child processes. */
+export class Reads {
+  readonly readers: Readers;
+  readonly #commits: Commits;
+  readonly #timing: Timing;
+  readonly #processes: readonly SqlProcess[];
+  /** The last one was used last, and so is the likeliest to be running. */
+  readonly #idle: SqlProcess[];
+  readonly #waiting: ((process: SqlProcess) => void)[] = [];
+
+  constructor(store: Store, commits: Commits, timing: Timing) {
+    this.readers = new Readers(store.files.path, store.reading, commits);
+    this.#commits = commits;
+    this.#timing = timing;
+    const length = TIME_LIMITS.readProcessesMax;
+    this.#processes = Array.from({ length }, () => new SqlProcess(store, timing.log));
+    this.#idle = [...this.#processes];
+  }
+
+  /**
+   * @param timeMs replaces this machine's clock
+   * @returns the result, or a promise of it
+   */
+  read(
+    method: ReadMethod,
+    sql: string,
+    params: SqlParameters | undefined,
+    options: QueryOptions,
+    timeMs: number | undefined,
+  ): unknown {
+    const query = classify(sql);
+    const reader = this.readers.at(timeMs);
+    const cost = reader.costs.of(query);
+    if (cost.worst === 0) return reader[method](sql, params);
+    if (!this.#timing.isCostlyQuery(query, cost, options)) {
+      const beganMs = realTime.nowMs();
+      try {
+        return reader[method](sql, params);
+      } finally {
+        this.#timing.onRun(query, realTime.nowMs() - beganMs);
+      }
+    }
+    const { schemaGeneration } = this.#commits;
+    const values = valuesFor(query.placeholders, params);
+    const read = { method, sql, values, schemaGeneration, timeMs };
+    const limitMs = this.#timing.chosenLimitMs(options) ?? TIME_LIMITS.longMs;
+    return withSteps(READ, { signal: options.signal }, (signal) =>
+      this.#readElsewhere(read, limitMs, signal),
+    );
+  }
+
+  async close(): Promise<void> {
+    this.readers.close();
+    const reason = new ClusterError('STOPPED', 'the replica closed its file during the read');
+    await Promise.all(this.#processes.map((process) => process.close(reason)));
+  }
+
+  async #readElsewhere(read: Read, limitMs: number, signal: AbortSignal): Promise<unknown> {
+    const { method, sql, timeMs } = read;
+    const onTimedOut = (): Error => this.#timing.onTimedOut(sql, limitMs);
+    const process = this.#idle.pop() ?? (await this.#nextIdle(limitMs, onTimedOut));
+    try {
+      signal.throwIfAborted();
+      if (!(await process.start()))
+        return this.readers.at(timeMs)[method](sql, unbound(read).params);
+      const beganMs = realTime.nowMs();
+      const value = await process.within(
+        { limitMs, signal, onTimedOut },
+        process.call('read', read),
+      );
+      this.#timing.onRun(classify(sql), realTime.nowMs() - beganMs);
+      return value;
+    } catch (error) {
+      throw error instanceof ProcessEnded ? interrupted(error) : error;
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#idle.push(process);
+      else next(process);
+    }
+  }
+
+  /** The processes may all be starting, which does not count against a short limit. */
+  #nextIdle(limitMs: number, onTimedOut: () => Error): Promise<SqlProcess> {
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => {
+        this.#waiting.splice(this.#waiting.indexOf(take), 1);
+        reject(onTimedOut());
+      };
+      const timer = setTimer(giveUp, limitMs + TIME_LIMITS.processRestartMs);
+      const take = (process: SqlProcess): void => {
+        clearTimer(timer);
+        resolve(process);
+      };
+      this.#waiting.push(take);
+    });
+  }
+}

@@ -1,0 +1,228 @@
+/*
+ * Runs the steps of drafts: on the event loop while they are cheap, and otherwise in the child
+ * process. A rehearsal ends whenever the log writes to the file, and is then repeated.
+ */
+import { realTime } from '@bellwether/basics';
+import { SqlError } from '../errors.ts';
+import { TIME_LIMITS } from '../limits.ts';
+import { interrupted, ProcessEnded } from '../process/sql-process.ts';
+import { type Classified, classify } from '../sql/classify.ts';
+import { isMaintenance } from '../sql/costs.ts';
+import { Postponed } from '../sql/failures.ts';
+import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { isSavepoint } from '../sql/steps.ts';
+import type { Writer } from '../sql/writer.ts';
+import type { Timing } from '../timing.ts';
+import { type Draft, fingerprintOf } from '../transactions/draft.ts';
+import type { TimeLimits } from '../types.ts';
+import { isLocked } from './foreign-lock.ts';
+import type { WriteAccess } from './write-access.ts';
+
+/** 'blocking' is the event loop, whatever a statement costs. */
+type Place = 'inline' | 'process' | 'blocking';
+
+export interface Job {
+  readonly draft: Draft;
+  /** This replica's transactions that are proposed but not answered, in order. */
+  readonly pending: ReadonlyMap<Draft, unknown>;
+  readonly limits: TimeLimits;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface Position {
+  readonly isInProcess: boolean;
+  /** The `lastWrite` of the state before `draft`. */
+  readonly base: number;
+  /** Undefined between two transactions. */
+  readonly draft: Draft | undefined;
+}
+
+/** Its methods reject with what ends the transaction. */
+export class Rehearsals {
+  readonly #writer: Writer;
+  readonly #access: WriteAccess;
+  readonly #timing: Timing;
+  #last: Position | undefined;
+  #beganMs = 0;
+
+  constructor(writer: Writer, access: WriteAccess, timing: Timing) {
+    this.#writer = writer;
+    this.#access = access;
+    this.#timing = timing;
+  }
+
+  /** Adds steps to the draft, up to the first that fails. Without any, it only verifies the draft. */
+  run(job: Job, steps: readonly Step[]): Promise<StepOutcome[]> {
+    const outcomes: StepOutcome[] = [];
+    const runAt = async (place: Place): Promise<StepOutcome[]> => {
+      await this.#goTo(job, place);
+      while (outcomes.length < steps.length && outcomes.at(-1)?.ok !== false) {
+        const step = steps[outcomes.length]!;
+        const beganMs = realTime.nowMs();
+        const outcome = await this.#step(job, step, job.draft.steps.length, place);
+        outcomes.push(this.#record(job, step, outcome, beganMs));
+      }
+      return outcomes;
+    };
+    return this.#attempt(job, async () => {
+      try {
+        return await runAt(this.#position?.isInProcess === true ? 'process' : 'inline');
+      } catch (error) {
+        if (!(error instanceof Postponed) || isLocked(error)) throw error;
+      }
+      await this.#access.discardRehearsal();
+      return runAt((await this.#access.process.start()) ? 'process' : 'blocking');
+    });
+  }
+
+  /** Calls `work` with a function that adds a step on the event loop. */
+  runBlocking<T>(job: Job, work: (run: (step: Step) => StepOutcome) => T): Promise<T> {
+    return this.#attempt(job, async () => {
+      await this.#goTo(job, 'blocking');
+      return work((step) => {
+        const beganMs = realTime.nowMs();
+        const outcome = this.#writer.rehearsal.step(step, job.draft.steps.length);
+        return this.#record(job, step, outcome, beganMs);
+      });
+    });
+  }
+
+  /** In the state of the open rehearsal. */
+  mayRunAway(statement: Classified): boolean {
+    return this.#timing.mayRunAway(statement, this.#writer.executor.costs.of(statement));
+  }
+
+  /** Prepares for the next transaction, which sees this one's writes if they are kept. */
+  end(draft: Draft, how: 'keep' | 'undo' | 'discard'): Promise<void> {
+    return this.#access.take('rehearsal', async () => {
+      const position = this.#position;
+      if (position?.draft !== draft) return;
+      if (how === 'discard' || !draft.canBeBuiltOn) return this.#access.discardRehearsal();
+      this.#last = undefined;
+      await this.#end(how, position.isInProcess);
+      const base = how === 'keep' && draft.writes > 0 ? draft.id : position.base;
+      this.#last = { isInProcess: position.isInProcess, base, draft: undefined };
+    });
+  }
+
+  /** Unlocks the file when no transaction follows. */
+  release(): Promise<void> {
+    return this.#access.take('rehearsal', async () => {
+      if (this.#position?.draft === undefined) await this.#access.discardRehearsal();
+    });
+  }
+
+  get #position(): Position | undefined {
+    const { isProcessRehearsing, process } = this.#access;
+    const isOpen =
+      this.#last?.isInProcess === true
+        ? isProcessRehearsing && process.isRunning
+        : this.#writer.rehearsal.isOpen;
+    return isOpen ? this.#last : undefined;
+  }
+
+  #attempt<T>({ signal }: Job, work: () => Promise<T>): Promise<T> {
+    const access = this.#access;
+    const attempt = async (): Promise<T> => {
+      try {
+        signal?.throwIfAborted();
+        this.#beganMs = realTime.nowMs();
+        return await work();
+      } catch (error) {
+        await access.discardRehearsal();
+        throw error instanceof ProcessEnded ? interrupted(error) : error;
+      }
+    };
+    return access.take('rehearsal', () => access.patiently(attempt));
+  }
+
+  /** Brings the rehearsal to the end of the draft, on top of all that the log will have before it. */
+  async #goTo(job: Job, place: Place): Promise<void> {
+    const { draft } = job;
+    const { base, earlier } = this.#chainOf(job.pending.keys());
+    const isInProcess = place === 'process';
+    const position = this.#position;
+    const isAtBase = position?.base === base && position.isInProcess === isInProcess;
+    if (isAtBase && position.draft === draft) return;
+    this.#last = undefined;
+    if (!isAtBase || position.draft !== undefined || draft.header.areForeignKeysOff) {
+      await this.#access.discardRehearsal();
+      this.#access.isProcessRehearsing = isInProcess;
+      if (isInProcess) await this.#access.process.call('sync', this.#writer.schemaGeneration);
+      for (const other of earlier) {
+        await this.#repeat(job, other, 'writes', isInProcess ? place : 'blocking');
+        await this.#end('keep', isInProcess);
+      }
+    }
+    await this.#repeat(job, draft, draft.after === base ? 'writes' : 'all', place);
+    draft.after = base;
+    this.#last = { isInProcess, base, draft };
+  }
+
+  #chainOf(pending: Iterable<Draft>): { base: number; earlier: Draft[] } {
+    const { queue, lastWrite } = this.#writer.lock;
+    let base = queue.length > 0 ? lastWrite : Number.NaN;
+    const earlier: Draft[] = [];
+    for (const draft of pending) {
+      if (draft.after !== base) continue;
+      earlier.push(draft);
+      base = draft.id;
+    }
+    return { base, earlier };
+  }
+
+  async #repeat(job: Job, draft: Draft, which: 'writes' | 'all', place: Place): Promise<void> {
+    this.#access.checkOpen();
+    if (place === 'process') await this.#access.process.call('begin', draft.header);
+    else this.#writer.rehearsal.begin(draft.header);
+    for (const [at, step] of draft.steps.entries()) {
+      if (which === 'writes' && step.mode !== 'write') continue;
+      const outcome = await this.#step(job, step, at, place);
+      if (fingerprintOf(outcome) !== step.fingerprint) throw conflict();
+    }
+  }
+
+  #end(how: 'keep' | 'undo', isInProcess: boolean): Promise<void> | void {
+    return isInProcess ? this.#access.process.call('end', how) : this.#writer.rehearsal.end(how);
+  }
+
+  #step(
+    { limits, signal }: Job,
+    step: Step,
+    at: number,
+    place: Place,
+  ): StepOutcome | Promise<StepOutcome> {
+    const statement = isSavepoint(step) ? undefined : classify(step.sql);
+    if (place === 'inline' && statement && this.#isCostly(statement, limits)) {
+      throw new Postponed('costly');
+    }
+    if (place !== 'process') return this.#writer.rehearsal.step(step, at);
+    const { process } = this.#access;
+    const isLimited = statement !== undefined && !isMaintenance(statement);
+    const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;
+    const onTimedOut = (): Error => this.#timing.onTimedOut(step.sql, limitMs);
+    return process.within({ limitMs, signal, onTimedOut }, process.call('step', step, at));
+  }
+
+  #isCostly(statement: Classified, limits: TimeLimits): boolean {
+    if (realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax) return true;
+    const cost = this.#writer.executor.costs.of(statement);
+    if (statement.isQuery) return this.#timing.isCostlyQuery(statement, cost, limits);
+    return cost.worst > TIME_LIMITS.inlineRowsMax;
+  }
+
+  #record({ draft }: Job, step: Step, outcome: StepOutcome, beganMs: number): StepOutcome {
+    if (!outcome.ok && outcome.hasEnded) throw outcome.error;
+    const tookMs = realTime.nowMs() - beganMs;
+    draft.record(step, outcome, tookMs);
+    if (!isSavepoint(step)) this.#timing.onRun(classify(step.sql), tookMs);
+    return outcome;
+  }
+}
+
+const conflict = (): SqlError =>
+  new SqlError(
+    'TRANSACTION_CONFLICT',
+    'the transaction was rolled back, because this replica lost the write lock and what the ' +
+      'transaction had read has changed: run it again',
+  );

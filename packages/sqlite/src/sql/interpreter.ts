@@ -1,0 +1,195 @@
+/** What each kind of write does. The writer surrounds it with an SQLite transaction. */
+import { isSqlError, SqlError } from '../errors.ts';
+import type { ResultSet, Transactions } from '../types.ts';
+import { type Classified, classify, classifyScript } from './classify.ts';
+import type { BoundStatement, CommandOf, WriteCommand } from './command-codec.ts';
+import { argumentsCodec } from './commands.ts';
+import type { Connection } from './connection.ts';
+import type { Executor } from './executor.ts';
+import { atStatement } from './failures.ts';
+import type { Meta } from './meta.ts';
+import { isApplied, recordMigration } from './migrations.ts';
+import { parametersOf, valuesFor } from './parameters.ts';
+import { storePart, takeSteps } from './parts.ts';
+import { ResultBudget } from './rows.ts';
+import { isSavepoint, type StepRunner } from './steps.ts';
+import { runFunction, type RunStatement, TransactionEnded } from './transaction.ts';
+
+export interface Work {
+  /** Whether it may share an SQLite transaction with other commands. It may then run twice. */
+  readonly isGroupable?: boolean;
+  readonly areForeignKeysOff?: boolean;
+  /** Returns the command's result. */
+  readonly run: () => unknown;
+}
+
+interface Parts {
+  readonly connection: Connection;
+  readonly meta: Meta;
+  readonly executor: Executor;
+  readonly steps: StepRunner;
+}
+
+const FIND_VIOLATION = 'SELECT "table", parent FROM pragma_foreign_key_check LIMIT 1';
+
+export class Interpreter {
+  readonly #connection: Connection;
+  readonly #meta: Meta;
+  readonly #executor: Executor;
+  readonly #steps: StepRunner;
+  readonly #transactions: Transactions;
+
+  constructor({ connection, meta, executor, steps }: Parts, transactions: Transactions) {
+    this.#connection = connection;
+    this.#meta = meta;
+    this.#executor = executor;
+    this.#steps = steps;
+    this.#transactions = transactions;
+  }
+
+  workOf(command: WriteCommand, timeMs: number): Work {
+    switch (command.kind) {
+      case 'statements': {
+        const { statements } = command;
+        return { isGroupable: this.#isGroupable(statements), run: () => this.#execute(statements) };
+      }
+      case 'script':
+        return this.#scriptWork(command.sql);
+      case 'migrate':
+        return this.#migrationWork(command, timeMs);
+      case 'transaction':
+        return this.#functionWork(command, timeMs);
+      case 'part':
+        return { run: () => storePart(this.#meta, command) };
+      case 'replay':
+        return this.#replayWork(command);
+    }
+  }
+
+  #isGroupable(statements: readonly BoundStatement[]): boolean {
+    try {
+      for (const { sql } of statements) if (!this.#executor.plan(sql).isGroupable) return false;
+      return true;
+    } catch (error) {
+      if (isSqlError(error)) return false;
+      throw error;
+    }
+  }
+
+  #execute(statements: readonly BoundStatement[]): ResultSet[] {
+    const budget = new ResultBudget();
+    const results: ResultSet[] = [];
+    try {
+      for (const { sql, values } of statements) {
+        results.push(this.#executor.execute(this.#executor.plan(sql), values, budget));
+      }
+    } catch (error) {
+      throw atStatement(error, results.length);
+    }
+    for (const result of results) this.#meta.recordResult(result);
+    return results;
+  }
+
+  #replayWork(replay: CommandOf<'replay'>): Work {
+    const { statements, areForeignKeysOff, number } = replay;
+    const isSimple = number === 0 && !areForeignKeysOff && !statements.some(isSavepoint);
+    const run = (): void => {
+      this.#meta.resetCounters();
+      let at = 0;
+      for (const step of takeSteps(this.#meta, replay)) {
+        this.#executor.startStep(at++);
+        this.#meta.recordResult(this.#steps.replay(step));
+      }
+      if (areForeignKeysOff) this.#checkForeignKeys();
+    };
+    return { isGroupable: isSimple && this.#isGroupable(statements), areForeignKeysOff, run };
+  }
+
+  #scriptWork(sql: string): Work {
+    let statements: Classified[];
+    try {
+      statements = classifyScript(sql);
+    } catch (error) {
+      return {
+        run() {
+          throw error;
+        },
+      };
+    }
+    // SQLite's procedure for rebuilding a table: sqlite.org/lang_altertable.html#otheralter
+    const areForeignKeysOff = statements.some(({ kind }) => kind === 'foreignKeysOff');
+    const run = (): void => {
+      this.#executeScript(statements);
+      if (areForeignKeysOff) this.#checkForeignKeys();
+    };
+    return { areForeignKeysOff, run };
+  }
+
+  #executeScript(statements: readonly Classified[]): void {
+    for (const [at, statement] of statements.entries()) {
+      if (statement.kind === 'foreignKeysOff') continue;
+      try {
+        this.#meta.recordResult(this.#executor.executeOnce(statement));
+      } catch (error) {
+        throw atStatement(error, at);
+      }
+    }
+  }
+
+  #migrationWork(migration: CommandOf<'migrate'>, timeMs: number): Work {
+    const script = this.#scriptWork(migration.sql);
+    const run = (): boolean => {
+      if (isApplied(this.#connection, migration)) return false;
+      recordMigration(this.#connection, migration, timeMs);
+      script.run();
+      return true;
+    };
+    return { ...script, run };
+  }
+
+  /** Version 1 logs the call of a function, and every replica runs it. */
+  #functionWork({ name, args }: CommandOf<'transaction'>, timeMs: number): Work {
+    checkHasFunction(this.#transactions, name);
+    const call = { name, body: this.#transactions[name]!, args: argumentsCodec.decode(args) };
+    const runStatement: RunStatement = (mode, sql, params) => {
+      const plan = this.#guarded(() => this.#executor.plan(sql));
+      const values = valuesFor(plan.statement.placeholders, parametersOf(params));
+      const budget = new ResultBudget();
+      return this.#guarded(() => {
+        if (plan.statement.isQuery) return this.#executor[mode](plan, values, budget);
+        const result = this.#steps.atomically(() => this.#executor.execute(plan, values, budget));
+        this.#meta.recordResult(result);
+        return result;
+      });
+    };
+    return { run: () => runFunction(call, timeMs, runStatement) };
+  }
+
+  #guarded<T>(action: () => T): T {
+    try {
+      return action();
+    } catch (cause) {
+      // OR ROLLBACK and RAISE(ROLLBACK) end the transaction.
+      if (isSqlError(cause) && this.#connection.inTransaction) throw cause;
+      throw new TransactionEnded('the transaction has ended', { cause });
+    }
+  }
+
+  #checkForeignKeys(): void {
+    this.#executor.gate?.(classify(FIND_VIOLATION));
+    const [violation] = this.#connection.query(FIND_VIOLATION) as [string, string][];
+    if (violation === undefined) return;
+    throw new SqlError(
+      'SQLITE_CONSTRAINT_FOREIGNKEY',
+      `FOREIGN KEY constraint failed: a row of ${violation[0]} has no parent in ${violation[1]}`,
+    );
+  }
+}
+
+export function checkHasFunction(transactions: Transactions, name: string): void {
+  if (Object.hasOwn(transactions, name)) return;
+  throw new Error(
+    `the log calls the transaction function "${name}", which this replica does not have: ` +
+      'add it to the `transactions` option, and restart',
+  );
+}

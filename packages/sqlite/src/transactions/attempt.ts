@@ -1,0 +1,127 @@
+import { realTime } from '@bellwether/basics';
+import { TRANSACTION_LIMITS } from '../limits.ts';
+import type { Job, Rehearsals } from '../machine/rehearsals.ts';
+import { ignore, type Replica, valueOf } from '../replica.ts';
+import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { isBlocked, type Outcome } from '../sql/writer.ts';
+import type { TimeLimits } from '../types.ts';
+import type { Call, Turn } from '../writes/write-queue.ts';
+import { Draft } from './draft.ts';
+
+const STALE = { consistency: 'stale' } as const;
+
+/** One run of a transaction: it takes the lock, rehearses its draft, and commits it at most once. */
+export class Attempt {
+  draft: Draft;
+  limits: TimeLimits;
+  /** Stops the running statement. */
+  signal: AbortSignal | undefined;
+  readonly #replica: Replica;
+  #turn: Turn;
+
+  private constructor(replica: Replica, turn: Turn, limits: TimeLimits) {
+    this.draft = new Draft(replica.clock.forWrite ?? replica.machine.nowMs);
+    this.limits = limits;
+    this.#replica = replica;
+    this.#turn = turn;
+  }
+
+  static async begin(
+    replica: Replica,
+    line: 'new' | 'blocked',
+    call: Call,
+    leaseMs: number,
+  ): Promise<Attempt> {
+    return new Attempt(replica, await replica.writes.takeTurn(line, call, leaseMs), call.options);
+  }
+
+  /** After a rejection, the attempt must be abandoned. */
+  run(steps: readonly Step[]): Promise<StepOutcome[]> {
+    return this.rehearse((rehearsals, job) => rehearsals.run(job, steps));
+  }
+
+  async rehearse<T>(work: (rehearsals: Rehearsals, job: Job) => Promise<T>): Promise<T> {
+    const { cluster, writes } = this.#replica;
+    await (this.#turn.hold() ?? pace());
+    const { draft, limits, signal } = this;
+    const job = { draft, limits, signal, pending: writes.pending };
+    return (await cluster.read(({ rehearsals }) => work(rehearsals, job), STALE)) as T;
+  }
+
+  /** SQLite accepts the pragma only outside of a transaction, so the rehearsal begins again. */
+  async switchForeignKeysOff(): Promise<void> {
+    if (this.draft.header.areForeignKeysOff) return;
+    await this.#awaitEarlier();
+    await this.#endRehearsal('discard');
+    this.draft.header = { ...this.draft.header, areForeignKeysOff: true };
+  }
+
+  abandon(): void {
+    void this.#endRehearsal('discard');
+    this.#turn.end();
+  }
+
+  /**
+   * If the lock was lost, this takes it again, and goes on if all results are still the same.
+   *
+   * @param how 'undo' writes nothing, and only confirms the results
+   * @throws SqlError TRANSACTION_CONFLICT, or that of a deferred constraint; as `Cluster.propose`
+   */
+  async commit(how: 'keep' | 'undo', call: Call): Promise<void> {
+    try {
+      while (this.draft.steps.length > 0) {
+        await this.#endRehearsal(how);
+        const outcome = await this.#propose(how, call);
+        if (!isBlocked(outcome)) return void valueOf(outcome);
+        const next = this.#replica.writes.takeTurn('blocked', call, TRANSACTION_LIMITS.leaseMs);
+        this.#turn.end();
+        this.#turn = await next;
+        if (this.draft.header.areForeignKeysOff) await this.#awaitEarlier();
+        await this.run([]);
+      }
+      await this.#endRehearsal('undo');
+    } finally {
+      this.#turn.end();
+    }
+  }
+
+  #awaitEarlier(): Promise<unknown> {
+    return Promise.all(this.#replica.writes.pending.values());
+  }
+
+  /** Lets the next transaction begin at once, if it can build on this one. */
+  async #propose(how: 'keep' | 'undo', call: Call): Promise<Outcome> {
+    const { draft } = this;
+    const { writes } = this.#replica;
+    const entries = draft.entries(how);
+    const last = entries.pop()!;
+    for (const part of entries) {
+      const outcome = await writes.commit(part, call, undefined);
+      if (!outcome.ok) return outcome;
+    }
+    const isEmpty = last.statements.length === 0;
+    let statements = draft.writes;
+    for (const other of writes.pending.keys()) statements += other.writes;
+    const isBase = draft.canBeBuiltOn && statements <= TRANSACTION_LIMITS.pipelinedStatementsMax;
+    const outcome = writes.commit(last, call, isBase && !isEmpty ? draft : undefined);
+    if (isBase || isEmpty) this.#turn.end();
+    return outcome;
+  }
+
+  /** A failure here only makes the next transaction begin its rehearsal afresh. */
+  async #endRehearsal(how: 'keep' | 'undo' | 'discard'): Promise<void> {
+    await this.#replica.machine.state?.rehearsals.end(this.draft, how).catch(ignore);
+  }
+}
+
+let slice: { readonly beganMs: number; readonly ended: Promise<void> } | undefined;
+
+/** Statements resolve without I/O, so a loop of them would starve timers, renewals and requests. */
+function pace(): Promise<void> | undefined {
+  const nowMs = realTime.nowMs();
+  slice ??= {
+    beganMs: nowMs,
+    ended: new Promise((resolve) => realTime.setImmediate(() => resolve((slice = undefined)))),
+  };
+  return nowMs - slice.beganMs > TRANSACTION_LIMITS.sliceMs ? slice.ended : undefined;
+}

@@ -1,0 +1,111 @@
+import { createHash } from 'node:crypto';
+import { SqlError } from '../errors.ts';
+import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { type CommandOf, type LoggedStep, stepMeter } from '../sql/command-codec.ts';
+import type { TransactionHeader } from '../sql/command-codec.ts';
+import { newSeed } from '../sql/commands.ts';
+import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { transactionId } from '../sql/write-lock.ts';
+import type { SqlValue } from '../types.ts';
+
+interface Recorded extends Step, LoggedStep {
+  /** What the caller has seen of it. */
+  readonly fingerprint: string;
+}
+
+/** Small, so that the parts of a large transaction do not hold up heartbeats and renewals. */
+const PART_BYTES = 1024 * 1024;
+const HASHED_FROM_CHARS = 128;
+
+/** A transaction that has not been committed: its statements, and the results that they had. */
+export class Draft {
+  readonly steps: Recorded[] = [];
+  header: TransactionHeader;
+  /** The lock's `lastWrite` in the state in which the steps had these results; NaN if unknown. */
+  after = Number.NaN;
+  writes = 0;
+  writingMs = 0;
+  readonly #measure = stepMeter();
+  #bytes = 0;
+  #isFinal = true;
+
+  constructor(timeMs: number) {
+    this.header = { seed: newSeed(), timeMs, areForeignKeysOff: false };
+  }
+
+  /** The lock's `lastWrite` once it has been applied. */
+  get id(): number {
+    return transactionId(this.header.seed, this.after);
+  }
+
+  /** True if its commit cannot fail, and it is cheap to repeat. */
+  get canBeBuiltOn(): boolean {
+    const isCheap = this.writingMs <= TIME_LIMITS.quickMs && this.#bytes <= PART_BYTES;
+    return isCheap && this.#isFinal && !this.header.areForeignKeysOff;
+  }
+
+  /** Call it before a step runs. @throws SqlError SQL_TOO_LARGE */
+  reserve(step: Step): void {
+    const { bytesMax, statementsMax } = TRANSACTION_LIMITS;
+    const bytes = this.#measure(step);
+    const mayNotFit = step.mode === 'write' && bytes > PART_BYTES;
+    if (mayNotFit && stepMeter()(step) > SQL_LIMITS.commandBytesMax) {
+      throw tooLarge('a statement with its parameters', `${SQL_LIMITS.commandBytesMax} bytes`);
+    }
+    if (this.#bytes + bytes > bytesMax) throw tooLarge('the transaction', `${bytesMax} bytes`);
+    if (this.steps.length >= statementsMax) {
+      throw tooLarge('the transaction', `${statementsMax} statements`);
+    }
+    this.#bytes += bytes;
+  }
+
+  record({ sql, values, mode }: Step, outcome: StepOutcome, tookMs: number): void {
+    const fingerprint = fingerprintOf(outcome);
+    this.steps.push({ sql, values, mode, hasFailed: !outcome.ok, fingerprint });
+    if (mode !== 'write') return;
+    this.writes += 1;
+    this.writingMs += tookMs;
+    this.#isFinal &&= outcome.isFinal;
+  }
+
+  /** An entry without statements only confirms that the results are still those of the database. */
+  entries(how: 'keep' | 'undo'): CommandOf<'part' | 'replay'>[] {
+    const parts: LoggedStep[][] = [[]];
+    let measure = stepMeter();
+    let bytes = 0;
+    for (const step of how === 'keep' ? this.steps : []) {
+      if (step.mode !== 'write') continue;
+      if (this.#bytes > PART_BYTES) bytes += measure(step);
+      if (bytes > PART_BYTES && parts.at(-1)!.length > 0) {
+        parts.push([]);
+        bytes = (measure = stepMeter())(step);
+      }
+      parts.at(-1)!.push(step);
+    }
+    const { seed, timeMs, areForeignKeysOff } = this.header;
+    return parts.map((statements, number) => {
+      const kind = number === parts.length - 1 ? 'replay' : 'part';
+      return { kind, seed, timeMs, areForeignKeysOff, after: this.after, number, statements };
+    });
+  }
+}
+
+const tooLarge = (what: string, limit: string): SqlError =>
+  new SqlError('SQL_TOO_LARGE', `${what} has more than ${limit}: split it`);
+
+export function fingerprintOf(outcome: StepOutcome): string {
+  if (!outcome.ok) return `${outcome.error.code} ${outcome.error.message}`;
+  const { changes, lastInsertRowid, columns, rows } = outcome.value;
+  let text = `${changes} ${lastInsertRowid} ${columns.join()}`;
+  for (const row of rows) for (const value of row) text += textOf(value);
+  return text.length < HASHED_FROM_CHARS ? text : hashOf(text);
+}
+
+/** No text contains a NUL. */
+function textOf(value: SqlValue): string {
+  if (typeof value === 'string') return `\0'${value}`;
+  return typeof value === 'object' && value !== null ? `\0x${hashOf(value)}` : `\0${value}`;
+}
+
+const hashOf = (data: string | Uint8Array): string =>
+  createHash('sha256').update(data).digest('base64');

@@ -1,0 +1,129 @@
+import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
+import { ClusterError } from '@bellwether/cluster';
+import { isSqlError } from '../errors.ts';
+import { TRANSACTION_LIMITS } from '../limits.ts';
+import type { Replica } from '../replica.ts';
+import { classify } from '../sql/classify.ts';
+import { atStatement } from '../sql/failures.ts';
+import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { isSavepoint, noResult } from '../sql/steps.ts';
+import type { ResultSet } from '../types.ts';
+import type { WriteOptions } from '../writes/write-queue.ts';
+import { Attempt } from './attempt.ts';
+import { type Session, stepOf, transactionTimedOut } from './session.ts';
+
+const stepsOf = (...all: string[]): Step[] => all.map((sql) => stepOf({ sql: `${sql} batch` }));
+
+/** An interactive transaction on this process's replica. */
+export class LocalSession implements Session {
+  readonly #attempt: Attempt;
+  readonly #options: WriteOptions;
+  readonly #aborted = new AbortController();
+  readonly #stopListening: (() => void) | undefined;
+  #timer: Timer;
+  #isOver = false;
+
+  private constructor(attempt: Attempt, options: WriteOptions, timeoutMs: number) {
+    const { signal } = options;
+    this.#attempt = attempt;
+    this.#options = options;
+    attempt.signal = this.signal;
+    this.#limitTo(timeoutMs);
+    const onAborted = (): void =>
+      this.abort(
+        new ClusterError('ABORTED', 'the transaction: aborted', { cause: signal?.reason }),
+      );
+    this.#stopListening = signal && onceAborted(signal, onAborted);
+    if (signal?.aborted === true) onAborted();
+  }
+
+  static async begin(replica: Replica, options: WriteOptions): Promise<LocalSession> {
+    const call = { options, beganMs: realTime.nowMs() };
+    const attempt = await Attempt.begin(replica, 'new', call, TRANSACTION_LIMITS.leaseMs);
+    return new LocalSession(attempt, options, replica.machine.timing.transactionLimitMs(options));
+  }
+
+  get timeMs(): number {
+    return this.#attempt.draft.header.timeMs;
+  }
+
+  get signal(): AbortSignal {
+    return this.#aborted.signal;
+  }
+
+  async run(steps: readonly Step[]): Promise<ResultSet[]> {
+    this.signal.throwIfAborted();
+    for (const step of steps) this.#attempt.draft.reserve(step);
+    if (steps.some(switchesForeignKeysOff)) await this.#attempt.switchForeignKeysOff();
+    const kept = steps.map((step) => (switchesForeignKeysOff(step) ? stepOf(NOTHING) : step));
+    const outcomes = steps.length > 1 ? await this.#runAtomically(kept) : await this.#run(kept);
+    return outcomes.map((outcome, at) => {
+      if (outcome.ok) return kept[at] === steps[at] ? outcome.value : noResult();
+      throw atStatement(outcome.error, at);
+    });
+  }
+
+  async finish(how: 'commit' | 'rollback'): Promise<void> {
+    if (how === 'commit') this.signal.throwIfAborted();
+    if (this.#isOver) return;
+    this.#end();
+    const beganMs = realTime.nowMs();
+    if (how === 'commit') return this.#attempt.commit('keep', { options: this.#options, beganMs });
+    try {
+      const options = { ...this.#options, timeoutMs: this.#options.timeoutMs ?? CONFIRM_MS_MAX };
+      await this.#attempt.commit('undo', { options, beganMs });
+    } catch (error) {
+      if (isSqlError(error, 'TRANSACTION_CONFLICT')) throw error;
+    }
+  }
+
+  extend(timeoutMs: number): void {
+    if (this.#isOver) return;
+    this.#attempt.limits = { statementTimeoutMs: timeoutMs };
+    this.#limitTo(timeoutMs);
+  }
+
+  #limitTo(timeoutMs: number): void {
+    clearTimer(this.#timer);
+    this.#timer = setTimer(() => this.abort(transactionTimedOut(timeoutMs)), timeoutMs);
+    // The node keeps the process alive for as long as the transaction can continue.
+    this.#timer?.current?.unref();
+  }
+
+  async #runAtomically(steps: readonly Step[]): Promise<StepOutcome[]> {
+    const [, ...outcomes] = await this.#run([...stepsOf('SAVEPOINT'), ...steps]);
+    const hasFailed = outcomes.at(-1)?.ok === false;
+    await this.#run(hasFailed ? stepsOf('ROLLBACK TO', 'RELEASE') : stepsOf('RELEASE'));
+    return outcomes;
+  }
+
+  async #run(steps: readonly Step[]): Promise<StepOutcome[]> {
+    try {
+      return await this.#attempt.run(steps);
+    } catch (error) {
+      this.abort(error);
+      throw this.signal.reason;
+    }
+  }
+
+  abort(error: unknown): void {
+    if (this.#isOver) return;
+    this.#end();
+    this.#aborted.abort(error);
+    this.#attempt.abandon();
+  }
+
+  #end(): void {
+    this.#isOver = true;
+    clearTimer(this.#timer);
+    this.#stopListening?.();
+  }
+}
+
+/** A rollback needs no majority. It waits this long for one to confirm what was read. */
+const CONFIRM_MS_MAX = TRANSACTION_LIMITS.timeoutMs;
+
+const NOTHING = { sql: 'SELECT NULL' };
+
+const switchesForeignKeysOff = (step: Step): boolean =>
+  step.mode === 'write' && !isSavepoint(step) && classify(step.sql).kind === 'foreignKeysOff';

@@ -1,0 +1,27 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { misused } from '../sql/transaction.ts';
+
+/** Notices a call on a database from inside its own transaction, for which a write would wait. */
+export class Scope {
+  readonly #storage = new AsyncLocalStorage<object>();
+  readonly #open = new Set<object>();
+
+  run<T>(transaction: object, work: () => T): T {
+    this.#open.add(transaction);
+    return this.#storage.run(transaction, work);
+  }
+
+  onEnded(transaction: object): void {
+    // Before Node.js 24, an enabled storage slows down every promise of the process.
+    if (this.#open.delete(transaction) && this.#open.size === 0) this.#storage.disable();
+  }
+
+  /** @throws SqlError TRANSACTION_MISUSED */
+  checkOutside(): void {
+    if (this.#open.size === 0 || !this.#open.has(this.#storage.getStore()!)) return;
+    throw misused(
+      'the database was used inside its own transaction, where a write would wait for ever and a ' +
+        "query would miss the transaction's writes: use the callback's argument, tx",
+    );
+  }
+}

@@ -1,0 +1,41 @@
+import { kindOf } from '@bellwether/basics';
+import { SqlError } from '../errors.ts';
+import { checkInWrite, classify } from '../sql/classify.ts';
+import { badArgument, valuesFor } from '../sql/parameters.ts';
+import type { Step } from '../sql/rehearsal.ts';
+import { savepointSql } from '../sql/steps.ts';
+import type { ResultSet, Statement } from '../types.ts';
+
+/** An open transaction, on this process's replica or on another's. Its calls must not overlap. */
+export interface Session {
+  readonly timeMs: number;
+  /** Aborts, with the error, if the transaction is rolled back without being asked to. */
+  readonly signal: AbortSignal;
+  /** Runs the steps atomically. */
+  run(steps: readonly Step[]): Promise<ResultSet[]>;
+  /** A rollback rejects only with TRANSACTION_CONFLICT: what the transaction read was not valid. */
+  finish(how: 'commit' | 'rollback'): Promise<void>;
+  extend(timeoutMs: number): void;
+}
+
+/** Checks a statement of a transaction. @param rows what a query returns */
+export function stepOf(statement: Statement, rows: 'execute' | 'first' = 'execute'): Step {
+  if (typeof statement !== 'object' || statement === null) {
+    throw badArgument(`the statement is ${kindOf(statement)}: pass { sql, params }`);
+  }
+  const savepoint = savepointSql(statement.sql);
+  if (savepoint !== undefined) return { sql: savepoint, values: [], mode: 'write' };
+  const classified = classify(statement.sql);
+  const { sql, kind, isQuery, placeholders } = classified;
+  if (!isQuery && kind !== 'foreignKeysOff') checkInWrite(classified);
+  return { sql, values: valuesFor(placeholders, statement.params), mode: isQuery ? rows : 'write' };
+}
+
+export function transactionTimedOut(limitMs: number): SqlError {
+  return new SqlError(
+    'TRANSACTION_TIMED_OUT',
+    `the transaction was rolled back after ${limitMs} ms. All other writes wait for a transaction, ` +
+      'so it must not await one that bypasses tx, or anything slow. To give it more time, set ' +
+      'transactionTimeoutMs',
+  );
+}

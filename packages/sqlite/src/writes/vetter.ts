@@ -1,0 +1,118 @@
+/*
+ * Keeps writes that would not end out of the log, by trying them in the child process first. This is
+ * a filter and not a guarantee: the data may grow before the write is applied.
+ */
+import { createHash } from 'node:crypto';
+import { realTime } from '@bellwether/basics';
+import { isSqlError } from '../errors.ts';
+import { TIME_LIMITS } from '../limits.ts';
+import { type Node, readCurrent, untimed } from '../replica.ts';
+import { type Classified, classify, classifyScript } from '../sql/classify.ts';
+import { type Command, commandCodec, type WriteCommand } from '../sql/command-codec.ts';
+import { type Cost, type Costs, isMaintenance, UNKNOWN_COST } from '../sql/costs.ts';
+import type { Step } from '../sql/rehearsal.ts';
+import { timedOut } from '../timing.ts';
+import { Draft } from '../transactions/draft.ts';
+import type { TimeLimits } from '../types.ts';
+
+/** A statement that took this share of its limit is trusted until its cost has grown this much. */
+const TRUSTED_SHARE = 0.05;
+const TRUSTED_GROWTH = 4;
+const MAY_LOOP = /\b(?:select|update|delete)\b/i;
+
+export class Vetter {
+  readonly #node: Node;
+  readonly #trusted = new WeakMap<Classified, { readonly rows: number; readonly tookMs: number }>();
+  /** The limits that commands have exceeded lately, by their hashes. */
+  readonly #refused = new Map<string, number>();
+
+  constructor(node: Node) {
+    this.#node = node;
+  }
+
+  /** Returns how many of the command's statements must be tried; usually none. */
+  countSuspects(command: Command, limits: TimeLimits): number {
+    const limitMs = this.#limitOf(command, limits);
+    if (limitMs === Infinity) return 0;
+    const statements = statementsOf(command);
+    try {
+      return this.#count(statements, this.#node.machine.state?.reader.costs, limitMs);
+    } catch {
+      // The file cannot be read, which the node finds out itself.
+      return this.#count(statements, undefined, limitMs);
+    }
+  }
+
+  /** @throws SqlError SQL_TIMED_OUT. The log decides about all other errors */
+  async vet(command: WriteCommand, count: number, limits: TimeLimits): Promise<void> {
+    const limitMs = this.#limitOf(command, limits);
+    const bytes = commandCodec.encode({ ...command, seed: new Uint8Array(0) });
+    const key = createHash('sha256').update(bytes).digest('base64');
+    // A caller that retries in a loop would keep this replica from applying the log.
+    if ((this.#refused.get(key) ?? 0) >= limitMs) throw timedOut(limitMs);
+    try {
+      await this.#rehearse(command, count, limitMs);
+    } catch (error) {
+      if (!isSqlError(error, 'SQL_TIMED_OUT', 'SQLITE_INTERRUPT')) return;
+      if (error.code === 'SQL_TIMED_OUT') this.#refused.set(key, limitMs);
+      realTime.setTimeout(() => this.#refused.delete(key), TIME_LIMITS.refusedMs).unref();
+      throw error;
+    }
+  }
+
+  #limitOf(command: Command, limits: TimeLimits): number {
+    const limitMs = this.#node.machine.timing.writeLimitMs(limits);
+    return command.kind === 'migrate' ? Math.max(limitMs, TIME_LIMITS.longMs) : limitMs;
+  }
+
+  #count(statements: readonly Classified[], costs: Costs | undefined, limitMs: number): number {
+    const rowsMax = limitMs * TIME_LIMITS.rowsPerMs;
+    let count = 0;
+    // An earlier statement may have filled a table, or dropped an index.
+    let isOutdated = false;
+    for (const [at, statement] of statements.entries()) {
+      const cost: Cost = isOutdated ? UNKNOWN_COST : (costs?.of(statement) ?? UNKNOWN_COST);
+      const isSuspect =
+        cost === UNKNOWN_COST
+          ? MAY_LOOP.test(statement.sql)
+          : cost.worst > rowsMax &&
+            (cost.nested > rowsMax || !this.#isTrusted(statement, cost.worst, limitMs));
+      if (isSuspect && !isMaintenance(statement)) count = at + 1;
+      if (at === statements.length - 1) break;
+      const isFilling = statement.kind === 'insert' && cost.worst > TIME_LIMITS.inlineRowsMax;
+      isOutdated ||= isFilling || isMaintenance(statement) || statement.kind === 'createTable';
+    }
+    return count;
+  }
+
+  #isTrusted(statement: Classified, rows: number, limitMs: number): boolean {
+    const run = this.#trusted.get(statement);
+    if (run === undefined) return false;
+    return rows <= TRUSTED_GROWTH * run.rows && run.tookMs <= TRUSTED_SHARE * limitMs;
+  }
+
+  async #rehearse(command: WriteCommand, count: number, limitMs: number): Promise<void> {
+    const { rehearsals, reader } = await readCurrent(this.#node, (state) => state, untimed());
+    const statements = statementsOf(command);
+    const steps = statements.slice(0, count).flatMap(({ kind, sql }, at): Step[] => {
+      const values = 'statements' in command ? command.statements[at]!.values : [];
+      return kind === 'foreignKeysOff' ? [] : [{ sql, values, mode: 'write' }];
+    });
+    const draft = new Draft(this.#node.machine.nowMs);
+    const areForeignKeysOff = statements.some(({ kind }) => kind === 'foreignKeysOff');
+    draft.header = { ...draft.header, areForeignKeysOff };
+    const job = { draft, pending: new Map(), limits: { statementTimeoutMs: limitMs } };
+    const outcomes = await rehearsals.run(job, steps);
+    await rehearsals.end(draft, 'discard');
+    if (command.kind !== 'statements' || outcomes.at(-1)?.ok === false) return;
+    for (const statement of statements.slice(0, count)) {
+      const rows = reader.costs.of(statement).worst;
+      this.#trusted.set(statement, { rows, tookMs: draft.writingMs });
+    }
+  }
+}
+
+function statementsOf(command: Command): readonly Classified[] {
+  if (command.kind === 'statements') return command.statements.map(({ sql }) => classify(sql));
+  return 'sql' in command ? classifyScript(command.sql) : [];
+}

@@ -1,0 +1,30 @@
+// A bundle has no files beside it, so it carries the program of SQLite's child process as a string.
+import { join } from 'node:path';
+import { rolldown } from 'rolldown';
+import { PACKAGES } from './layout.mjs';
+
+let source;
+
+/** Replaces packages/sqlite/src/process/program.ts. */
+export const SQL_PROGRAM = {
+  name: 'the program of the SQL process',
+  load: {
+    filter: { id: /sqlite[\\/]dist[\\/]process[\\/]program\.js$/ },
+    async handler() {
+      return `export const programSource = () => ${JSON.stringify(await (source ??= build()))};`;
+    },
+  },
+};
+
+/** Minified, because its errors reach the parent without their stacks. */
+async function build() {
+  const input = join(PACKAGES, 'sqlite', 'dist', 'process', 'main.js');
+  const bundle = await rolldown({ input, platform: 'node', logLevel: 'warn' });
+  const { output } = await bundle.generate({
+    format: 'cjs',
+    strict: true,
+    minify: true,
+    codeSplitting: false,
+  });
+  return `(() => {${output[0].code}\n})()`;
+}
