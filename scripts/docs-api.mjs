@@ -20,6 +20,8 @@ const MODULES = {
   'bellwether/sqlite': ['packages/sqlite/src/index.ts', 'Replicated SQLite.'],
   'bellwether/sqlite/kysely': ['packages/sqlite/src/kysely.ts', 'Its Kysely dialect.'],
   'bellwether/sqlite/drizzle': ['packages/sqlite/src/drizzle.ts', 'Its Drizzle driver.'],
+  'bellwether/sqlite/knex': ['packages/sqlite/src/knex.ts', 'Its Knex client.'],
+  'bellwether/sqlite/prisma': ['packages/sqlite/src/prisma.ts', 'Its Prisma driver adapter.'],
   '@bellwether/client': ['packages/client/src/index.ts', 'The typed ZooKeeper client.'],
   '@bellwether/client/recipes': [
     'packages/client/src/recipes/index.ts',

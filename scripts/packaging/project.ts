@@ -14,7 +14,7 @@ import { prepared } from './prepared.ts';
 import type { Consumer } from './programs.ts';
 
 /** The optional peer dependencies of `bellwether`. */
-const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'kysely'];
+const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'knex', 'kysely'];
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {

@@ -8,6 +8,7 @@ import {
 import { type BaseSQLiteDatabase, SQLiteAsyncDialect } from 'drizzle-orm/sqlite-core';
 import { SqliteRemoteDatabase } from 'drizzle-orm/sqlite-proxy';
 import { type Executor, type NamedMigration, refusal } from './adapters/common.ts';
+import { warnIfUnused } from './adapters/drizzle-calls.ts';
 import { Session } from './adapters/drizzle-session.ts';
 import { readJournal } from './adapters/drizzle-migrations.ts';
 import { applyMissing } from './adapters/migration-files.ts';
@@ -15,7 +16,7 @@ import type { RunResult } from './types.ts';
 
 type Schema = Record<string, unknown>;
 
-/** Drizzle's asynchronous SQLite database, with `batch`. Its `transaction` always rejects. */
+/** Drizzle's asynchronous SQLite database, with `batch`. */
 export type DrizzleDatabase<S extends Schema = Record<string, never>> = BaseSQLiteDatabase<
   'async',
   RunResult,
@@ -39,11 +40,14 @@ export function drizzle<S extends Schema = Record<string, never>>(
   }
   const dialect = new Dialect(config.casing && { casing: config.casing });
   const logger = config.logger === true ? new DefaultLogger() : config.logger || undefined;
-  const session = new Session(database, dialect, logger);
   const schema = config.schema && relationsOf(config.schema);
+  const session = new Session(database, { dialect, logger, schema });
   // The proxy's types do not know our result of `run`.
   const created: unknown = new SqliteRemoteDatabase('async', dialect, session, schema as never);
-  return created as DrizzleDatabase<S>;
+  const orm = created as DrizzleDatabase<S>;
+  const run = orm.run.bind(orm);
+  orm.run = (query) => warnIfUnused(run(query));
+  return orm;
 }
 
 /**

@@ -1,7 +1,8 @@
 /** A Kysely dialect. The `bellwether` package re-exports it as `bellwether/sqlite/kysely`. */
 import type { Compilable, CompiledQuery, Dialect, Kysely, QueryResult } from 'kysely';
 import { type Executor, type NamedMigration, refusal, statementOf } from './adapters/common.ts';
-import { type BatchedQuery, createDialect, usesOurDialect } from './adapters/kysely-dialect.ts';
+import type { BatchedQuery } from './adapters/kysely-connection.ts';
+import { createDialect, usesOurDialect } from './adapters/kysely-dialect.ts';
 import { historyEntry, recordSql } from './adapters/kysely-migrations.ts';
 import type { TrackedMigration } from './migration-history.ts';
 import type { ResultSet } from './types.ts';

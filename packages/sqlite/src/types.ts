@@ -43,6 +43,11 @@ export interface RunResult<R = Row> {
 /** A result with rows as arrays, which keeps columns of the same name apart. */
 export interface ResultSet extends RunResult<SqlValue[]> {
   readonly columns: readonly string[];
+  /**
+   * The declared type of each column, or ''. An undeclared one is 'REAL' if it has a whole number of
+   * that type. Absent if the statement returns no columns.
+   */
+  readonly types?: readonly string[];
 }
 
 /** The database inside a transaction function. Its methods are synchronous. */

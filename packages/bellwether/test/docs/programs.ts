@@ -22,7 +22,14 @@ const SETTINGS = {
 };
 
 /** Packages that the reader of a page about an adapter has installed. */
-const THIRD_PARTY_PACKAGES = ['drizzle-orm', 'express', 'express-rate-limit', 'keyv', 'kysely'];
+const THIRD_PARTY_PACKAGES = [
+  'drizzle-orm',
+  'express',
+  'express-rate-limit',
+  'keyv',
+  'knex',
+  'kysely',
+];
 
 const projectOf = ({ page }: Block): string => (isOfSeparatePackage(page) ? 'separate' : 'user');
 

@@ -1,4 +1,5 @@
 import { SqlError } from '../errors.ts';
+import { TIME_LIMITS } from '../limits.ts';
 import { toRunResult } from '../sql/rows.ts';
 import type { Migration, Queries, ResultSet, Row, SqlInput, Statement } from '../types.ts';
 
@@ -13,14 +14,6 @@ export function statementOf(sql: string, params: readonly unknown[]): Statement 
 }
 
 export const objectsOf = (result: ResultSet): Row[] => toRunResult(result).rows;
-
-/** @param batch how the query builder's user writes a batch */
-export function noInteractiveTransactions(batch: string): SqlError {
-  return refusal(
-    `interactive transactions are not supported: use ${batch} for atomic writes, or a named ` +
-      'transaction (the `transactions` option of openDatabase) to read and then write',
-  );
-}
 
 export function refusal(message: string): SqlError {
   return new SqlError('SQL_REFUSED', message);
@@ -40,7 +33,10 @@ export function withMethod<Name extends keyof Queries>(
 /** Like `openDatabase`, a migrator waits for a majority and for another replica's migrations. */
 export function forMigrations(executor: Executor): Executor {
   return (
-    (executor as Partial<Queries>).with?.({ timeoutMs: Infinity, consistency: 'linearizable' }) ??
-    executor
+    (executor as Partial<Queries>).with?.({
+      timeoutMs: Infinity,
+      statementTimeoutMs: TIME_LIMITS.longMs,
+      consistency: 'linearizable',
+    }) ?? executor
   );
 }

@@ -1,5 +1,4 @@
 import {
-  type CompiledQuery,
   type DatabaseConnection,
   type DatabaseIntrospector,
   type DatabaseMetadataOptions,
@@ -8,29 +7,21 @@ import {
   type Driver,
   type Kysely,
   type QueryCompiler,
-  type QueryResult,
+  CompiledQuery,
   SqliteAdapter,
   SqliteIntrospector,
   SqliteQueryCompiler,
   type TableMetadata,
+  TransactionBuilder,
 } from 'kysely';
-import type { ResultSet } from '../types.ts';
-import {
-  type Executor,
-  noInteractiveTransactions,
-  objectsOf,
-  refusal,
-  statementOf,
-} from './common.ts';
-
-/** A query whose result comes from the batch that it belongs to. */
-export interface BatchedQuery extends CompiledQuery {
-  resultFromBatch(database: Executor): Promise<ResultSet>;
-}
+import { quoteName } from '../sql/values.ts';
+import type { Executor } from './common.ts';
+import { KyselyConnection } from './kysely-connection.ts';
 
 export function createDialect(database: Executor): Dialect {
+  guardCallbacks();
   return {
-    createDriver: () => driverFor((query) => execute(database, query)),
+    createDriver: () => createDriver(database),
     createQueryCompiler: (): QueryCompiler => new SqliteQueryCompiler(),
     createAdapter: (): DialectAdapter => new Adapter(),
     createIntrospector: (kysely): DatabaseIntrospector => new Introspector(kysely),
@@ -41,42 +32,53 @@ export function usesOurDialect(kysely: Pick<Kysely<unknown>, 'introspection'>): 
   return kysely.introspection instanceof Introspector;
 }
 
-async function execute(
-  database: Executor,
-  query: CompiledQuery | BatchedQuery,
-): Promise<QueryResult<unknown>> {
-  const result = await ('resultFromBatch' in query
-    ? query.resultFromBatch(database)
-    : database.execute(statementOf(query.sql, query.parameters)));
-  const hasInserted = result.changes > 0 && MAY_INSERT.has(query.query.kind);
+function createDriver(database: Executor): Driver {
+  const nothing = (): Promise<void> => Promise.resolve();
+  const onSavepoint = (verb: string) => async (connection: DatabaseConnection, name: string) => {
+    await connection.executeQuery(CompiledQuery.raw(`${verb} ${quoteName(name)}`));
+  };
   return {
-    rows: objectsOf(result),
-    numAffectedRows: BigInt(result.changes),
-    ...(hasInserted && { insertId: BigInt(result.lastInsertRowid) }),
+    init: nothing,
+    acquireConnection: () => Promise.resolve(new KyselyConnection(database)),
+    releaseConnection: (connection: KyselyConnection) => connection.end('rollback'),
+    beginTransaction: (connection: KyselyConnection) => connection.control('begin'),
+    commitTransaction: (connection: KyselyConnection) => connection.control('commit'),
+    rollbackTransaction: (connection: KyselyConnection) => connection.control('rollback'),
+    savepoint: onSavepoint('savepoint'),
+    rollbackToSavepoint: onSavepoint('rollback to'),
+    releaseSavepoint: onSavepoint('release'),
+    destroy: nothing,
   };
 }
 
-const MAY_INSERT: ReadonlySet<string> = new Set(['InsertQueryNode', 'RawNode']);
+/** @param kysely a transaction, or an instance that is bound to one connection */
+const connectionOf = (kysely: Kysely<unknown>): Promise<KyselyConnection> =>
+  kysely.getExecutor().provideConnection((it) => Promise.resolve(it as KyselyConnection));
 
-/** A driver without transactions or streams. Its one connection runs any number of queries. */
-export function driverFor(run: (query: CompiledQuery) => Promise<QueryResult<unknown>>): Driver {
-  const connection: DatabaseConnection = {
-    executeQuery: <R>(query: CompiledQuery) => run(query) as Promise<QueryResult<R>>,
-    streamQuery() {
-      throw refusal('streaming is not supported: read the rows in pages, with WHERE and LIMIT');
-    },
+let areCallbacksGuarded = false;
+
+/**
+ * A write through the outer instance would wait for the transaction that is waiting for it. A
+ * driver never sees the callback, so this wraps Kysely's method. Other dialects pass through.
+ */
+function guardCallbacks(): void {
+  if (areCallbacksGuarded) return;
+  areCallbacksGuarded = true;
+  const prototype = TransactionBuilder.prototype as unknown as {
+    execute: (
+      callback: (trx: Kysely<unknown>) => Promise<unknown>,
+      ...rest: unknown[]
+    ) => Promise<unknown>;
   };
-  const nothing = (): Promise<void> => Promise.resolve();
-  const refuse = (): Promise<void> =>
-    Promise.reject(noInteractiveTransactions('batch(kysely, queries)'));
-  return {
-    init: nothing,
-    acquireConnection: () => Promise.resolve(connection),
-    releaseConnection: nothing,
-    beginTransaction: refuse,
-    commitTransaction: refuse,
-    rollbackTransaction: refuse,
-    destroy: nothing,
+  const { execute } = prototype;
+  prototype.execute = function (callback, ...rest) {
+    const guarded: typeof callback = (trx) =>
+      trx.getExecutor().adapter instanceof Adapter
+        ? connectionOf(trx).then((it) =>
+            it instanceof KyselyConnection ? it.within(() => callback(trx)) : callback(trx),
+          )
+        : callback(trx);
+    return execute.call(this, guarded, ...rest);
   };
 }
 
@@ -86,14 +88,12 @@ class Adapter extends SqliteAdapter {
     return true;
   }
 
-  /** Even under a lock, a replica that dies would leave a migration half applied. */
-  override acquireMigrationLock(): Promise<void> {
-    return Promise.reject(
-      refusal(
-        "Kysely's Migrator is not supported, because it cannot apply a migration atomically: " +
-          'pass `await compileMigrations(migrations)` as the `migrations` option of openDatabase',
-      ),
-    );
+  override async acquireMigrationLock(kysely: Kysely<unknown>): Promise<void> {
+    await (await connectionOf(kysely)).lockMigrations();
+  }
+
+  override async releaseMigrationLock(kysely: Kysely<unknown>): Promise<void> {
+    await (await connectionOf(kysely)).unlockMigrations();
   }
 }
 

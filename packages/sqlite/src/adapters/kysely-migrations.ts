@@ -1,5 +1,7 @@
 import {
   type CompiledQuery,
+  type DatabaseConnection,
+  type Driver,
   Kysely,
   type QueryResult,
   SqliteAdapter,
@@ -9,7 +11,6 @@ import {
 import type { HistoryEntry } from '../migration-history.ts';
 import { quoteName, quoteText } from '../sql/values.ts';
 import { refusal } from './common.ts';
-import { driverFor } from './kysely-dialect.ts';
 
 const ISO_TIME = "'%Y-%m-%dT%H:%M:%fZ'";
 
@@ -43,20 +44,45 @@ export async function recordSql(
       get rows(): never {
         throw refusal(
           `migration "${name}" reads the result of ${sql}, but it is compiled without a ` +
-            'database: transform the rows in SQL, with UPDATE or INSERT … SELECT',
+            "database: use Kysely's Migrator, or transform the rows in SQL",
         );
       },
     });
   }
+  let hasRolledBack = false;
   const dialect = {
-    createDriver: () => driverFor(record),
+    createDriver: () => driverFor(record, () => (hasRolledBack = true)),
     createQueryCompiler: () => new InliningCompiler(),
     createAdapter: () => new SqliteAdapter(),
     createIntrospector: (kysely: Kysely<unknown>) => new SqliteIntrospector(kysely),
   };
   await up(new Kysely({ dialect }));
+  if (hasRolledBack) throw refusal(`migration "${name}" rolls back: use Kysely's Migrator`);
   // A statement may end with a line comment.
   return statements.map((sql) => `${sql}\n;\n`).join('');
+}
+
+/** The whole script is atomic, so a transaction inside it needs no statements. */
+function driverFor(
+  run: (query: CompiledQuery) => Promise<QueryResult<unknown>>,
+  onRollback: () => void,
+): Driver {
+  const connection: DatabaseConnection = {
+    executeQuery: <R>(query: CompiledQuery) => run(query) as Promise<QueryResult<R>>,
+    streamQuery() {
+      throw refusal("a compiled migration cannot read rows: use Kysely's Migrator");
+    },
+  };
+  const nothing = (): Promise<void> => Promise.resolve();
+  return {
+    init: nothing,
+    acquireConnection: () => Promise.resolve(connection),
+    releaseConnection: nothing,
+    beginTransaction: nothing,
+    commitTransaction: nothing,
+    rollbackTransaction: () => nothing().then(onRollback),
+    destroy: nothing,
+  };
 }
 
 /** A migration is a script, which has no parameters. */

@@ -5,6 +5,7 @@ import { type CallOptions, ClusterError, isClusterError } from '@bellwether/clus
 import type { RemoteGroupHost } from '@bellwether/cluster/internal';
 import { receiveBackup } from '../backup.ts';
 import { emitChange } from '../database.ts';
+import { applyMigration, type MigrationTarget } from '../migrations.ts';
 import type { ReplicaPlan } from '../open-replica.ts';
 import { createQueries } from '../queries.ts';
 import { untimed } from '../replica.ts';
@@ -22,11 +23,17 @@ export async function connectDatabase(host: RemoteGroupHost, plan: ReplicaPlan):
   const runner = new RemoteRunner(link, placement.requestTimeoutMs, plan.timing);
   const close = (): Promise<void> => link.close();
   try {
-    for (const migration of plan.migrations) {
+    const target: MigrationTarget = {
+      read: (sql) => createQueries(runner, untimed(signal)).execute({ sql }),
       // As a read, because a migration is applied only once, however often it is sent.
-      const request = { type: 'write', command: commandCodec.encode(migration) } as const;
-      await runner.call('read', request, untimed(signal));
-    }
+      write: (command) =>
+        runner.call(
+          'read',
+          { type: 'write', command: commandCodec.encode(command) },
+          untimed(signal),
+        ),
+    };
+    for (const migration of plan.migrations) await applyMigration(target, migration);
     await runner.call('read', { type: 'index' }, untimed(signal));
   } catch (error) {
     await close();

@@ -34,7 +34,7 @@ export interface NativeStatement {
   run(...args: unknown[]): { changes: number | bigint; lastInsertRowid: number | bigint };
   get(...args: unknown[]): SqlValue[] | undefined;
   iterate(...args: unknown[]): IterableIterator<SqlValue[]>;
-  columns(): { name: string }[];
+  columns(): { name: string; type: string | null }[];
   /** Only in Node.js 24. Otherwise the garbage collector frees the statement. */
   close?(): void;
 }

@@ -4,7 +4,7 @@ import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
-import { type NativeStatement, type Prepared, readRows } from './driver.ts';
+import type { NativeStatement, Prepared } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
 import {
@@ -17,7 +17,7 @@ import {
 import { nativeArguments } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
-import { columnsOf, ResultBudget } from './rows.ts';
+import { columnsOf, readResult, ResultBudget } from './rows.ts';
 import { Schema, type Table } from './schema.ts';
 import { fromInteger } from './values.ts';
 
@@ -205,8 +205,7 @@ export class Executor {
 
   #read(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
     const { native } = this.#prepared(plan);
-    const rows = readRows(native, args, budget);
-    return { changes: 0, lastInsertRowid: 0, columns: (plan.columns ??= columnsOf(native)), rows };
+    return readResult(native, args, budget, plan);
   }
 
   #modify(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
@@ -215,9 +214,9 @@ export class Executor {
     const { native, returnsRows } = this.#prepared(plan);
     let result: ResultSet;
     if (returnsRows) {
-      const { columns, rows } = this.#read(plan, args, budget);
+      const returned = this.#read(plan, args, budget);
       const [changes, rowid] = this.#readCounters();
-      result = { changes: Number(changes), lastInsertRowid: fromInteger(rowid), columns, rows };
+      result = { ...returned, changes: Number(changes), lastInsertRowid: fromInteger(rowid) };
     } else {
       const { changes, lastInsertRowid } = native.run(...args);
       const rowid = fromInteger(lastInsertRowid);

@@ -5,11 +5,11 @@ import { classify } from './classify.ts';
 import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
-import { type NativeStatement, readRows } from './driver.ts';
+import type { NativeStatement } from './driver.ts';
 import { translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
-import { columnsOf, ResultBudget, toRow, toRunResult } from './rows.ts';
+import { columnsOf, readResult, ResultBudget, toRow, toRunResult } from './rows.ts';
 
 interface Query {
   readonly native: NativeStatement;
@@ -72,9 +72,7 @@ export class Reader {
   execute(sql: string, params?: SqlParameters): ResultSet {
     const query = this.#prepared(sql);
     try {
-      const rows = readRows(query.native, argumentsFor(query, params), new ResultBudget());
-      query.columns ??= columnsOf(query.native);
-      return { changes: 0, lastInsertRowid: 0, columns: query.columns, rows };
+      return readResult(query.native, argumentsFor(query, params), new ResultBudget(), query);
     } catch (error) {
       throw translate(error);
     }

@@ -2,7 +2,7 @@
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
-import type { NativeStatement } from './driver.ts';
+import { type NativeStatement, readRows } from './driver.ts';
 import { fromNative } from './values.ts';
 
 /** The size that counts for every value, in addition to its contents. */
@@ -10,12 +10,15 @@ const VALUE_BYTES = 16;
 
 /** Counts the rows of one call, which may come from several statements. */
 export class ResultBudget {
+  /** The columns in which the current statement has returned a REAL that looks like an integer. */
+  wholeReals: Set<number> | undefined;
   #rows = 0;
   #bytes = 0;
 
   /** Converts a driver's row in place, and throws if it exceeds a limit. */
   convert(row: SqlValue[]): SqlValue[] {
     for (let at = 0; at < row.length; at++) {
+      if (Number.isInteger(row[at])) (this.wholeReals ??= new Set()).add(at);
       const value = (row[at] = fromNative(row[at] as SqlValue));
       const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
       this.#bytes += hasLength ? VALUE_BYTES + value.length : VALUE_BYTES;
@@ -36,6 +39,29 @@ function tooLarge(limit: string): SqlError {
 /** Valid only after the statement has run, because SQLite then notices a new schema. */
 export const columnsOf = (statement: NativeStatement): readonly string[] =>
   Object.freeze(statement.columns().map(({ name }) => name));
+
+/** By the cached names of the columns, so that both expire together. */
+const declaredTypes = new WeakMap<readonly string[], readonly string[]>();
+
+/** Runs a statement that returns rows. */
+export function readResult(
+  statement: NativeStatement,
+  args: readonly unknown[],
+  budget: ResultBudget,
+  cache: { columns: readonly string[] | undefined },
+): ResultSet {
+  const rows = readRows(statement, args, budget);
+  const columns = (cache.columns ??= columnsOf(statement));
+  let types = declaredTypes.get(columns);
+  if (types === undefined) {
+    types = Object.freeze(statement.columns().map(({ type }) => type ?? ''));
+    declaredTypes.set(columns, types);
+  }
+  const { wholeReals } = budget;
+  budget.wholeReals = undefined;
+  if (wholeReals) types = types.map((type, at) => type || (wholeReals.has(at) ? 'REAL' : ''));
+  return { changes: 0, lastInsertRowid: 0, columns, types, rows };
+}
 
 /** Of two columns with the same name, the last one wins. */
 export function toRow(columns: readonly string[], values: readonly SqlValue[]): Row {

@@ -122,12 +122,8 @@ describe('the Drizzle driver', () => {
     });
   });
 
-  it('refuses interactive transactions and a cache, and names the alternatives', async () => {
-    const { database, db } = await start();
-    await expect(db.transaction((tx) => tx.delete(books))).rejects.toThrow(
-      /db\.batch\(queries\).*named transaction/,
-    );
-    expect(await db.$count(books)).toBe(1);
+  it('refuses a cache, and names the alternative', async () => {
+    const { database } = await start();
     expect(() => drizzle(database, { cache: {} } as never)).toThrow('database.stale');
   });
 });

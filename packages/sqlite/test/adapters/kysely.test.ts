@@ -5,7 +5,6 @@ import {
   type Generated,
   Kysely,
   type Migration,
-  Migrator,
   sql,
   SqliteDialect,
 } from 'kysely';
@@ -104,17 +103,6 @@ describe('the Kysely dialect', () => {
     await kysely.destroy();
     expect(await database.get('SELECT 1 AS one')).toEqual({ one: 1 });
   });
-
-  it('refuses interactive transactions and streams, and names the alternatives', async () => {
-    const { kysely } = await start();
-    const advice = /batch\(kysely, queries\).*named transaction/;
-    const work = (tx: Kysely<Tables>) => tx.deleteFrom('books').execute();
-    await expect(kysely.transaction().execute(work)).rejects.toThrow(advice);
-    await expect(kysely.startTransaction().execute()).rejects.toThrow(advice);
-    const books = kysely.selectFrom('books').selectAll();
-    await expect(books.stream().next()).rejects.toThrow('in pages');
-    expect(await books.execute()).toHaveLength(1);
-  });
 });
 
 describe('a Kysely batch', () => {
@@ -187,15 +175,5 @@ describe("Kysely's migrations", () => {
     ['cannot store', async (k) => void (await sql`SELECT ${new Date()}`.execute(k))],
   ])('are refused with "%s"', async (message, up) => {
     await expect(compileMigrations({ bad: { up } })).rejects.toThrow(message);
-  });
-
-  it('are not run by the Migrator', async () => {
-    const database = await databaseWith('');
-    const migrator = new Migrator({
-      db: new Kysely({ dialect: dialect(database) }),
-      provider: { getMigrations: () => Promise.resolve({ first }) },
-    });
-    expect(String((await migrator.migrateToLatest()).error)).toContain('compileMigrations');
-    await expect(database.all('SELECT * FROM things')).rejects.toThrow('no such table');
   });
 });

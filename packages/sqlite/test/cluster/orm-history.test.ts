@@ -3,9 +3,14 @@ import { dirname, join } from 'node:path';
 import { migrate as migrateFile } from 'drizzle-orm/sqlite-proxy/migrator';
 import { migrate as migrateSynchronously } from 'drizzle-orm/better-sqlite3/migrator';
 import { drizzle as drizzleOn } from 'drizzle-orm/sqlite-proxy';
+import createKnex, { type Knex } from 'knex';
+import { Kysely, type Migration, Migrator, sql as kyselySql } from 'kysely';
 import { describe, expect, it } from 'vitest';
 import { drizzle, migrate, readMigrations } from '../../src/drizzle.ts';
 import type { Database } from '../../src/index.ts';
+import { client } from '../../src/knex.ts';
+import { compileMigrations, dialect } from '../../src/kysely.ts';
+import * as prisma from '../../src/prisma.ts';
 import { countOf, execFile, queryFile, temporaryDirectory, useHosts } from '../node/support.ts';
 
 const newDatabase = useHosts(3);
@@ -115,3 +120,134 @@ describe("Drizzle's history", () => {
     );
   });
 });
+
+it("Prisma's history is shared by the option and the migrator, and reports a failed migration", async () => {
+  const files = {
+    'migration_lock.toml': '',
+    '1_a/migration.sql': CREATE,
+    '3_c/migration.sql': run(3),
+  };
+  const all = await newDatabase().startAll({
+    migrations: prisma.readMigrations(folderWith(files)),
+  });
+  const merged = folderWith({ ...files, '2_b/migration.sql': run(2) });
+  const [db] = all;
+  await db.run(
+    "INSERT INTO _prisma_migrations (id, checksum, migration_name) VALUES ('x', '', '2_b')",
+  );
+  await expect(prisma.migrate(db, merged)).rejects.toThrow('"2_b" failed halfway');
+  await db.run("UPDATE _prisma_migrations SET rolled_back_at = 1 WHERE id = 'x'");
+  await Promise.all(all.map((each) => prisma.migrate(each, merged)));
+  expect(await runsIn(db)).toEqual([3, 2]);
+});
+
+describe("Kysely's Migrator", () => {
+  const running =
+    (...statements: string[]) =>
+    async (kysely: Kysely<unknown>) => {
+      for (const text of statements) await kyselySql.raw(text).execute(kysely);
+    };
+  const migratorOf = (db: Database, migrations: Record<string, Migration>) =>
+    new Migrator({
+      db: new Kysely({ dialect: dialect(db) }),
+      provider: { getMigrations: () => Promise.resolve(migrations) },
+    });
+
+  it('runs once on three replicas, and takes turns with the option', async () => {
+    const first = { a: { up: running(CREATE) }, b: { up: running(run(1)) } };
+    const c: Migration = {
+      up: (kysely) => kysely.transaction().execute(running(run(2))),
+      down: running(run(-2)),
+    };
+    const { start, startAll } = newDatabase();
+    const all = await startAll({ migrations: await compileMigrations(first) });
+    const outcomes = await Promise.all(
+      all.map((db) => migratorOf(db, { ...first, c }).migrateToLatest()),
+    );
+    expect(outcomes.flatMap(({ error, results }) => error ?? results)).toMatchObject([
+      { migrationName: 'c' },
+    ]);
+    await all[0].close();
+    const migrations = await compileMigrations({ ...first, c });
+    const again = await start(1, { migrations });
+    await migratorOf(again, { ...first, c }).migrateDown();
+    await again.close();
+    expect(await runsIn(await start(1, { migrations }))).toEqual([1, 2, -2, 2]);
+  });
+
+  it('keeps referring rows in a rebuild, and undoes only the migration that fails', async () => {
+    const [db] = await newDatabase().startAll();
+    const { results } = await migratorOf(db, {
+      a: {
+        up: running(
+          'CREATE TABLE p (id PRIMARY KEY)',
+          'CREATE TABLE runs (n REFERENCES p ON DELETE CASCADE)',
+          'INSERT INTO p VALUES (1)',
+          run(1),
+        ),
+      },
+      b: {
+        up: running(
+          'BEGIN',
+          'CREATE TABLE q (id PRIMARY KEY)',
+          'INSERT INTO q SELECT * FROM p',
+          'DROP TABLE p',
+          'ALTER TABLE q RENAME TO p',
+          'COMMIT',
+        ),
+      },
+      c: { up: running('DELETE FROM runs', 'DELETE FROM missing') },
+    }).migrateToLatest();
+    expect(results?.map(({ status }) => status)).toEqual(['Success', 'Success', 'Error']);
+    expect([await runsIn(db), await countOf(db, 'kysely_migration')]).toEqual([[1], 2]);
+  });
+});
+
+it.each([true, false])(
+  "Knex's migrator is atomic and runs once, with transaction: %s",
+  async (transaction) => {
+    const steps: ((knex: Knex) => PromiseLike<unknown>)[] = [
+      (knex) =>
+        knex.schema.createTable('p', (table) => [
+          table.increments(),
+          table.text('a'),
+          table.text('b'),
+        ]),
+      (knex) =>
+        knex.schema.createTable('runs', (table) =>
+          table.integer('n').references('p.id').onDelete('cascade'),
+        ),
+      (knex) =>
+        knex.transaction(async (trx) => trx('runs').insert({ n: (await trx('p').insert({}))[0] })),
+      (knex) =>
+        knex.schema.alterTable('p', (table) => [table.dropColumn('a'), table.string('b').alter()]),
+      (knex) =>
+        knex('runs')
+          .del()
+          .then(() => knex('missing')),
+    ];
+    const migratorOf = (db: Database, count: number) => {
+      const migrationSource: Knex.MigrationSource<number> = {
+        getMigrations: async () => [...steps.keys()].slice(0, count),
+        getMigrationName: String,
+        getMigration: async (at) => ({
+          up: steps[at]!,
+          down: async () => undefined,
+          config: { transaction },
+        }),
+      };
+      return createKnex({ client: client(db), migrations: { migrationSource }, log: { warn() {} } })
+        .migrate;
+    };
+    const all = await newDatabase().startAll();
+    const batches = (await Promise.all(all.map((db) => migratorOf(db, 4).latest()))) as [
+      number,
+      string[],
+    ][];
+    expect(batches.flatMap(([, names]) => names)).toEqual(['0', '1', '2', '3']);
+    await expect(migratorOf(all[0], 5).latest()).rejects.toThrow('no such table');
+    expect(await runsIn(all[1])).toEqual([1]);
+    await migratorOf(all[2], 5).down();
+    expect(await migratorOf(all[0], 5).currentVersion()).toBe('2');
+  },
+);

@@ -1,0 +1,2 @@
+/** The Prisma driver adapter: the same as `@bellwether/sqlite/prisma`. */
+export * from '#sqlite-prisma';

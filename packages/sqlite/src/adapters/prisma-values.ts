@@ -1,0 +1,144 @@
+/** Converts values as Prisma's own SQLite adapters do, so that existing files keep their meaning. */
+import { types } from 'node:util';
+import { tokensOf } from '../sql/tokens.ts';
+import { quoteName } from '../sql/values.ts';
+import type { ResultSet, SqlValue } from '../types.ts';
+import type { Executor } from './common.ts';
+
+export type TimestampFormat = 'iso8601' | 'unixepoch-ms';
+
+/** The numbers of Prisma's `ColumnTypeEnum`. */
+const TYPE = {
+  int32: 0,
+  int64: 1,
+  float: 2,
+  double: 3,
+  decimal: 4,
+  boolean: 5,
+  text: 7,
+  date: 8,
+  time: 9,
+  dateTime: 10,
+  json: 11,
+  bytes: 13,
+  number: 128,
+} as const;
+
+type ColumnType = (typeof TYPE)[keyof typeof TYPE];
+
+export interface PrismaResult {
+  columnNames: string[];
+  columnTypes: ColumnType[];
+  rows: unknown[][];
+}
+
+const DECLARED: readonly (readonly [RegExp, ColumnType])[] = [
+  [/^((tiny|small|medium)?int|integer|int2|serial)$/i, TYPE.int32],
+  [/^(text|clob|n?varchar|nchar|(varying |native )?character)$/i, TYPE.text],
+  [/^(datetime|timestamp)$/i, TYPE.dateTime],
+  [/^boolean$/i, TYPE.boolean],
+  [/^(bigint|int8|unsigned big int)$/i, TYPE.int64],
+  [/^(real|numeric|double( precision)?)$/i, TYPE.double],
+  [/^float$/i, TYPE.float],
+  [/^decimal$/i, TYPE.decimal],
+  [/^jsonb$/i, TYPE.json],
+  [/^blob$/i, TYPE.bytes],
+  [/^date$/i, TYPE.date],
+  [/^time$/i, TYPE.time],
+];
+
+export function resultFor({ columns, rows, types: described }: ResultSet): PrismaResult {
+  const columnTypes = columns.map(
+    (_, at) =>
+      DECLARED.find(([names]) => names.test(described?.[at] ?? ''))?.[1] ??
+      typeOfValues(rows.map((row) => row[at]!)),
+  );
+  return {
+    columnNames: [...columns],
+    columnTypes,
+    rows: rows.map((row) => row.map((value, at) => valueFor(value, columnTypes[at]!))),
+  };
+}
+
+function typeOfValues(values: readonly SqlValue[]): ColumnType {
+  const first = values.find((value) => value !== null);
+  if (first === undefined) return TYPE.int32;
+  if (typeof first === 'string') return TYPE.text;
+  if (typeof first === 'object') return TYPE.bytes;
+  const hasReal = values.some((value) => typeof value === 'number' && !Number.isSafeInteger(value));
+  return hasReal ? TYPE.number : TYPE.int64;
+}
+
+function valueFor(value: SqlValue, type: ColumnType): unknown {
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value !== 'number') return value;
+  if (type === TYPE.dateTime) return new Date(value).toISOString();
+  return type === TYPE.int32 || type === TYPE.int64 ? Math.trunc(value) : value;
+}
+
+/** Prisma passes most values as text, with their type beside them. */
+export function argumentOf(
+  value: unknown,
+  type: string | undefined,
+  format: TimestampFormat,
+): unknown {
+  if (types.isDate(value)) {
+    return format === 'unixepoch-ms'
+      ? value.getTime()
+      : `${value.toISOString().slice(0, -1)}+00:00`;
+  }
+  if (type === 'bytes' && Array.isArray(value)) return Buffer.from(value as number[]);
+  if (typeof value !== 'string') return value;
+  if (type === 'datetime') return argumentOf(new Date(value), type, format);
+  if (type === 'bytes') return Buffer.from(value, 'base64');
+  if (type === 'int' || type === 'bigint') return BigInt(value);
+  return type === 'float' || type === 'decimal' ? Number(value) : value;
+}
+
+/** The database binds a whole number as INTEGER, with which a Decimal 5 divided by 2 would be 2. */
+export function withRealDivision(
+  sql: string,
+  argTypes: readonly { readonly scalarType: string }[],
+): string {
+  if (!sql.includes('/')) return sql;
+  const placeholders = [...tokensOf(sql)].filter(({ text }) => text === '?');
+  const reals = placeholders.filter((_, at) =>
+    /^(float|decimal)$/.test(argTypes[at]?.scalarType ?? ''),
+  );
+  const starts = [0, ...reals.map(({ start }) => start + 1)];
+  return starts.map((start, at) => sql.slice(start, reals[at]?.start)).join('(? + 0.0)');
+}
+
+const DATE_COLUMNS = `SELECT owner.name, field.name
+  FROM sqlite_schema AS owner, pragma_table_info(owner.name) AS field
+  WHERE owner.type = 'table' AND owner.rootpage > 0 AND owner.name <> '_prisma_migrations'
+    AND upper(field.type) IN ('DATETIME', 'TIMESTAMP')`;
+const SAMPLE_ROWS = 1000;
+
+/**
+ * Prisma's built-in driver stored milliseconds, and its adapters store text. SQLite sorts all
+ * numbers before all text, so the wrong format makes every comparison of dates wrong.
+ */
+export async function detectTimestampFormat(database: Executor): Promise<TimestampFormat> {
+  const columns = (await database.execute({ sql: DATE_COLUMNS })).rows as [string, string][];
+  let [numbers, texts] = [0, 0];
+  await Promise.all(
+    columns.map(async ([table, column]) => {
+      // CURRENT_TIMESTAMP writes text without the T, whatever Prisma's format is.
+      const { rows } = await database.execute({
+        sql: `SELECT total(typeof(v) = 'integer'), total(v GLOB '*-??T*')
+        FROM (SELECT ${quoteName(column)} AS v FROM ${quoteName(table)} NOT INDEXED LIMIT ${SAMPLE_ROWS})`,
+      });
+      numbers += rows[0]![0] as number;
+      texts += rows[0]![1] as number;
+    }),
+  );
+  const format = numbers > texts ? 'unixepoch-ms' : 'iso8601';
+  if (numbers > 0 && texts > 0) {
+    process.emitWarning(
+      `the database has dates both as numbers and as text, which do not compare correctly. Prisma will write '${format}': convert the others, or set timestampFormat`,
+      'DatabaseWarning',
+    );
+  }
+  return format;
+}

@@ -1,0 +1,14 @@
+/** A Knex client. The `bellwether` package re-exports it as `bellwether/sqlite/knex`. */
+import type { Knex } from 'knex';
+import type { Executor } from './adapters/common.ts';
+import { createClient } from './adapters/knex-client.ts';
+
+/**
+ * Returns the client for `knex({ client })`. The options `connection` and `pool` are ignored, and
+ * Knex's `destroy` leaves the database open.
+ *
+ * @param database a database, its `stale` view or the result of its `with`
+ */
+export function client(database: Executor): typeof Knex.Client {
+  return createClient(database) as typeof Knex.Client;
+}
