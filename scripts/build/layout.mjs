@@ -24,3 +24,6 @@ export function entryModules() {
 export const PEERS = Object.keys(manifestOf(HOME).peerDependenciesMeta).map(
   (name) => new RegExp(`^${name}(/|$)`),
 );
+
+/** The program of SQLite's child process, which the build also writes here for tests. */
+export const SQL_PROGRAM_FILE = join(PACKAGES, 'sqlite', 'bundle', 'sql-process.cjs');

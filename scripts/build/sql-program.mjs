@@ -1,7 +1,8 @@
 // A bundle has no files beside it, so it carries the program of SQLite's child process as a string.
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { PACKAGES } from './layout.mjs';
+import { PACKAGES, SQL_PROGRAM_FILE } from './layout.mjs';
 
 let source;
 
@@ -26,5 +27,8 @@ async function build() {
     minify: true,
     codeSplitting: false,
   });
-  return `(() => {${output[0].code}\n})()`;
+  const program = `(() => {${output[0].code}\n})()`;
+  mkdirSync(dirname(SQL_PROGRAM_FILE), { recursive: true });
+  writeFileSync(SQL_PROGRAM_FILE, program);
+  return program;
 }

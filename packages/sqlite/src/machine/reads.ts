@@ -1,5 +1,4 @@
 import { clearTimer, realTime, setTimer } from '@bellwether/basics';
-import { ClusterError } from '@bellwether/cluster';
 import { withSteps } from '@bellwether/cluster/internal';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
@@ -67,7 +66,7 @@ export class Reads {
 
   async close(): Promise<void> {
     this.readers.close();
-    const reason = new ClusterError('STOPPED', 'the replica closed its file during the read');
+    const reason = new ProcessEnded('the replica closed its file');
     await Promise.all(this.#processes.map((process) => process.close(reason)));
   }
 

@@ -1,7 +1,9 @@
 import { realTime } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
-import { ignore, type Replica, valueOf } from '../replica.ts';
+import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { TimeLimits } from '../types.ts';
@@ -17,7 +19,7 @@ export class Attempt {
   /** Stops the running statement. */
   signal: AbortSignal | undefined;
   readonly #replica: Replica;
-  #turn: Turn;
+  readonly #turn: Turn;
 
   private constructor(replica: Replica, turn: Turn, limits: TimeLimits) {
     this.draft = new Draft(replica.clock.forWrite ?? replica.machine.nowMs);
@@ -26,13 +28,9 @@ export class Attempt {
     this.#turn = turn;
   }
 
-  static async begin(
-    replica: Replica,
-    line: 'new' | 'blocked',
-    call: Call,
-    leaseMs: number,
-  ): Promise<Attempt> {
-    return new Attempt(replica, await replica.writes.takeTurn(line, call, leaseMs), call.options);
+  static async begin(replica: Replica, turn: Turn, call: Call): Promise<Attempt> {
+    await replica.writes.hold(turn, replica.writes.optionsOf(call));
+    return new Attempt(replica, turn, call.options);
   }
 
   /** After a rejection, the attempt must be abandoned. */
@@ -42,23 +40,27 @@ export class Attempt {
 
   async rehearse<T>(work: (rehearsals: Rehearsals, job: Job) => Promise<T>): Promise<T> {
     const { cluster, writes } = this.#replica;
-    await (this.#turn.hold() ?? pace());
+    await (writes.hold(this.#turn, untimed(this.signal)) ?? pace());
     const { draft, limits, signal } = this;
+    if (draft.header.areForeignKeysOff) await Promise.all(writes.pending.values());
     const job = { draft, limits, signal, pending: writes.pending };
-    return (await cluster.read(({ rehearsals }) => work(rehearsals, job), STALE)) as T;
+    try {
+      return (await cluster.read(({ rehearsals }) => work(rehearsals, job), STALE)) as T;
+    } catch (error) {
+      throw cluster.failure ?? explained(error);
+    }
   }
 
   /** SQLite accepts the pragma only outside of a transaction, so the rehearsal begins again. */
   async switchForeignKeysOff(): Promise<void> {
     if (this.draft.header.areForeignKeysOff) return;
-    await this.#awaitEarlier();
     await this.#endRehearsal('discard');
     this.draft.header = { ...this.draft.header, areForeignKeysOff: true };
   }
 
   abandon(): void {
     void this.#endRehearsal('discard');
-    this.#turn.end();
+    this.#replica.writes.end(this.#turn);
   }
 
   /**
@@ -68,25 +70,19 @@ export class Attempt {
    * @throws SqlError TRANSACTION_CONFLICT, or that of a deferred constraint; as `Cluster.propose`
    */
   async commit(how: 'keep' | 'undo', call: Call): Promise<void> {
+    const { writes } = this.#replica;
     try {
       while (this.draft.steps.length > 0) {
         await this.#endRehearsal(how);
         const outcome = await this.#propose(how, call);
         if (!isBlocked(outcome)) return void valueOf(outcome);
-        const next = this.#replica.writes.takeTurn('blocked', call, TRANSACTION_LIMITS.leaseMs);
-        this.#turn.end();
-        this.#turn = await next;
-        if (this.draft.header.areForeignKeysOff) await this.#awaitEarlier();
+        await writes.hold(this.#turn, writes.optionsOf(call));
         await this.run([]);
       }
       await this.#endRehearsal('undo');
     } finally {
-      this.#turn.end();
+      writes.end(this.#turn);
     }
-  }
-
-  #awaitEarlier(): Promise<unknown> {
-    return Promise.all(this.#replica.writes.pending.values());
   }
 
   /** Lets the next transaction begin at once, if it can build on this one. */
@@ -96,15 +92,15 @@ export class Attempt {
     const entries = draft.entries(how);
     const last = entries.pop()!;
     for (const part of entries) {
-      const outcome = await writes.commit(part, call, undefined);
+      const outcome = await writes.commit(this.#turn, part, call, undefined);
       if (!outcome.ok) return outcome;
     }
     const isEmpty = last.statements.length === 0;
     let statements = draft.writes;
     for (const other of writes.pending.keys()) statements += other.writes;
     const isBase = draft.canBeBuiltOn && statements <= TRANSACTION_LIMITS.pipelinedStatementsMax;
-    const outcome = writes.commit(last, call, isBase && !isEmpty ? draft : undefined);
-    if (isBase || isEmpty) this.#turn.end();
+    const outcome = writes.commit(this.#turn, last, call, isBase && !isEmpty ? draft : undefined);
+    if (isBase || isEmpty) writes.end(this.#turn);
     return outcome;
   }
 
@@ -112,6 +108,18 @@ export class Attempt {
   async #endRehearsal(how: 'keep' | 'undo' | 'discard'): Promise<void> {
     await this.#replica.machine.state?.rehearsals.end(this.draft, how).catch(ignore);
   }
+}
+
+/** This replica may wait for space, or repair its file, while the others go on. */
+function explained(cause: unknown): unknown {
+  if (isClusterError(cause, 'STOPPED')) {
+    const message = 'the transaction was rolled back, because this replica reopened its file';
+    return new SqlError('TRANSACTION_CONFLICT', `${message}: run it again`, { cause });
+  }
+  if ((cause as NodeJS.ErrnoException | undefined)?.code !== 'ENOSPC') return cause;
+  return new SqlError('SQLITE_FULL', "this replica's disk is too full for the transaction", {
+    cause,
+  });
 }
 
 let slice: { readonly beganMs: number; readonly ended: Promise<void> } | undefined;

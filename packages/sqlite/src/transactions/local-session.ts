@@ -39,7 +39,7 @@ export class LocalSession implements Session {
 
   static async begin(replica: Replica, options: WriteOptions): Promise<LocalSession> {
     const call = { options, beganMs: realTime.nowMs() };
-    const attempt = await Attempt.begin(replica, 'new', call, TRANSACTION_LIMITS.leaseMs);
+    const attempt = await Attempt.begin(replica, replica.writes.newTurn(), call);
     return new LocalSession(attempt, options, replica.machine.timing.transactionLimitMs(options));
   }
 

@@ -48,19 +48,21 @@ export async function runNamed(
     args: argumentsCodec.decode(command.args),
   });
   const call = { options, beganMs: realTime.nowMs() };
-  let leaseMs: number = TRANSACTION_LIMITS.leaseMs;
-  for (let line: 'new' | 'blocked' = 'new'; ; line = 'blocked') {
+  const turn = replica.writes.newTurn();
+  for (;;) {
+    let tookMs = 0;
     let attempt: Attempt | undefined;
     try {
-      attempt = await Attempt.begin(replica, line, call, leaseMs);
+      attempt = await Attempt.begin(replica, turn, call);
       const beganMs = realTime.nowMs();
       const outcome = await rehearse(attempt, newCall);
-      // A function blocks the renewals, so its next run needs a lease that outlasts it.
-      leaseMs = TRANSACTION_LIMITS.leaseMs + 2 * Math.ceil(realTime.nowMs() - beganMs);
+      tookMs = Math.ceil(realTime.nowMs() - beganMs);
       await attempt.commit(outcome.ok ? 'keep' : 'undo', call);
       return outcome;
     } catch (error) {
       attempt?.abandon();
+      // A function blocks the renewals, so its next run needs a lease that outlasts it.
+      turn.leaseMs = TRANSACTION_LIMITS.leaseMs + 2 * tookMs;
       if (isSqlError(error, 'TRANSACTION_CONFLICT')) continue;
       if (!isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw error;
       const outcome = await runEverywhere(replica, command, call);

@@ -8,6 +8,7 @@ import type { Command, WriteCommand } from '../sql/command-codec.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
+import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
 import { Vetter } from './vetter.ts';
 
@@ -19,19 +20,26 @@ export interface Call {
   readonly beganMs: number;
 }
 
-/** The time in which one transaction runs. */
+/** A transaction's place in the order. It keeps its number if it has to take the lock again. */
 export interface Turn {
-  /** Returns a promise if the lock has been lost, and must be taken again. */
-  hold(): Promise<void> | undefined;
-  /** May be called again. */
-  end(): void;
+  readonly number: number;
+  leaseMs: number;
+  /** Its caller, while that waits for the lock. */
+  waiter?: Waiter | undefined;
 }
 
-type Waiting = { start(): void; reject(error: Error): void } & Wish;
+interface Write {
+  readonly number: number;
+  readonly command: Command;
+  readonly call: Call;
+  isVetted: boolean;
+  waiter?: Waiter<Promise<Outcome>> | undefined;
+}
 
-type Wish =
-  | { readonly kind: 'transaction'; readonly leaseMs: number }
-  | { readonly kind: 'write'; readonly command: Command; readonly call: Call; isVetted: boolean };
+interface Waiter<T = void> {
+  resolve(value: T): void;
+  reject(error: Error): void;
+}
 
 const WAIT = { what: 'waiting for the write lock', afterwards: 'nothingHappens' } as const;
 
@@ -44,9 +52,10 @@ export class WriteQueue {
   readonly #lock: LockClient;
   readonly #vetter: Vetter;
   readonly #timeoutMs: number | undefined;
-  /** Those that the lock has blocked are older, and go first. */
-  readonly #lines = { blocked: new Set<Waiting>(), new: new Set<Waiting>() };
-  #turn: { readonly leaseMs: number; onHeld?: () => void } | undefined;
+  readonly #line = new Line<Turn | Write>();
+  #numbers = 0;
+  /** The transaction that is running. */
+  #turn: Turn | undefined;
   #isVetting = false;
   #writesInFlight = 0;
   #commitsInFlight = 0;
@@ -60,7 +69,10 @@ export class WriteQueue {
     this.#timeoutMs = node.cluster.inspection.options.requestTimeoutMs;
     this.#lock = new LockClient(node, {
       onChange: () => this.#advance(),
-      onRefused: (error) => this.#next?.kind === 'transaction' && this.#next.reject(error),
+      onRefused: (error) => {
+        const next = this.#turn ?? this.#line.first;
+        if (next !== undefined && !('command' in next)) this.#reject(next, error);
+      },
     });
     node.machine.on('lock', () => this.#advance());
     // An earlier run of this replica may have left the lock taken.
@@ -69,37 +81,60 @@ export class WriteQueue {
 
   /** The writes and transactions that have not been proposed yet. */
   get length(): number {
-    return this.#lines.blocked.size + this.#lines.new.size + (this.#turn === undefined ? 0 : 1);
+    return this.#line.size + (this.#turn === undefined ? 0 : 1);
   }
 
   /** @throws as `Cluster.propose`; SqlError SQL_TIMED_OUT */
   write(command: Command, options: WriteOptions = NO_OPTIONS): Promise<Outcome> {
     const call = { options, beganMs: realTime.nowMs() };
     const isClear = this.length === 0 && this.#lock.isUnused;
-    if (isClear && this.#vetter.countSuspects(command, options) === 0) {
-      return this.#send(command, call);
-    }
-    return this.#sendLater('new', command, call);
+    const isVetted = isClear && this.#vetter.countSuspects(command, options) === 0;
+    const write = { number: ++this.#numbers, command, call, isVetted };
+    return isVetted ? this.#send(write) : this.#sendLater(write);
   }
 
-  /** Resolves when this replica holds the lock, and has applied the plain writes before. */
-  takeTurn(line: 'new' | 'blocked', call: Call, leaseMs: number): Promise<Turn> {
-    return this.#wait(line, call, { kind: 'transaction', leaseMs }, () => this.#beginTurn(leaseMs));
+  newTurn(): Turn {
+    return { number: ++this.#numbers, leaseMs: TRANSACTION_LIMITS.leaseMs };
   }
 
-  /** Proposes an entry of a transaction. @param draft given if others may build on it */
-  commit(command: Command, call: Call, draft: Draft | undefined): Promise<Outcome> {
+  /**
+   * Resolves when it is this turn, under the lock, and the plain writes before it are applied.
+   *
+   * @returns undefined if that is already so
+   */
+  hold(turn: Turn, options: CallOptions): Promise<void> | undefined {
+    if (this.#turn === turn && this.#lock.hold(turn.leaseMs)) return undefined;
+    return withTimeout(WAIT, options, (waiter) => {
+      turn.waiter = waiter;
+      return this.#enter(turn);
+    });
+  }
+
+  /** Lets the next one start. May be called again. */
+  end(item: Turn | Write): void {
+    if (this.#turn === item) this.#turn = undefined;
+    else if (!this.#line.delete(item)) return;
+    this.#advance();
+  }
+
+  /**
+   * Proposes an entry of a transaction. If that is blocked, the turn returns to its place.
+   *
+   * @param draft given if others may build on it
+   */
+  commit(turn: Turn, command: Command, call: Call, draft: Draft | undefined): Promise<Outcome> {
     this.#commitsInFlight += 1;
-    const outcome = this.#node.cluster.propose(command, this.optionsOf(call));
-    const onAnswer = (): void => {
+    const proposed = this.#node.cluster.propose(command, this.optionsOf(call));
+    const onAnswer = (outcome: Outcome | undefined): void => {
       this.#commitsInFlight -= 1;
       if (draft !== undefined) this.pending.delete(draft);
       this.#lingerNow();
-      this.#advance();
+      if (outcome !== undefined && isBlocked(outcome)) this.#enter(turn);
+      else this.#advance();
     };
-    const answered = outcome.then(onAnswer, onAnswer);
+    const answered = proposed.then(onAnswer, () => onAnswer(undefined));
     if (draft !== undefined) this.pending.set(draft, answered);
-    return outcome;
+    return proposed;
   }
 
   /** The options for the call's next step. */
@@ -109,13 +144,14 @@ export class WriteQueue {
     return { signal, timeoutMs: Math.max(0, Math.ceil(timeoutMs - realTime.nowMs() + beganMs)) };
   }
 
-  #send(command: Command, call: Call): Promise<Outcome> {
+  #send(write: Write): Promise<Outcome> {
+    const { command, call } = write;
     const timeMs = this.#clock.forWrite;
     const timed = timeMs === undefined ? command : { ...command, timeMs };
     this.#writesInFlight += 1;
     return this.#node.cluster.propose(timed, this.optionsOf(call)).then(
       (outcome) => {
-        const result = isBlocked(outcome) ? this.#sendLater('blocked', command, call) : outcome;
+        const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
         this.#onWritten();
         return result;
       },
@@ -130,28 +166,32 @@ export class WriteQueue {
     if (--this.#writesInFlight === 0 && this.length > 0) this.#advance();
   }
 
-  #sendLater(line: 'new' | 'blocked', command: Command, call: Call): Promise<Outcome> {
-    const wish: Wish = { kind: 'write', command, call, isVetted: line === 'blocked' };
-    return this.#wait(line, call, wish, () => this.#send(command, call));
-  }
-
-  #wait<T>(line: 'new' | 'blocked', call: Call, wish: Wish, start: () => T): Promise<Awaited<T>> {
-    const waiting = this.#lines[line];
-    return withTimeout(WAIT, this.optionsOf(call), (waiter) => {
-      const item: Waiting = Object.assign(wish, {
-        start: () => waiting.delete(item) && waiter.resolve(start() as Awaited<T>),
-        reject: (error: Error) => waiting.delete(item) && waiter.reject(error),
-      });
-      waiting.add(item);
-      if (waiting.size > TRANSACTION_LIMITS.waitingMax) item.reject(overloaded());
-      else this.#advance();
-      return () => waiting.delete(item) && this.#advance();
+  async #sendLater(write: Write): Promise<Outcome> {
+    return await withTimeout<Promise<Outcome>>(WAIT, this.optionsOf(write.call), (waiter) => {
+      write.waiter = waiter;
+      return this.#enter(write);
     });
   }
 
-  get #next(): Waiting | undefined {
-    const { blocked, new: others } = this.#lines;
-    return (blocked.size > 0 ? blocked : others).values().next().value;
+  /** @returns the function that gives up */
+  #enter(item: Turn | Write): () => void {
+    if (this.#turn !== item) {
+      this.#line.delete(item);
+      this.#line.add(item);
+    }
+    if (this.#line.size > TRANSACTION_LIMITS.waitingMax) this.#reject(item, overloaded());
+    // The running transaction has built on what was blocked, so it goes on after that.
+    if (this.#turn !== undefined && this.#turn.number > item.number) {
+      this.#line.add(this.#turn);
+      this.#turn = undefined;
+    }
+    this.#advance();
+    return () => this.end(item);
+  }
+
+  #reject(item: Turn | Write, error: Error): void {
+    this.#line.delete(item);
+    item.waiter?.reject(error);
   }
 
   #advance(): void {
@@ -160,19 +200,21 @@ export class WriteQueue {
     // A caller that retries on a closed database must not block the event loop.
     if (failure !== undefined) return void realTime.setImmediate(() => this.#rejectAll(failure));
     while (this.#turn === undefined) {
-      const next = this.#next;
+      const next = this.#line.first;
       const isLingering = this.#commitsInFlight > 0 || this.#linger !== undefined;
       if (next === undefined && isLingering && !lock.isWantedByOthers) return;
       if (next === undefined || this.#isVetting || lock.isTurnOver) return lock.leave();
       if (!this.#mayStart(next)) return;
       lock.onUsed();
-      next.start();
+      this.#line.delete(next);
+      if ('command' in next) next.waiter!.resolve(this.#send(next));
+      else this.#turn = next;
     }
-    if (lock.hold(this.#turn.leaseMs)) this.#turn.onHeld?.();
+    if (lock.hold(this.#turn.leaseMs)) this.#turn.waiter?.resolve();
   }
 
-  #mayStart(next: Waiting): boolean {
-    if (next.kind === 'transaction') {
+  #mayStart(next: Turn | Write): boolean {
+    if (!('command' in next)) {
       return this.#lock.hold(next.leaseMs) && this.#writesInFlight === 0;
     }
     const { command, call } = next;
@@ -184,29 +226,13 @@ export class WriteQueue {
     this.#isVetting = true;
     void this.#vetter
       .vet(command as WriteCommand, suspects, call.options)
-      .catch((error: Error) => next.reject(error))
+      .catch((error: Error) => this.#reject(next, error))
       .finally(() => {
         next.isVetted = true;
         this.#isVetting = false;
         this.#advance();
       });
     return false;
-  }
-
-  #beginTurn(leaseMs: number): Turn {
-    const turn: { leaseMs: number; onHeld?: () => void } = (this.#turn = { leaseMs });
-    return {
-      hold: () => {
-        if (this.#turn !== turn || this.#lock.hold(leaseMs)) return undefined;
-        return new Promise((resolve) => (turn.onHeld = resolve));
-      },
-      end: () => {
-        if (this.#turn !== turn) return;
-        this.#turn = undefined;
-        turn.onHeld?.();
-        this.#advance();
-      },
-    };
   }
 
   #lingerNow(): void {
@@ -218,8 +244,8 @@ export class WriteQueue {
   }
 
   #rejectAll(error: Error): void {
-    this.#turn?.onHeld?.();
-    for (const item of [...this.#lines.blocked, ...this.#lines.new]) item.reject(error);
+    this.#turn?.waiter?.reject(error);
+    while (this.#line.size > 0) this.#reject(this.#line.first!, error);
   }
 }
 
