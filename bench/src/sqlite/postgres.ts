@@ -9,9 +9,17 @@ import { findFreePorts } from '@bellwether/testbed';
 const INSTALLED_IN = '/usr/lib/postgresql';
 const SCHEMA =
   'CREATE TABLE orders (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, ' +
-  'customer integer NOT NULL, item text NOT NULL)';
-const SCRIPT = `\\set customer random(0, 99999)
+  'customer integer NOT NULL, item text NOT NULL); ' +
+  'CREATE TABLE accounts (id integer PRIMARY KEY, balance integer NOT NULL); ' +
+  'INSERT INTO accounts SELECT generate_series(0, 99), 0';
+const INSERT = `\\set customer random(0, 99999)
 INSERT INTO orders (customer, item) VALUES (:customer, 'a cup of coffee, and a slice of cake');
+`;
+/** The row lock makes it correct without retries, at the default isolation level. */
+const DEPOSIT = `BEGIN;
+SELECT balance FROM accounts WHERE id = :id FOR UPDATE \\gset
+UPDATE accounts SET balance = :balance + 1 WHERE id = :id;
+COMMIT;
 `;
 const STANDBY_POLLS_MAX = 300;
 
@@ -57,7 +65,6 @@ export class Postgres {
       await sleep(100);
     }
     postgres.#query(SCHEMA);
-    writeFileSync(join(postgres.#directory, 'insert.sql'), SCRIPT);
     return postgres;
   }
 
@@ -66,16 +73,18 @@ export class Postgres {
   }
 
   /** Inserts per second. Each of the connections runs one prepared statement at a time. */
-  async insert(connections: number, seconds: number): Promise<number> {
-    const load = [
-      '-n',
-      '-M',
-      'prepared',
-      '-f',
-      'insert.sql',
-      '-j',
-      String(Math.min(2, connections)),
-    ];
+  insert(connections: number, seconds: number): Promise<number> {
+    return this.#measure(INSERT, connections, seconds);
+  }
+
+  /** Transactions per second that read one of `rows` accounts, and then write it. */
+  deposit(connections: number, rows: number, seconds: number): Promise<number> {
+    return this.#measure(`\\set id :client_id % ${rows}\n${DEPOSIT}`, connections, seconds);
+  }
+
+  async #measure(script: string, connections: number, seconds: number): Promise<number> {
+    writeFileSync(join(this.#directory, 'load.sql'), script);
+    const load = ['-n', '-M', 'prepared', '-f', 'load.sql', '-j', String(Math.min(2, connections))];
     const args = [...this.#connection, ...load, '-c', `${connections}`, '-T', `${seconds}`];
     const pgbench = join(this.#programs, 'pgbench');
     const options = { cwd: this.#directory };

@@ -74,6 +74,36 @@ const TASKS = {
     return { inserts, failures, rate, pauseMs, p50Ms: p50Ms!, p99Ms: p99Ms! };
   },
 
+  async createAccounts(count: number): Promise<void> {
+    await db.run('CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL)');
+    await db.batch(
+      Array.from({ length: count }, (_, id) => `INSERT INTO accounts VALUES (${id}, 0)`),
+    );
+  },
+
+  async balance(): Promise<number> {
+    return (await db.get<{ sum: number }>('SELECT sum(balance) AS sum FROM accounts'))!.sum;
+  },
+
+  /** One caller for each of the accounts reads it and adds 1. Returns the number of commits. */
+  async deposit(accounts: number[], ms: number): Promise<number> {
+    const endMs = performance.now() + ms;
+    let commits = 0;
+    const call = async (id: number): Promise<void> => {
+      for (; performance.now() < endMs; commits += 1) {
+        await db.transaction(async (tx) => {
+          const row = await tx.get<{ balance: number }>(
+            'SELECT balance FROM accounts WHERE id = ?',
+            id,
+          );
+          await tx.run('UPDATE accounts SET balance = ? WHERE id = ?', row!.balance + 1, id);
+        });
+      }
+    };
+    await Promise.all(accounts.map(call));
+    return commits;
+  },
+
   stop(): Promise<void> {
     writing.endMs = 0;
     return Promise.resolve();

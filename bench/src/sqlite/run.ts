@@ -9,18 +9,27 @@ import { mediansOf } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
 import { measureAppInserts, measureIdleApp } from './in-app.ts';
 import { measureLarge } from './large.ts';
-import { findPostgres, Postgres } from './postgres.ts';
+import { compareRates } from './rates.ts';
 import { leaderFirst, type Replicas, withDatabase } from './replicas.ts';
 
-const PARTS = ['inserts', 'reads', 'failover', 'large', 'app-idle', 'app-inserts'] as const;
+const PARTS = [
+  'inserts',
+  'transactions',
+  'reads',
+  'failover',
+  'large',
+  'app-idle',
+  'app-inserts',
+] as const;
 const IN_FLIGHT = [100, 1];
+const CALLERS = 30;
 const FAILOVERS_PER_ROUND = 4;
 const USAGE = `Measures replicated SQLite on three processes, and PostgreSQL with one synchronous standby
 where Debian's package is installed. Needs Linux.
 
 usage: npm run bench -- sqlite [options]
   --only PART,...   of: ${PARTS.join(', ')} (default: all)
-  --seconds N       of each insert load (default 3)
+  --seconds N       of each write load (default 3)
   --rounds N        by turns, after a warm-up round; the tables have medians (default 5)
   --megabytes N     size of the large database; it needs eight times that on disk (default 5000)
   --data DIR        where the temporary directories are made (default ${tmpdir()})
@@ -34,10 +43,8 @@ interface Settings {
   readonly data: string;
 }
 
-type Contestant = readonly [name: string, insert: (inFlight: number) => Promise<number>];
-
 async function measureInserts(replicas: Replicas, settings: Settings): Promise<string> {
-  const { seconds, rounds, data } = settings;
+  const { seconds } = settings;
   const through = (at: 0 | 1) => async (writers: number) => {
     const replica = (await leaderFirst(replicas))[at];
     const { rate, failures } = await replica.ask('insert', { writers, ms: seconds * 1000 });
@@ -45,28 +52,50 @@ async function measureInserts(replicas: Replicas, settings: Settings): Promise<s
     await leaderFirst(replicas);
     return rate;
   };
-  const contestants: Contestant[] = [
-    ['Bellwether, at the leader', through(0)],
-    ['Bellwether, at a follower', through(1)],
-  ];
-  const programs = findPostgres();
-  const postgres = programs === undefined ? undefined : await Postgres.start(programs, data);
-  if (postgres === undefined) say('PostgreSQL is not installed: apt-get install postgresql');
-  else contestants.push([`PostgreSQL ${postgres.version}`, (n) => postgres.insert(n, seconds)]);
-  const runs = contestants.map((): number[][] => []);
-  for (let round = 0; round <= rounds; round += 1) {
-    for (const turn of contestants.keys()) {
-      const at = (turn + round) % contestants.length;
-      const [name, insert] = contestants[at]!;
-      const rates: number[] = [];
-      for (const inFlight of IN_FLIGHT) rates.push(await insert(inFlight));
-      say(`${name}, round ${round}: ${rates.map(whole).join('  ')} inserts/s`);
-      if (round > 0) runs[at]!.push(rates);
-    }
-  }
-  postgres?.stop();
-  const rows = contestants.map(([name], at) => [name, ...mediansOf(runs[at]!).map(whole)]);
-  return formatTable([['inserts per second', ...IN_FLIGHT.map((n) => `${n} in flight`)], ...rows]);
+  return compareRates(settings, {
+    unit: 'inserts',
+    loads: IN_FLIGHT.map((writers) => [`${writers} in flight`, writers]),
+    ours: [
+      ['Bellwether, at the leader', through(0)],
+      ['Bellwether, at a follower', through(1)],
+    ],
+    onPostgres: (postgres, writers) => postgres.insert(writers, seconds),
+  });
+}
+
+async function measureTransactions(replicas: Replicas, settings: Settings): Promise<string> {
+  const { seconds } = settings;
+  await replicas.all[0]!.ask('createAccounts', CALLERS);
+  const through =
+    (count: number) =>
+    async ({ callers, rows }: { callers: number; rows: number }) => {
+      const used = (await leaderFirst(replicas)).slice(-count);
+      const before = await used[0]!.ask('balance');
+      const accounts = Array.from({ length: callers }, (_, caller) => caller % rows);
+      const shareOf = (at: number) => accounts.filter((_, caller) => caller % count === at);
+      const beganMs = performance.now();
+      const counts = await Promise.all(
+        used.map((it, at) => it.ask('deposit', shareOf(at), seconds * 1000)),
+      );
+      const tookMs = performance.now() - beganMs;
+      const commits = counts.reduce((sum, it) => sum + it);
+      if ((await used[0]!.ask('balance')) !== before + commits)
+        throw new Error('an update was lost');
+      return (commits * 1000) / tookMs;
+    };
+  return compareRates(settings, {
+    unit: 'transactions',
+    loads: [
+      [`${CALLERS} callers, one row`, { callers: CALLERS, rows: 1 }],
+      [`${CALLERS} callers, separate rows`, { callers: CALLERS, rows: CALLERS }],
+      ['1 caller', { callers: 1, rows: 1 }],
+    ],
+    ours: [
+      ['Bellwether, on all replicas', through(3)],
+      ['Bellwether, on one follower', through(1)],
+    ],
+    onPostgres: (postgres, { callers, rows }) => postgres.deposit(callers, rows, seconds),
+  });
 }
 
 async function measureReads(replicas: Replicas): Promise<string> {
@@ -112,6 +141,7 @@ const onNewDatabase =
 
 const MEASURE = {
   inserts: onNewDatabase(measureInserts),
+  transactions: onNewDatabase(measureTransactions),
   reads: onNewDatabase(measureReads),
   failover: onNewDatabase(measureFailovers),
   large: onNewDatabase((replicas, { megabytes }) => measureLarge(replicas, megabytes * 1e6)),
