@@ -1,5 +1,6 @@
 // One replica of the bank. Its parent sends the calls, so that they are not affected by partitions.
 import { createRequire } from 'node:module';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '@bellwether/cluster';
 import type * as Sqlite from '@bellwether/sqlite';
@@ -16,7 +17,7 @@ const { project, isGroup, ...node } = JSON.parse(process.argv[2]!) as ReplicaSet
 const load = (name: string): Promise<unknown> =>
   import(pathToFileURL(createRequire(project).resolve(name)).href);
 const { ClusterHost } = (await load('bellwether')) as typeof Library;
-const { openDatabase } = (await load('bellwether/sqlite')) as typeof Sqlite;
+const { isSqlError, openDatabase } = (await load('bellwether/sqlite')) as typeof Sqlite;
 
 const CALL = { timeoutMs: 4_000 };
 const SCHEMA = `
@@ -75,6 +76,44 @@ async function transferInBatch(bank: number, { id, from, to, amount }: Transfer)
   }
 }
 
+class Overdrawn extends Error {}
+
+/** Writes the values that it has computed, so that a lost update would show. */
+async function transferInCallback(bank: number, { id, from, to, amount }: Transfer) {
+  const add = async (tx: Sqlite.InteractiveTransaction, account: number, change: number) => {
+    const where = 'WHERE bank = ? AND id = ?';
+    const row = await tx.get<{ balance: number }>(
+      `SELECT balance FROM accounts ${where}`,
+      bank,
+      account,
+    );
+    if (row!.balance + change < 0) throw new Overdrawn();
+    await tx.run(`UPDATE accounts SET balance = ? ${where}`, row!.balance + change, bank, account);
+  };
+  let runs = 0;
+  return db.with(CALL).transaction(async (tx) => {
+    if (++runs > 1) throw new Error('a callback ran twice');
+    try {
+      await tx.transaction(async (inner) => {
+        await add(inner, to, amount);
+        // Faults must also strike while a transaction is open.
+        if (id % 4 === 0) await sleep(id % 20);
+        await add(inner, from, -amount);
+      });
+    } catch (error) {
+      if (error instanceof Overdrawn) return null;
+      throw error;
+    }
+    return (await tx.get<{ number: number }>(RECORD, { bank, id }))!.number;
+  });
+}
+
+function transferSomehow(bank: number, transfer: Transfer): Promise<number | null> {
+  if (transfer.id % 3 === 0) return transferInBatch(bank, transfer);
+  if (transfer.id % 3 === 1) return transferInCallback(bank, transfer);
+  return db.with(CALL).transaction('transfer', bank, transfer);
+}
+
 const TASKS = {
   leaderId: () => Promise.resolve(db.cluster.leadership.leaderId),
 
@@ -85,10 +124,18 @@ const TASKS = {
     await db.with(CALL).batch(ids.map((id) => ({ sql, params: [bank, id, INITIAL_BALANCE] })));
   },
 
-  /** Returns the transfer's number, or null if the account lacks the amount. */
-  transfer(bank: number, transfer: Transfer): Promise<number | null> {
-    if (transfer.id % 2 === 0) return transferInBatch(bank, transfer);
-    return db.with(CALL).transaction('transfer', bank, transfer);
+  /**
+   * Returns the transfer's number, or null if the account lacks the amount. It repeats a transaction
+   * that reports a rollback, so a wrong report would execute the transfer twice.
+   */
+  async transfer(bank: number, transfer: Transfer): Promise<number | null> {
+    try {
+      return await transferSomehow(bank, transfer);
+    } catch (error) {
+      if (!isSqlError(error, 'TRANSACTION_CONFLICT', 'TRANSACTION_TIMED_OUT')) throw error;
+      log(`repeating transfer ${transfer.id} after ${error.code}`);
+      return transferInBatch(bank, transfer);
+    }
   },
 
   async balances(bank: number, consistency: Library.ReadConsistency): Promise<Balances> {

@@ -109,8 +109,6 @@ it(TITLE, { timeout: 30_000 + KILLS * 10_000 }, async () => {
 
   await Promise.all(replicas.map((replica) => replica.start()));
   await perform(replicas[0]!, [random.setup()]);
-  // A function's first call waits until all replicas have announced it, and could be overtaken.
-  await Promise.all(replicas.map((replica) => replica.value('caught', [])));
   for (let kill = 0; kill < KILLS; kill++) {
     await load(replicas, 3);
     const leader = await replicas[0]!.value<number>('leader');

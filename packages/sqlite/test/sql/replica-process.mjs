@@ -12,6 +12,14 @@ function caught(tx, statements) {
   });
 }
 
+async function caughtInCallback(tx, statements) {
+  const results = [];
+  for (const statement of statements) {
+    results.push(await tx.execute(statement).catch(({ code }) => ({ code })));
+  }
+  return results;
+}
+
 process.on('disconnect', () => process.exit());
 
 const db = await openDatabase({
@@ -25,7 +33,10 @@ const calls = {
   statement: (statements) => db.executeBatch(statements),
   batch: (statements) => db.executeBatch(statements),
   script: (statements) => db.exec(statements.map(({ sql }) => sql).join(';\n')),
-  caught: (statements) => db.transaction('caught', statements),
+  caught: (statements) =>
+    statements.length === 2
+      ? db.transaction('caught', statements)
+      : db.transaction((tx) => caughtInCallback(tx, statements)),
   query: (sql) => db.execute({ sql }),
   leader: async () => db.cluster.leadership.leaderId,
 };
