@@ -5,7 +5,9 @@ import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
 import type { AppGroupHost, AttachedGroup } from '@bellwether/cluster/internal';
 import { startChecks } from './checks.ts';
 import { DatabaseClock } from './clock.ts';
+import { repairWhenPossible } from './files/second-opinion.ts';
 import { FunctionGate } from './function-gate.ts';
+import { watchLoads } from './import/load-steps.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
 import { NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
@@ -71,6 +73,8 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
   // Until the caller can listen, a failure rejects this call.
   cluster.on('error', ignore);
   log = attached?.log ?? log;
+  repairWhenPossible(replica, log);
+  watchLoads(replica, log);
   const timer = setTimer(() => {
     if (cluster.leadership.leaderId === 0) log(NO_MAJORITY, 'warn');
   }, NODE_LIMITS.leaderlessWarningMs);

@@ -138,6 +138,8 @@ export interface DurableStateMachine<
    * throw if a missing file would make it incomplete.
    */
   snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** Takes the place of `snapshot` in backups and recoveries, for example to compact the state. */
+  snapshotForBackup?(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /**
    * Writes a snapshot's state into the empty `directory`, while the state machine is closed. The
    * node then flushes the files and calls `open`. It repeats a restore that was interrupted.

@@ -43,6 +43,7 @@ export class Checkpointer {
     return undefined;
   }
 
+  /** Ends the current checkpoint. A later commit begins another. */
   async close(): Promise<void> {
     await this.#copying;
     this.#unpin();

@@ -1,4 +1,5 @@
-import { rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 
 /** What SQLite may keep beside a database, and would apply to any file with that name. */
 export const JOURNAL_SUFFIXES = ['-wal', '-journal'] as const;
@@ -10,4 +11,14 @@ export async function removeJournals(path: string): Promise<void> {
 export async function removeDatabase(path: string): Promise<void> {
   await removeJournals(path);
   await rm(path, { force: true });
+}
+
+/** The path of a temporary file beside a database. */
+export const scratchPathOf = (path: string, name: string): string => `${path}.scratch-${name}`;
+
+/** Removes the temporary files that a crash has left in a database's directory. */
+export async function removeScratchFiles(path: string): Promise<void> {
+  for (const name of await readdir(dirname(path))) {
+    if (name.includes('.scratch-')) await rm(join(dirname(path), name), { force: true });
+  }
 }

@@ -9,8 +9,9 @@ export const UPKEEP_LIMITS = {
   /** The free space is measured this long after a write, and rewrites are this far apart. */
   measureAfterMs: 1000,
   rewriteGapMs: 60_000,
-  /** A file that has failed its verification is not read again for this long. */
-  damageKeptMs: 10_000,
+  /** A file that has failed its verification is read again later, for this share of the time. */
+  damageKeptMsMin: 1000,
+  verifyingShare: 0.1,
   /** A load whose script has been silent for this long is cancelled, so that writes continue. */
   loadSilenceMsMax: 10_000,
 } as const;

@@ -40,7 +40,7 @@ export async function purge(connection: ThreadConnection, file: string): Promise
       const table = quoteName(name);
       await sqlErrorOf(connection.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`));
     }
-    await vacuum(connection, file, file);
+    await vacuum(connection, file);
   } catch (error) {
     if (!isSqlError(error) && !isOutOfSpace(error)) throw error;
     // This also plays back the journal of an unfinished write.

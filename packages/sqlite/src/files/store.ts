@@ -1,12 +1,14 @@
-import { statSync } from 'node:fs';
+import { fstatSync, statfsSync, statSync } from 'node:fs';
 import { StateDamaged } from '@bellwether/cluster';
 import { FILE_LIMITS } from '../limits.ts';
 import { openConnection, type Connection } from '../sql/connection.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { FileSet } from './file-set.ts';
+import { removeScratchFiles } from './journals.ts';
 import { Pin } from './pin.ts';
 import { Snapshot } from './snapshot.ts';
-import { checkpointThread } from './sql-thread.ts';
+import { checkpointThread, withThread } from './sql-thread.ts';
+import { Verifier } from './verifier.ts';
 
 /** Commits are not flushed, but a power cut leaves a prefix of them. */
 const SETTINGS = 'PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0';
@@ -17,9 +19,10 @@ export class Store {
   /** Sees only what has been committed. */
   readonly reading: Connection;
   readonly files: FileSet;
+  readonly verifier: Verifier;
   readonly #checkpointer: Checkpointer;
   readonly #snapshots = new Set<Snapshot>();
-  /** Set while writes pause for a checkpoint. */
+  /** Set while writes pause for a checkpoint or a rewrite. */
   #pause: Promise<void> | undefined;
   /** Snapshots that begin when the pause ends, before the next commit. */
   readonly #deferred: (() => void)[] = [];
@@ -29,6 +32,7 @@ export class Store {
     this.writing = writing;
     this.reading = reading;
     this.files = files;
+    this.verifier = new Verifier(files.path);
     this.#checkpointer = new Checkpointer(files, (error) => {
       // The WAL keeps what could not be copied, so the next checkpoint can try again.
       if (!isTemporary(error)) this.fail(error);
@@ -38,6 +42,7 @@ export class Store {
   /** Opens or creates the database. @throws StateDamaged; system errors */
   static async open(path: string): Promise<Store> {
     await FileSet.create(path);
+    await removeScratchFiles(path);
     const walBytes = statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0;
     // The first connection after a crash reads the whole WAL.
     if (walBytes > FILE_LIMITS.walKeptBytes) await emptyWal(path);
@@ -70,7 +75,55 @@ export class Store {
   afterCommit(): Promise<void> | undefined {
     if (this.#snapshots.size > 0) this.#limitSnapshots();
     if (this.#snapshots.size > 0) return undefined;
-    this.#pause = this.#checkpointer.afterCommit()?.finally(() => {
+    const checkpoint = this.#checkpointer.afterCommit();
+    return checkpoint && this.#pauseFor(checkpoint);
+  }
+
+  /** The pages of the last commit, and the size of the file, which lacks what is in the WAL. */
+  space(): { usedBytes: number; freeBytes: number; fileBytes: number } {
+    const bytesOf = (pragma: string): number =>
+      Number(this.reading.query(`PRAGMA ${pragma}`)[0]![0]) * this.files.pageBytes;
+    const freeBytes = bytesOf('freelist_count');
+    const fileBytes = fstatSync(this.files.database.fd).size;
+    return { usedBytes: bytesOf('page_count') - freeBytes, freeBytes, fileBytes };
+  }
+
+  /** @throws ENOSPC */
+  checkRoomFor(bytes: number): void {
+    const { bavail, bsize } = statfsSync(this.files.path);
+    if (bavail * bsize > bytes) return;
+    const message = `the disk of ${this.files.path} needs ${bytes} bytes of free space`;
+    throw Object.assign(new Error(message), { code: 'ENOSPC' });
+  }
+
+  /** Rewrites the file without its free space. Nothing may write meanwhile. */
+  vacuum(): Promise<void> {
+    const { path } = this.files;
+    const rewrite = async (): Promise<void> => {
+      const { vacuum } = await import('./vacuum.ts');
+      await this.#checkpointer.close();
+      this.files.checkIdentity();
+      await withThread(path, 'write', (connection) => vacuum(connection, path));
+      // The compactor repeats this step.
+      await this.#shrink().catch(() => undefined);
+    };
+    return this.#pauseFor(rewrite());
+  }
+
+  /** Empties the WAL and truncates the file, unless they are in use. Nothing may write meanwhile. */
+  shrink(): Promise<void> {
+    return this.#pauseFor(this.#shrink());
+  }
+
+  async #shrink(): Promise<void> {
+    if (this.#snapshots.size > 0) return;
+    await this.#checkpointer.close();
+    this.files.checkIdentity();
+    await emptyWal(this.files.path);
+  }
+
+  #pauseFor(work: Promise<void>): Promise<void> {
+    this.#pause = work.finally(() => {
       this.#pause = undefined;
       for (const begin of this.#deferred.splice(0)) begin();
     });
@@ -101,7 +154,7 @@ export class Store {
 
   /** Discards an open transaction. */
   async close(): Promise<void> {
-    await this.#pause;
+    await Promise.allSettled([this.#pause, this.verifier.close()]);
     for (const snapshot of this.#snapshots) this.endSnapshot(snapshot, 'the database was closed');
     await this.#checkpointer.close();
     try {

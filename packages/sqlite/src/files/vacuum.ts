@@ -7,7 +7,7 @@ import { CREATE_SEQUENCE } from '../sql/dump.ts';
 import { fold, nameOf, replaceTokens } from '../sql/tokens.ts';
 import { quoteText } from '../sql/values.ts';
 import { FileSet } from './file-set.ts';
-import { removeDatabase } from './journals.ts';
+import { removeDatabase, scratchPathOf } from './journals.ts';
 import type { ThreadConnection } from './sql-thread.ts';
 import { doubleQuotedOf, missingCollationOf, missingFunctionOf } from './stored-schema.ts';
 import { schemaOf, sqlErrorOf, withSingleQuotes, type SchemaEntry } from './stored-schema.ts';
@@ -16,15 +16,10 @@ import { schemaOf, sqlErrorOf, withSingleQuotes, type SchemaEntry } from './stor
  * Nothing may write to the file meanwhile. Queries give the same results afterwards.
  *
  * @param connection one that may write `file`. After an error, it may have another file open
- * @param scratch the start of the paths of temporary files
  * @throws as a Connection
  */
-export async function vacuum(
-  connection: ThreadConnection,
-  file: string,
-  scratch: string,
-): Promise<void> {
-  const [compact, editable] = [`${scratch}-compact`, `${scratch}-editable`];
+export async function vacuum(connection: ThreadConnection, file: string): Promise<void> {
+  const [compact, editable] = [scratchPathOf(file, 'compact'), scratchPathOf(file, 'editable')];
   try {
     const schema = await schemaOf(connection);
     const sequence = await sequenceOf(connection, schema);

@@ -29,16 +29,16 @@ export class Attempt {
     if (attempt === undefined) return false;
     const ended = new AbortController();
     void this.#sendHeartbeats(attempt, ended.signal);
+    let hasArrived = false;
     try {
       await write();
-      return await this.#send(attempt, copy);
-    } catch (error) {
-      // Lets another attempt begin at once.
-      const cancel = { kind: 'import', step: 'cancel', attempt } as const;
-      await this.#proposeStep(cancel, { timeoutMs: NODE_LIMITS.importHeartbeatMs }).catch(ignore);
-      throw error;
+      return (hasArrived = await this.#send(attempt, copy));
     } finally {
       ended.abort();
+      // Lets another attempt begin at once.
+      const cancel = { kind: 'import', step: 'cancel', attempt } as const;
+      const timeoutMs = NODE_LIMITS.importHeartbeatMs;
+      if (!hasArrived) await this.#proposeStep(cancel, { timeoutMs }).catch(ignore);
       await removeDatabase(copy);
     }
   }

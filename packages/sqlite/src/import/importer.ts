@@ -9,7 +9,7 @@ import { awaitControl, readCurrent, untimed, valueOf } from '../replica.ts';
 import { type Log, type Replica } from '../replica.ts';
 import { Attempt, type ProposeStep } from './attempt.ts';
 import { copySource, importError } from './source.ts';
-import type { ImportState } from './staging.ts';
+import { type ImportState, isLoading } from './staging.ts';
 import { standaloneReplicasIn } from './standalone-directory.ts';
 
 export interface ImportOptions {
@@ -27,7 +27,8 @@ const WAITING =
 
 /** True if this replica neither has to import nor to wait for an import. */
 export function isImportSettled(state: OpenState, importFrom: string | undefined): boolean {
-  const phase = state.control.import?.phase;
+  const { phase, load } = state.control.import ?? {};
+  if (load !== undefined && (load.followsImport || importFrom === undefined)) return true;
   return phase === 'done' || (phase === undefined && importFrom === undefined);
 }
 
@@ -36,11 +37,17 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
   const { importFrom: file, signal } = options;
   const silence = new Silence();
   const look = (state: OpenState) =>
-    isImportSettled(state, file) ? undefined : { control: state.control, isEmpty: state.isEmpty };
+    isImportSettled(state, file) && !isLoading(state.control.import)
+      ? undefined
+      : { control: state.control, isEmpty: state.isEmpty };
   for (;;) {
     const seen = await readCurrent(replica, look, untimed(signal));
     if (seen === undefined) return;
     const running = seen.control.import;
+    if (isLoading(running)) {
+      await awaitControl(replica, seen.control, NODE_LIMITS.importHeartbeatMs, signal);
+      continue;
+    }
     const silentMs = silence.sinceChangeOf(running);
     if (!seen.isEmpty) throw importError(file!, NOT_NEW);
     const isOwn = running?.origin === replica.cluster.id;

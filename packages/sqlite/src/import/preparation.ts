@@ -35,7 +35,7 @@ export function prepareCopy(copy: string, dump: string | undefined, reporting: R
       ['freelist_count', 'page_count'].map((it) => connection.query<[number]>(`PRAGMA ${it}`)),
     );
     // A rewrite needs twice the data besides the file, and an import has three times the file.
-    if (10 * free![0]![0] > all![0]![0]) await sqlErrorOf(vacuum(connection, copy, copy));
+    if (10 * free![0]![0] > all![0]![0]) await sqlErrorOf(vacuum(connection, copy));
   };
   return withThread(copy, 'write', prepare, reporting.signal);
 }

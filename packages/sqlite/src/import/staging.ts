@@ -13,7 +13,12 @@ export interface ImportState {
   readonly index: number;
   /** The bytes received so far. */
   readonly bytes: number;
+  /** Set if a script sends the file, which has the database's own tables too. */
+  readonly load?: { readonly followsImport: boolean };
 }
+
+export const isLoading = (state: ImportState | undefined): boolean =>
+  state?.load !== undefined && state.phase !== 'done';
 
 /** Chunks by their offset in the file. Those of an earlier attempt are overwritten or ignored. */
 const CREATE = `CREATE TABLE IF NOT EXISTS _bellwether_import
@@ -33,6 +38,12 @@ export function applyImportStep(
   step: ImportStep,
   { index, origin }: CommandContext,
 ): ImportState | undefined {
+  if (step.step === 'load') {
+    if (state !== undefined && state.phase !== 'done') return state;
+    connection.exec(CREATE);
+    const load = { followsImport: state !== undefined };
+    return { phase: 'copying', attempt: index, origin, index, bytes: 0, load };
+  }
   if (state !== undefined && state.phase !== 'copying') return state;
   if (step.step === 'begin') {
     if ((state?.index ?? 0) !== step.stalledAt || !isEmpty(connection)) return state;
@@ -50,7 +61,7 @@ export function applyImportStep(
       return { ...state, index, phase: 'staged' };
     case 'cancel':
       connection.exec('DROP TABLE _bellwether_import');
-      return undefined;
+      return state.load?.followsImport ? { ...state, phase: 'done' } : undefined;
   }
 }
 

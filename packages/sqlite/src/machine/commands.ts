@@ -1,5 +1,5 @@
 import type { Codec } from '@bellwether/cluster';
-import { commandCodec, type Command } from '../sql/commands.ts';
+import { commandCodec, type Command, sqlVersionOf } from '../sql/commands.ts';
 import { unknownFormat } from '../sql/format.ts';
 
 /** The transaction functions of the proposing replica. */
@@ -10,30 +10,40 @@ export interface Announce {
   readonly forget: readonly number[];
 }
 
-/** A step of an import. An attempt is identified by the log index of its 'begin'. */
+/** The result of a replica's verification of its file. It changes no state. */
+export interface Condition {
+  readonly kind: 'condition';
+  readonly file: 'damaged' | 'intact';
+}
+
+/** A step of an import. An attempt is identified by the log index of its 'begin' or 'load'. */
 export type ImportStep = { readonly kind: 'import' } & (
   | { readonly step: 'begin'; readonly stalledAt: number }
+  | { readonly step: 'load' }
   | { readonly step: 'heartbeat' | 'cancel'; readonly attempt: number }
   | { readonly step: 'chunk'; readonly attempt: number; readonly at: number; bytes: Uint8Array }
   | { readonly step: 'finish'; readonly attempt: number; readonly at: number }
 );
 
-export type DatabaseCommand = Command | Announce | ImportStep;
+export type DatabaseCommand = Command | Announce | ImportStep | Condition;
 
 export const isSql = (command: DatabaseCommand): command is Command =>
-  command.kind !== 'announce' && command.kind !== 'import';
+  command.kind !== 'announce' && command.kind !== 'import' && command.kind !== 'condition';
 
 /** The state machine's version. 2 has the write lock, rehearsed transactions and timed commands. */
 export const VERSION = 2;
 
 export function requiredVersion(command: DatabaseCommand): number {
-  return command.kind === 'lock' || 'timeMs' in command ? VERSION : 1;
+  if (command.kind === 'announce') return 1;
+  if (command.kind === 'import') return command.step === 'load' ? VERSION : 1;
+  if (command.kind === 'condition' || command.kind === 'lock') return VERSION;
+  return 'timeMs' in command ? VERSION : sqlVersionOf(command);
 }
 
 /** The first byte of an SQL command is lower. */
 const CONTROL_TAG = 128;
 const HEAD_BYTES = 5;
-const STEPS = new Set(['begin', 'heartbeat', 'cancel', 'chunk', 'finish']);
+const STEPS = new Set(['begin', 'load', 'heartbeat', 'cancel', 'chunk', 'finish']);
 
 /** Other commands than SQL are the tag, a 32-bit length, that much JSON, and a chunk's bytes. */
 export const databaseCodec: Codec<DatabaseCommand> = {
@@ -49,8 +59,7 @@ export const databaseCodec: Codec<DatabaseCommand> = {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const end = HEAD_BYTES + buffer.readUInt32BE(1);
     const command = JSON.parse(buffer.toString('utf8', HEAD_BYTES, end)) as DatabaseCommand;
-    const isKnown =
-      command.kind === 'import' ? STEPS.has(command.step) : command.kind === 'announce';
+    const isKnown = command.kind === 'import' ? STEPS.has(command.step) : !isSql(command);
     if (!isKnown) throw unknownFormat('a command of an unknown kind in its log');
     const isChunk = command.kind === 'import' && command.step === 'chunk';
     return isChunk ? { ...command, bytes: bytes.subarray(end) } : command;

@@ -5,6 +5,7 @@ import { CommandRejected, isClusterError } from '@bellwether/cluster';
 import type { CommandContext, CommitContext, DurableStateMachine } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
 import { databaseFacts } from '../database-facts.ts';
+import { compactCopy, type Copy, type OnDamage, verifiedCopy } from '../files/copies.ts';
 import { removeDatabase } from '../files/journals.ts';
 import { provideTemporaryFiles } from '../files/temporary-files.ts';
 import { extractImport, installImport } from '../import/install.ts';
@@ -14,6 +15,7 @@ import type { Outcome, Unstored } from '../sql/writer.ts';
 import { Timing } from '../timing.ts';
 import type { Change, Transactions } from '../types.ts';
 import {
+  type Condition,
   databaseCodec,
   type DatabaseCommand,
   isSql,
@@ -35,6 +37,9 @@ interface MachineEvents {
   control: [];
   /** A read has found damage, which the next commit reports to the node. */
   damage: [];
+  /** The verification of a copy has found damage. */
+  unverified: [error: Error];
+  condition: [condition: Condition, origin: number];
   /** The write lock has changed. */
   lock: [];
 }
@@ -129,11 +134,15 @@ export class DatabaseMachine
 
   #applyHere(command: DatabaseCommand, context: CommandContext): Outcome {
     const state = this.#open;
+    if (command.kind === 'condition') {
+      realTime.queueMicrotask(() => this.emit('condition', command, context.origin));
+      return { ok: true, value: undefined };
+    }
     if (!isSql(command)) {
       realTime.queueMicrotask(() => this.emit('control'));
       return state.applyControl(command, context);
     }
-    if (state.control.import?.phase === 'copying') {
+    if (state.control.import?.phase === 'copying' && command.kind !== 'lock') {
       const message = 'the database is being imported: try again when that has finished';
       return { ok: false, error: new CommandRejected(message) };
     }
@@ -170,7 +179,7 @@ export class DatabaseMachine
       return (this.#installing = this.#install().finally(() => (this.#installing = undefined)));
     }
     if (tables.length > 0) this.emit('change', { tables, index: this.#lastWriteIndex });
-    return store.afterCommit();
+    return this.#open.compactor.afterCommit() ?? store.afterCommit();
   }
 
   query(query: Query): unknown {
@@ -200,12 +209,26 @@ export class DatabaseMachine
   }
 
   /** The chunks form an ordinary SQLite file. */
-  async *snapshot(): AsyncGenerator<Uint8Array> {
+  snapshot(): AsyncGenerator<Uint8Array> {
+    return this.#copy(verifiedCopy, (error) => {
+      this.emit('unverified', error);
+      throw notCopied(error);
+    });
+  }
+
+  /** Only a running replica has a listener. A recovery keeps whatever is left of a damaged file. */
+  snapshotForBackup(): AsyncGenerator<Uint8Array> {
+    return this.#copy(compactCopy, (error) => {
+      if (this.emit('unverified', error)) throw notCopied(error);
+    });
+  }
+
+  async *#copy(copy: Copy, onDamage: OnDamage): AsyncGenerator<Uint8Array> {
     const { store } = this.#open;
     try {
       const snapshot = await this.#open.beginSnapshot();
       try {
-        yield* snapshot.chunks();
+        yield* copy(store, snapshot, onDamage);
       } finally {
         store.endSnapshot(snapshot);
       }
@@ -283,3 +306,7 @@ export class DatabaseMachine
     return outcome;
   }
 }
+
+/** Not a StateDamaged, for which the replica would give up its file at once. */
+const notCopied = (cause: Error): Error =>
+  new Error(`the database file is damaged: ${cause.message}`, { cause });

@@ -1,4 +1,5 @@
 import { StateDamaged, type CommandContext } from '@bellwether/cluster';
+import { Compactor } from '../files/compactor.ts';
 import type { Snapshot } from '../files/snapshot.ts';
 import { Store } from '../files/store.ts';
 import { applyImportStep, isEmpty, type ImportState } from '../import/staging.ts';
@@ -39,6 +40,7 @@ export class OpenState {
   readonly reads: Reads;
   readonly applier: Applier;
   readonly rehearsals: Rehearsals;
+  readonly compactor: Compactor;
   readonly #access: WriteAccess;
   #control: Control;
 
@@ -53,6 +55,7 @@ export class OpenState {
     this.reader = this.reads.readers.usual;
     const stored = this.writer.getMeta(CONTROL_KEY);
     this.#control = typeof stored === 'string' ? JSON.parse(stored) : { announcements: {} };
+    this.compactor = new Compactor(this, timing.log);
   }
 
   /** @throws StateDamaged; system errors */
@@ -119,6 +122,7 @@ export class OpenState {
   }
 
   async close(): Promise<void> {
+    this.compactor.close();
     await Promise.all([this.#access.close(), this.reads.close()]);
     await this.store.close();
   }

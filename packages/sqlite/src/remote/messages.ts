@@ -1,5 +1,6 @@
 /* The calls of a script to a database. They belong to version 1 of the scripts' protocol. */
 import type { ReadConsistency } from '@bellwether/cluster';
+import type { ImportStep } from '../machine/commands.ts';
 import type { BoundStatement } from '../sql/command-codec.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import type { Thrown } from '../thrown.ts';
@@ -34,6 +35,7 @@ export type Request =
   | { readonly type: 'write'; readonly command: Uint8Array; readonly limits?: TimeLimits }
   /** Answered with a `Change` once there is one after this index. */
   | { readonly type: 'change'; readonly after: number }
+  | { readonly type: 'load'; readonly step: ImportStep }
   | { readonly type: 'index' | 'backup' };
 
 export interface Reply {

@@ -1,6 +1,7 @@
 import { ClusterError, type IncomingCall } from '@bellwether/cluster/internal';
 import { sendBackup } from '../backup.ts';
 import { isSqlError } from '../errors.ts';
+import { proposeLoadStep } from '../import/load-steps.ts';
 import type { OpenState } from '../machine/open-state.ts';
 import { bringUpToDate } from '../migrations.ts';
 import type { OpenReplica } from '../open-replica.ts';
@@ -73,6 +74,8 @@ export class ScriptCalls {
       case 'rollback':
       case 'abandon':
         return this.#reply(call, { value: await this.#sessions.serve(request, signal) });
+      case 'load':
+        return this.#reply(call, { value: await proposeLoadStep(this.#replica, request.step) });
       case 'change':
         return this.#reply(call, { value: await this.#change(request.after, signal) });
       case 'index':

@@ -3,7 +3,7 @@ import { kindOf } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import { SqlCache } from './cache.ts';
-import { atStatement, refused } from './failures.ts';
+import { refused } from './failures.ts';
 import { badArgument, type Placeholders, placeholdersOf, wellFormed } from './parameters.ts';
 import { classifyPragma, type PragmaKind } from './pragmas.ts';
 import { withCountedSteps } from './recursion.ts';
@@ -11,18 +11,22 @@ import {
   checkDefinition,
   checkModification,
   checkStatement,
+  isTemporary,
   localSourcesOf,
   refusalInWrite,
+  SCHEMA_COPY,
   USE_QUERY,
 } from './refusals.ts';
 import { callsOf, definitionOf, DML_VERBS, targetOf, verbPosition } from './syntax.ts';
 import {
+  fold,
   hasWord,
   keyAt,
   sourceOf,
   statementsOf,
   statementTooLarge,
   type Tokens,
+  tokensOf,
 } from './tokens.ts';
 
 type StatementKind =
@@ -37,7 +41,14 @@ type StatementKind =
   | 'dropTable'
   /** Any other CREATE or DROP, and REINDEX. */
   | 'define'
-  | 'analyze';
+  /** ANALYZE, or an INSERT of its results. */
+  | 'analyze'
+  /** An UPDATE of sqlite_schema, and an INSERT into it. */
+  | 'editSchema'
+  | 'addVirtualTable'
+  | 'vacuum'
+  /** Only in a script. */
+  | 'savepoint';
 
 export interface Classified {
   /** The statement without surrounding comments and semicolons. */
@@ -53,6 +64,10 @@ export interface Classified {
   /** See `localSourcesOf`. */
   readonly localSources: readonly string[];
   readonly callsChanges: boolean;
+  /** Whether it creates a TEMP object. */
+  readonly isTemporary: boolean;
+  /** The first version of the state machine that accepts it in a write. */
+  readonly version: 1 | 2;
   /** The message of the refusal if this query is part of a write. */
   readonly refusalInWrite: string | undefined;
 }
@@ -79,25 +94,6 @@ export function classify(sql: string): Classified {
   return cache.get(sql);
 }
 
-/** Classifies the statements of a script, which all become part of a write. */
-export function classifyScript(script: string): Classified[] {
-  const text = checkedText(script);
-  const statements: Classified[] = [];
-  try {
-    for (const tokens of statementsOf(text)) {
-      const statement = classifyTokens(text, tokens);
-      if (statement.kind !== 'foreignKeysOff') checkInWrite(statement);
-      if (statement.placeholders.count > 0) {
-        throw badArgument('a script cannot have parameters: use batch()');
-      }
-      statements.push(statement);
-    }
-  } catch (error) {
-    throw atStatement(error, statements.length);
-  }
-  return statements;
-}
-
 /** @throws SqlError SQL_REFUSED if the statement may not run on every replica */
 export function checkInWrite(statement: Classified): void {
   if (statement.refusalInWrite !== undefined) {
@@ -114,10 +110,11 @@ export function checkedText(sql: unknown): string {
   return wellFormed(sql);
 }
 
-function classifyTokens(text: string, tokens: Tokens): Classified {
+export function classifyTokens(text: string, tokens: Tokens): Classified {
   const sql = sourceOf(text, tokens);
   if (Buffer.byteLength(sql) > SQL_LIMITS.statementBytesMax) throw statementTooLarge();
-  const { kind, targets = [] } = effectOf(tokens);
+  const effect = effectOf(text, tokens);
+  const { kind, targets = [] } = effect;
   const isQuery = kind === 'query' || kind === 'localQuery';
   const refusal =
     kind === 'localQuery'
@@ -126,14 +123,15 @@ function classifyTokens(text: string, tokens: Tokens): Classified {
   if (refusal !== undefined && !isQuery) throw refusal;
   return {
     sql,
-    // The text of a view or trigger is stored, and must work in any SQLite.
-    executable: kind === 'define' || !hasWord(tokens, 'with') ? sql : withCountedSteps(sql, tokens),
+    executable: executableOf(sql, tokens, effect),
     kind,
     isQuery,
     placeholders: placeholdersOf(tokens),
     targets,
     localSources: localSourcesOf(tokens),
     callsChanges: callsChanges(tokens),
+    isTemporary: effect.isTemporary ?? false,
+    version: effect.version ?? 1,
     refusalInWrite: refusal?.message,
   };
 }
@@ -141,15 +139,27 @@ function classifyTokens(text: string, tokens: Tokens): Classified {
 interface Effect {
   readonly kind: StatementKind;
   readonly targets?: readonly string[];
+  readonly isTemporary?: boolean;
+  readonly version?: 1 | 2;
+  /** The statement to run in its place. */
+  readonly substitute?: string;
 }
 
-function effectOf(tokens: Tokens): Effect {
+function executableOf(sql: string, tokens: Tokens, { kind, substitute }: Effect): string {
+  if (substitute !== undefined) return withCountedSteps(substitute, [...tokensOf(substitute)]);
+  // The text of a view or trigger is stored, and must work in any SQLite.
+  return kind === 'define' || !hasWord(tokens, 'with') ? sql : withCountedSteps(sql, tokens);
+}
+
+function effectOf(text: string, tokens: Tokens): Effect {
   checkStatement(tokens);
   const at = verbPosition(tokens);
   const verb = keyAt(tokens, at);
-  if (DML_VERBS.has(verb)) return effectOfModification(tokens, at);
+  if (DML_VERBS.has(verb))
+    return effectOnInternalTable(text, tokens) ?? effectOfModification(tokens, at);
   if (verb === 'create' || verb === 'alter' || verb === 'drop') return effectOfDefinition(tokens);
-  if (verb === 'pragma') return { kind: classifyPragma(tokens) };
+  if (verb === 'pragma') return classifyPragma(tokens);
+  if (verb === 'vacuum') return { kind: 'vacuum', version: 2 };
   if (verb === 'analyze') return { kind: 'analyze' };
   if (verb === 'reindex') return { kind: 'define' };
   if (verb !== 'explain') return { kind: 'query' };
@@ -159,11 +169,28 @@ function effectOf(tokens: Tokens): Effect {
   return { kind: 'localQuery' };
 }
 
+/** The writes to SQLite's own tables that dumps and migrations have. */
+function effectOnInternalTable(text: string, tokens: Tokens): Effect | undefined {
+  const { schema, name, end } = targetOf(tokens, 0);
+  const verb = keyAt(tokens, 0);
+  if (schema !== '' && schema !== 'main') return undefined;
+  const as = (kind: StatementKind, head: string): Effect => {
+    return { kind, version: 2, substitute: `${head} ${sourceOf(text, tokens.slice(end))}` };
+  };
+  if (verb === 'insert' && fold(name) === 'sqlite_stat1')
+    return as('analyze', 'INSERT INTO main.sqlite_stat1');
+  if (!/^sqlite_(?:schema|master)$/i.test(name)) return undefined;
+  if (verb === 'insert') return as('addVirtualTable', `INSERT INTO ${SCHEMA_COPY}`);
+  if (verb !== 'update' || hasWord(tokens, 'limit')) return undefined;
+  return as('editSchema', `UPDATE ${SCHEMA_COPY} AS ${name}`);
+}
+
 function effectOfModification(tokens: Tokens, verb: number): Effect {
   const target = targetOf(tokens, verb);
   checkModification(tokens, verb, target);
   const isInsert = !['replace', 'update', 'delete'].some((word) => hasWord(tokens, word));
-  return { kind: isInsert ? 'insert' : 'modify', targets: [target.name] };
+  const version = target.schema === 'temp' ? 2 : 1;
+  return { kind: isInsert ? 'insert' : 'modify', targets: [target.name], version };
 }
 
 function effectOfDefinition(tokens: Tokens): Effect {
@@ -175,7 +202,13 @@ function effectOfDefinition(tokens: Tokens): Effect {
     ...(table === undefined ? [] : [table.name]),
   ];
   const verb = keyAt(tokens, 0);
-  if (verb === 'alter') return { kind: 'alterTable', targets };
-  if (type !== 'table') return { kind: 'define', targets };
-  return { kind: verb === 'create' ? 'createTable' : 'dropTable', targets };
+  const namesTemp = isTemporary(definition);
+  const effect = {
+    targets,
+    isTemporary: namesTemp && verb === 'create',
+    version: namesTemp ? 2 : 1,
+  } as const;
+  if (verb === 'alter') return { ...effect, kind: 'alterTable' };
+  if (type !== 'table') return { ...effect, kind: 'define' };
+  return { ...effect, kind: verb === 'create' ? 'createTable' : 'dropTable' };
 }

@@ -5,7 +5,7 @@ import { valueCodec } from '@bellwether/cluster';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { Statement } from '../types.ts';
-import { checkedText, checkInWrite, classify, classifyScript } from './classify.ts';
+import { checkedText, checkInWrite, classify } from './classify.ts';
 import {
   type BoundStatement,
   type Command,
@@ -13,15 +13,22 @@ import {
   encodedBytes,
   SEED_BYTES,
 } from './command-codec.ts';
-import { atStatement } from './failures.ts';
+import { atStatement, refused } from './failures.ts';
 import { badArgument, valuesFor, wellFormed } from './parameters.ts';
+import { classifyScript } from './script.ts';
 
 export { type Command, commandCodec } from './command-codec.ts';
 
 export const argumentsCodec = valueCodec<readonly unknown[]>();
 
 export function statementCommand(statement: Statement): CommandOf<'statements'> {
-  return withinLimit({ kind: 'statements', seed: newSeed(), statements: [bind(statement)] });
+  const statements = [bind(statement)];
+  if (classify(statement.sql).isTemporary) {
+    const remedy =
+      'it ends with its call; create and use it in one exec(), batch() or transaction()';
+    throw refused('a TEMP object by itself', remedy);
+  }
+  return withinLimit({ kind: 'statements', seed: newSeed(), statements });
 }
 
 export function batchCommand(batch: readonly (string | Statement)[]): CommandOf<'statements'> {
@@ -65,6 +72,15 @@ export function transactionCommand(
   return withinLimit({ kind: 'transaction', seed: newSeed(), name, args: bytes });
 }
 
+/** The first version of the state machine that accepts the command's SQL. */
+export function sqlVersionOf(command: Command): number {
+  const isNew =
+    command.kind === 'statements'
+      ? command.statements.some(({ sql }) => classify(sql).version > 1)
+      : 'sql' in command && classifyScript(command.sql).some(({ version }) => version > 1);
+  return isNew ? 2 : 1;
+}
+
 function bind(statement: Statement): BoundStatement {
   if (typeof statement !== 'object' || statement === null) {
     throw badArgument(`the statement is ${kindOf(statement)}: pass { sql, params }`);
@@ -77,7 +93,9 @@ function bind(statement: Statement): BoundStatement {
 function withinLimit<C extends Command>(command: C): C {
   const bytes = encodedBytes(command);
   if (bytes <= SQL_LIMITS.commandBytesMax) return command;
-  throw tooLarge(`a write has ${bytes} bytes`, SQL_LIMITS.commandBytesMax);
+  const error = tooLarge(`a write has ${bytes} bytes`, SQL_LIMITS.commandBytesMax);
+  if ('sql' in command) error.message += ', or load a dump with importFrom or "bellwether sql"';
+  throw error;
 }
 
 const tooLarge = (fault: string, limit: number): SqlError =>

@@ -66,6 +66,17 @@ export class Connection {
     }
   }
 
+  /** Like `exec`, for SQL that writes to sqlite_schema. SQLite then reads the schema again. */
+  withWritableSchema(sql: string): void {
+    this.#database.setDefensive(false);
+    try {
+      this.exec(`PRAGMA writable_schema = ON; ${sql}`);
+    } finally {
+      this.#database.setDefensive(true);
+      this.exec('PRAGMA writable_schema = RESET');
+    }
+  }
+
   /** Runs one statement, and returns its rows. */
   query(sql: string, ...values: SqlValue[]): SqlValue[][] {
     return this.compile(sql)(...values);

@@ -47,7 +47,7 @@ export function isMaintenance({ kind, isQuery, sql }: Classified): boolean {
 }
 
 const FULL_TEXT_COMMAND = /values\s*\(\s*'(?:rebuild|optimize|integrity-check)'\s*\)/i;
-const WITHOUT_ROWS = /^(?:pragma|explain|savepoint|release|rollback|begin|commit|end)\b/i;
+const WITHOUT_ROWS = /^(?:pragma|vacuum|explain|savepoint|release|rollback|begin|commit|end)\b/i;
 
 /** Estimates for one connection and one schema. */
 export class Costs {

@@ -18,6 +18,7 @@ export interface NativeDatabase {
   prepare(sql: string): Prepared;
   /** Integer arguments are bigints. A bigint result is an INTEGER, and a number is a REAL. */
   define(name: string, options: FunctionOptions, body: SqlFunction): void;
+  setDefensive(on: boolean): void;
   close(): void;
 }
 
@@ -71,7 +72,7 @@ type AddonClass = new (
   readonly reader: boolean;
   safeIntegers(on: boolean): void;
   raw(on: boolean): void;
-}> & { readonly inTransaction: boolean };
+}> & { readonly inTransaction: boolean; unsafeMode(on: boolean): void };
 
 const ADDON = 'better-sqlite3';
 const ADDON_MAJOR_MIN = 12;
@@ -117,6 +118,7 @@ function adaptBuiltIn(database: InstanceType<BuiltInClass>): NativeDatabase {
     },
     define: (name, options, body) =>
       database.function(name, { ...options, useBigIntArguments: true }, body),
+    setDefensive: (on) => database.enableDefensive?.(on),
     close: () => database.close(),
   };
 }
@@ -157,6 +159,7 @@ function adaptAddon(database: InstanceType<AddonClass>): NativeDatabase {
     },
     define: (name, options, body) =>
       database.function(name, { ...options, safeIntegers: true }, body),
+    setDefensive: (on) => database.unsafeMode(!on),
     close: () => database.close(),
   };
 }

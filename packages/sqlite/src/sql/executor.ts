@@ -18,7 +18,9 @@ import { nativeArguments } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
 import { columnsOf, readResult, ResultBudget } from './rows.ts';
+import { editSchema } from './schema-edits.ts';
 import { Schema, type Table } from './schema.ts';
+import { addDeleteActions, dropTemporary, IS_ACTION } from './temporary.ts';
 import { fromInteger } from './values.ts';
 
 /** A statement, and what it can do under the current schema. */
@@ -35,6 +37,11 @@ export interface Plan {
 }
 
 const NO_COLUMNS: readonly string[] = Object.freeze([]);
+
+/** This row of `_bellwether_meta` counts the VACUUMs. Each replica performs them after the commit. */
+export const VACUUMS_KEY = 'vacuums';
+const COUNT_VACUUM = `INSERT INTO _bellwether_meta VALUES ('${VACUUMS_KEY}', 1)
+  ON CONFLICT DO UPDATE SET value = value + 1`;
 
 export class Executor {
   /** The tables that the current command may have changed. */
@@ -80,6 +87,7 @@ export class Executor {
   endCommand(): void {
     // A schema that cannot be guarded fails the command that creates it.
     this.currentSchema();
+    if (this.hasDefined && dropTemporary(this.#connection)) this.#forgetSchema();
   }
 
   onCommitted(): void {
@@ -133,11 +141,12 @@ export class Executor {
   #planFor(statement: Classified): Plan {
     checkInWrite(statement);
     const schema = this.currentSchema();
-    const local = statement.localSources.find((name) => schema.find(name) === undefined);
+    const local = statement.localSources.find((name) => !schema.has(name));
     if (local !== undefined) throw refused(`${local} in a write`, USE_QUERY);
     const reach = reachOf(schema, statement);
     const created = statement.targets.filter((name) => schema.find(name) === undefined);
-    const tables = [...reach.map(({ name }) => name), ...created];
+    const stored = reach.filter(({ database }) => database === 'main').map(({ name }) => name);
+    const tables = statement.isTemporary ? stored : [...stored, ...created];
     refuseShadowTables(schema, tables);
     const unguarded = isModification(statement)
       ? reach.flatMap((table) => unguardedTablesOf(schema, table))
@@ -162,8 +171,7 @@ export class Executor {
     try {
       if (isModification(statement)) return this.#modify(plan, args, budget);
       if (statement.isQuery) return this.#read(plan, args, budget);
-      if (statement.kind === 'setting') this.#connection.exec(statement.sql);
-      else if (statement.kind !== 'ignored') this.#define(plan, args);
+      this.#perform(plan, args);
       return { changes: 0, lastInsertRowid: 0, columns: NO_COLUMNS, rows: [] };
     } catch (error) {
       throw translate(error);
@@ -233,6 +241,39 @@ export class Executor {
 
   #readCounters(): [changes: bigint, lastRowid: bigint, totalChanges: bigint] {
     return this.#counters.get() as [bigint, bigint, bigint];
+  }
+
+  /** Executes a statement that has no result. */
+  #perform(plan: Plan, args: readonly unknown[]): void {
+    const { kind, sql, executable } = plan.statement;
+    const connection = this.#connection;
+    switch (kind) {
+      case 'ignored':
+        return;
+      case 'setting':
+      case 'savepoint':
+        connection.exec(sql);
+        if (sql.startsWith('ROLLBACK')) this.onRolledBack();
+        return;
+      case 'vacuum':
+        this.hasDefined = true;
+        return connection.exec(COUNT_VACUUM);
+      case 'deleteActionsOn':
+        this.hasDefined = true;
+        return addDeleteActions(connection, this.currentSchema());
+      case 'deleteActionsOff':
+        return void dropTemporary(connection, IS_ACTION);
+      case 'editSchema':
+      case 'addVirtualTable':
+        this.hasDefined = true;
+        this.#forgetSchema();
+        this.changed.push(
+          editSchema(connection, () => connection.prepare(executable).native.run(...args)),
+        );
+        return;
+      default:
+        return this.#define(plan, args);
+    }
   }
 
   #define({ statement, tables }: Plan, args: readonly unknown[]): void {

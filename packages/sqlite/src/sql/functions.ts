@@ -84,7 +84,7 @@ export class DeterministicFunctions implements Clock {
     defineClock(connection, this);
     // A view or trigger of an imported file has not passed the checks of a statement's text.
     for (const name of LOCAL_FUNCTIONS) {
-      // The executor calls it; `checkImportable` covers it.
+      // The executor calls it; an import refuses a file that does.
       if (name === 'total_changes') continue;
       connection.define(name, PURE, (...args) => {
         if (this.isLocal && !AGGREGATES.test(name)) return call(name, args);

@@ -14,6 +14,7 @@ import { refused } from './failures.ts';
 import { clockRefused, withTime } from './functions.ts';
 import { isReserved } from './refusals.ts';
 import type { Schema, Table } from './schema.ts';
+import { IS_ACTION, IS_OF_USER } from './temporary.ts';
 import { INTEGER_MAX, quoteName, quoteText } from './values.ts';
 
 const ROWID_GUARD = '_bellwether_refuse_rowid';
@@ -53,16 +54,17 @@ export function dropGuards(connection: Connection, table: string): void {
 }
 
 function guardNames(connection: Connection, condition = '1'): string[] {
-  const sql = `SELECT name FROM sqlite_temp_schema WHERE type = 'trigger' AND ${condition}`;
+  const sql = `SELECT name FROM sqlite_temp_schema
+    WHERE type = 'trigger' AND NOT (${IS_OF_USER} OR ${IS_ACTION}) AND ${condition}`;
   return connection.query(sql).flat() as string[];
 }
 
 const isInternal = ({ name }: Table): boolean => isReserved(name) || name.startsWith('sqlite_');
 
-function rowidGuards({ name, rowidNames }: Table): string[] {
+function rowidGuards({ database, name, rowidNames }: Table): string[] {
   if (rowidNames.length === 0) return [];
   const action =
-    `ON main.${quoteName(name)} WHEN new.${rowidNames[0]} = ${INTEGER_MAX} ` +
+    `ON ${database}.${quoteName(name)} WHEN new.${rowidNames[0]} = ${INTEGER_MAX} ` +
     `BEGIN SELECT ${ROWID_GUARD}(${quoteText(name)}); END`;
   return [
     `AFTER INSERT ${action}`,
@@ -70,9 +72,9 @@ function rowidGuards({ name, rowidNames }: Table): string[] {
   ];
 }
 
-function dateGuards({ name, key, rowidNames, dateCalls }: Table): string[] {
+function dateGuards({ database, name, key, rowidNames, dateCalls }: Table): string[] {
   if (dateCalls.length === 0) return [];
-  const table = `main.${quoteName(name)}`;
+  const table = `${database}.${quoteName(name)}`;
   const row = key.map(({ name: column, collation }) => {
     return `${quoteName(column)} = new.${quoteName(column)} COLLATE ${quoteName(collation)}`;
   });

@@ -1,17 +1,18 @@
 /** What each kind of write does. The writer surrounds it with an SQLite transaction. */
 import { isSqlError, SqlError } from '../errors.ts';
 import type { ResultSet, Transactions } from '../types.ts';
-import { type Classified, classify, classifyScript } from './classify.ts';
+import { classify } from './classify.ts';
 import type { BoundStatement, CommandOf, WriteCommand } from './command-codec.ts';
 import { argumentsCodec } from './commands.ts';
 import type { Connection } from './connection.ts';
 import type { Executor } from './executor.ts';
-import { atStatement } from './failures.ts';
+import { atStatement, refused } from './failures.ts';
 import type { Meta } from './meta.ts';
 import { isApplied, recordMigration } from './migrations.ts';
 import { parametersOf, valuesFor } from './parameters.ts';
 import { storePart, takeSteps } from './parts.ts';
 import { ResultBudget } from './rows.ts';
+import { classifyScript, type ScriptStatement } from './script.ts';
 import { isSavepoint, type StepRunner } from './steps.ts';
 import { runFunction, type RunStatement, TransactionEnded } from './transaction.ts';
 
@@ -106,7 +107,7 @@ export class Interpreter {
   }
 
   #scriptWork(sql: string): Work {
-    let statements: Classified[];
+    let statements: ScriptStatement[];
     try {
       statements = classifyScript(sql);
     } catch (error) {
@@ -125,13 +126,13 @@ export class Interpreter {
     return { areForeignKeysOff, run };
   }
 
-  #executeScript(statements: readonly Classified[]): void {
-    for (const [at, statement] of statements.entries()) {
+  #executeScript(statements: readonly ScriptStatement[]): void {
+    for (const statement of statements) {
       if (statement.kind === 'foreignKeysOff') continue;
       try {
         this.#meta.recordResult(this.#executor.executeOnce(statement));
       } catch (error) {
-        throw atStatement(error, at);
+        throw atStatement(error, statement.position);
       }
     }
   }
@@ -153,6 +154,7 @@ export class Interpreter {
     const call = { name, body: this.#transactions[name]!, args: argumentsCodec.decode(args) };
     const runStatement: RunStatement = (mode, sql, params) => {
       const plan = this.#guarded(() => this.#executor.plan(sql));
+      if (plan.statement.version > 1) throw refused('this statement', 'upgrade all replicas');
       const values = valuesFor(plan.statement.placeholders, parametersOf(params));
       const budget = new ResultBudget();
       return this.#guarded(() => {

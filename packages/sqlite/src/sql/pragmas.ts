@@ -11,10 +11,36 @@ export type PragmaKind =
   | 'localQuery'
   /** Changes the file's header or the current transaction. */
   | 'setting'
-  /** Asks for what is already the case, or will be at the end of the transaction. */
+  /** Changes no result, or asks for what is the case by the end of the transaction. */
   | 'ignored'
   /** Applies to a whole script, because SQLite ignores it inside a transaction. */
-  | 'foreignKeysOff';
+  | 'foreignKeysOff'
+  /** See `addDeleteActions`. */
+  | 'deleteActionsOn'
+  | 'deleteActionsOff';
+
+interface PragmaEffect {
+  readonly kind: PragmaKind;
+  readonly version?: 2;
+  readonly substitute?: string;
+}
+
+/** Not one of SQLite's. `classifyScript` inserts it. */
+export const DELETE_ACTIONS = 'bellwether_delete_actions';
+
+/** Programs set these at startup. They change no result, and the replicas have their own values. */
+const TUNING = new Set([
+  ...'busy_timeout synchronous cache_size cache_spill temp_store mmap_size page_size'.split(' '),
+  ...'auto_vacuum wal_autocheckpoint journal_size_limit locking_mode threads fullfsync'.split(' '),
+  ...'checkpoint_fullfsync analysis_limit soft_heap_limit trusted_schema encoding'.split(' '),
+  ...'cell_size_check automatic_index writable_schema'.split(' '),
+]);
+const HOUSEKEEPING = new Set(['optimize', 'wal_checkpoint', 'incremental_vacuum', 'shrink_memory']);
+/** These would change what statements do. */
+const ALWAYS_OFF = new Set([
+  ...'recursive_triggers legacy_alter_table case_sensitive_like query_only'.split(' '),
+  ...'ignore_check_constraints read_uncommitted secure_delete count_changes'.split(' '),
+]);
 
 const HEADER_FIELDS = new Set(['user_version', 'application_id']);
 const LOCAL_REPORTS = new Set(['table_list', 'integrity_check', 'quick_check']);
@@ -30,24 +56,37 @@ const SWITCH = new Map([
 ]);
 
 /** @throws SqlError SQL_REFUSED */
-export function classifyPragma(tokens: Tokens): PragmaKind {
+export function classifyPragma(tokens: Tokens): PragmaEffect {
   const { schema, name: written, end } = qualifiedNameAt(tokens, 1);
   const name = fold(written);
-  const argument = tokens[end + 1];
-  const kind =
-    argument === undefined ? kindOfGetter(name) : kindOf(name, nameOf(argument) || argument.text);
-  if (kind !== undefined && schema !== 'temp') return kind;
+  const token = tokens[end + 1];
+  const argument = token && (nameOf(token) || token.text);
+  const kind = argument === undefined ? kindOfGetter(name) : kindOf(name, argument);
+  const effect = kind === undefined ? effectInVersion2(name, argument) : { kind };
+  if (effect !== undefined && schema !== 'temp') return effect;
   throw refused(
     `PRAGMA ${schema === '' ? '' : `${schema}.`}${name}`,
-    name === 'optimize'
-      ? "it depends on one replica's past queries; run ANALYZE"
+    ALWAYS_OFF.has(name)
+      ? 'it is off on all replicas; leave it out'
       : 'the replicas manage their own connections and files; leave it out',
   );
 }
 
+function effectInVersion2(name: string, argument: string | undefined): PragmaEffect | undefined {
+  const version = 2;
+  const isOff = SWITCH.get(fold(argument ?? '')) === false;
+  if (name === 'journal_mode')
+    return { kind: 'query', version, substitute: "SELECT 'wal' AS journal_mode" };
+  if (name === DELETE_ACTIONS)
+    return { kind: isOff ? 'deleteActionsOff' : 'deleteActionsOn', version };
+  const isHarmless = TUNING.has(name) || HOUSEKEEPING.has(name) || (ALWAYS_OFF.has(name) && isOff);
+  return isHarmless ? { kind: 'ignored', version } : undefined;
+}
+
 function kindOfGetter(name: string): PragmaKind | undefined {
   if (CONTENT_PRAGMAS.has(name)) return 'query';
-  return LOCAL_REPORTS.has(name) || LOCAL_PROPERTIES.has(name) ? 'localQuery' : undefined;
+  const isLocal = [LOCAL_REPORTS, LOCAL_PROPERTIES, TUNING].some((names) => names.has(name));
+  return isLocal ? 'localQuery' : undefined;
 }
 
 function kindOf(name: string, argument: string): PragmaKind | undefined {

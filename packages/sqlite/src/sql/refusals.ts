@@ -14,6 +14,9 @@ import { fold, keyAt, nameOf, type Tokens } from './tokens.ts';
 
 const RESERVED_PREFIX = '_bellwether_';
 
+/** A write to sqlite_schema changes this table instead. */
+export const SCHEMA_COPY = 'temp._bellwether_schema';
+
 const ONE_FILE = 'only the main database is replicated; copy the data into its tables';
 const USE_BATCH = 'every call is atomic; use batch() or transaction() for several statements';
 export const USE_QUERY = 'its result may differ between replicas; use it in a separate query';
@@ -21,7 +24,6 @@ export const USE_QUERY = 'its result may differ between replicas; use it in a se
 const VERBS = new Map([
   ['attach', ONE_FILE],
   ['detach', ONE_FILE],
-  ['vacuum', 'it renumbers rows or writes a local file; use backup() for a copy'],
   ...['begin', 'commit', 'end', 'rollback', 'savepoint', 'release'].map(
     (verb) => [verb, USE_BATCH] as const,
   ),
@@ -56,6 +58,9 @@ export function checkStatement(tokens: Tokens): void {
   const verb = keyAt(tokens, 0);
   const remedy = VERBS.get(verb);
   if (remedy !== undefined) throw refused(verb.toUpperCase(), remedy);
+  if (verb === 'vacuum' && (tokens.length > 2 || !['', 'main'].includes(fold(nameOf(tokens[1]))))) {
+    throw refused('VACUUM with INTO or another database', 'use backup() for a copy');
+  }
   const [call] = callsOf(withoutIndexHead(tokens), NATIVE_CODE_FUNCTIONS);
   if (call !== undefined) throw refused(`${call.name}()`, 'extensions cannot be loaded');
 }
@@ -94,10 +99,13 @@ export function checkModification(tokens: Tokens, verb: number, target: Qualifie
   }
 }
 
+export const isTemporary = ({ modifier, object, table }: Definition): boolean =>
+  modifier.startsWith('temp') || object.schema === 'temp' || table?.schema === 'temp';
+
 /** Checks a CREATE, ALTER or DROP. */
 export function checkDefinition(tokens: Tokens, definition: Definition): void {
   const { type, modifier, object, table } = definition;
-  if (modifier.startsWith('temp')) throw temporaryRefused();
+  if (modifier === 'virtual' && isTemporary(definition)) throw temporaryRefused('virtual table');
   const written = type === 'trigger' ? targetsInTrigger(tokens) : [];
   for (const target of [object, ...(table ? [table] : []), ...written]) checkTarget(target);
   // A string can name a table in REFERENCES or in a virtual table's arguments.
@@ -123,8 +131,7 @@ function checkModule(name: string): void {
   throw refused(`the virtual table module ${name}`, `use one of ${MODULES.join(', ')}`);
 }
 
-function checkTarget({ schema, name }: QualifiedName): void {
-  if (schema === 'temp') throw temporaryRefused();
+function checkTarget({ name }: QualifiedName): void {
   if (isReserved(name)) throw reservedRefused(name);
   if (fold(name).startsWith('sqlite_')) {
     throw refused(`changing ${name}`, 'SQLite reserves the prefix sqlite_ for its own tables');
@@ -148,5 +155,5 @@ export const localFunctionRefused = (name: string): SqlError =>
 const reservedRefused = (name: string): SqlError =>
   refused(`${name} in a write`, `the prefix ${RESERVED_PREFIX} is reserved; use another name`);
 
-const temporaryRefused = (): SqlError =>
-  refused('TEMP', 'a temporary object is lost when a replica restarts; use an ordinary one');
+export const temporaryRefused = (what: string): SqlError =>
+  refused(`a TEMP ${what}`, 'use an ordinary one, and drop it afterwards');

@@ -2,8 +2,9 @@
 import { callsChanges } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { refused } from './failures.ts';
-import { DATE_FUNCTIONS } from './refusals.ts';
+import { DATE_FUNCTIONS, temporaryRefused } from './refusals.ts';
 import { callsOf, findOutside, targetsInTrigger } from './syntax.ts';
+import { IS_OF_USER } from './temporary.ts';
 import { closingOf, fold, hasWord, keyAt, sourceOf, type Tokens, tokensOf } from './tokens.ts';
 import { quoteText } from './values.ts';
 
@@ -34,6 +35,7 @@ interface Facts {
 
 export interface Table extends Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
   readonly name: string;
+  readonly database: 'main' | 'temp';
   /** A shadow table stores the data of a virtual table. */
   readonly type: 'table' | 'view' | 'virtual' | 'shadow';
   readonly dateCalls: string[];
@@ -46,15 +48,18 @@ export interface Table extends Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
 }
 
 interface Entry {
+  readonly database: Table['database'];
   readonly type: string;
   readonly tableName: string;
   readonly sql: string;
   readonly facts: Facts;
 }
 
-const SHADOW_NAME =
+export const SHADOW_NAME =
   /^(.*)_(?:config|content|data|docsize|idx|node|parent|rowid|segdir|segments|stat)$/is;
 export const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
+
+type Row = [database: Table['database'], type: string, tableName: string, sql: string];
 
 export class Schema {
   /** Tables and views, by their names in lower case. */
@@ -67,11 +72,13 @@ export class Schema {
   constructor(connection: Connection, previous?: Schema) {
     const known = new Map(previous && previous.#entries.map(({ sql, facts }) => [sql, facts]));
     const rows = connection.query(
-      'SELECT type, tbl_name, sql FROM main.sqlite_schema WHERE sql IS NOT NULL',
-    ) as [string, string, string][];
-    this.#entries = rows.map(([type, tableName, sql]) => {
+      `SELECT 'main', type, tbl_name, sql FROM main.sqlite_schema WHERE sql IS NOT NULL UNION ALL
+      SELECT 'temp', type, tbl_name, sql FROM temp.sqlite_schema WHERE ${IS_OF_USER}`,
+    ) as Row[];
+    checkTemporary(rows);
+    this.#entries = rows.map(([database, type, tableName, sql]) => {
       const facts = known.get(sql) ?? factsOf(connection, type, tableName, sql);
-      return { type, tableName, sql, facts };
+      return { database, type, tableName, sql, facts };
     });
     this.callsChanges = this.#entries.some(({ facts }) => facts.callsChanges);
     const shadows = this.#entries.some(isVirtual) ? shadowTablesOf(connection) : [];
@@ -83,6 +90,11 @@ export class Schema {
 
   find(name: string): Table | undefined {
     return this.tables.get(fold(name));
+  }
+
+  /** @param source as from `sourcesOf` */
+  has(source: string): boolean {
+    return this.tables.has(source) || this.find(source.replace(/^temp\./, ''))?.database === 'temp';
   }
 
   /** Whether a virtual table uses or reserves this name for its data. */
@@ -105,6 +117,7 @@ export class Schema {
     const stored = isVirtual(entry) ? 'virtual' : shadows.includes(name) ? 'shadow' : 'table';
     this.tables.set(fold(name), {
       name,
+      database: entry.database,
       type: entry.type === 'view' ? 'view' : stored,
       columns: facts.columns,
       key: facts.key,
@@ -135,6 +148,26 @@ export class Schema {
   }
 }
 
+/** Refuses the TEMP objects that could not be guarded, or dropped without a trace. */
+function checkTemporary(rows: readonly Row[]): void {
+  for (const row of rows.filter(([database]) => database === 'temp')) {
+    const [, type, table, sql] = row;
+    const others = rows.filter((it) => it !== row && fold(it[2]) === fold(table));
+    if (type === 'trigger') {
+      // Their order would depend on the history of the connection.
+      if (!others.some((it) => it[0] === 'temp' && it[1] === type)) continue;
+      throw temporaryRefused(`trigger beside another on ${table}`);
+    }
+    if (others.some(([database]) => database === 'main')) {
+      throw refused(`the TEMP ${type} ${table}`, 'it would hide an ordinary one; rename it');
+    }
+    const word = [...tokensOf(sql)].find(
+      ({ key }) => key === 'autoincrement' || key === 'references',
+    );
+    if (word !== undefined) throw temporaryRefused(`table with ${word.key.toUpperCase()}`);
+  }
+}
+
 const isVirtual = ({ sql }: { sql: string }): boolean => sql.startsWith('CREATE VIRTUAL ');
 
 const shadowTablesOf = (connection: Connection): string[] =>
@@ -159,7 +192,7 @@ function factsOf(connection: Connection, type: string, tableName: string, sql: s
 
 /** PRAGMA statements, because a user's table could hide a function such as pragma_table_info. */
 function describe<Row>(connection: Connection, pragma: string, name: string): Row[] {
-  return connection.query(`PRAGMA main.${pragma}(${quoteText(name)})`) as Row[];
+  return connection.query(`PRAGMA ${pragma}(${quoteText(name)})`) as Row[];
 }
 
 function layoutOf(
@@ -188,8 +221,16 @@ function layoutOf(
 }
 
 function parentsOf(connection: Connection, table: string): Facts['parents'] {
-  type Row = [unknown, unknown, parent: string, unknown, unknown, update: string, remove: string];
-  return describe<Row>(connection, 'foreign_key_list', table).map((row) => ({
+  type KeyRow = [
+    unknown,
+    unknown,
+    parent: string,
+    unknown,
+    unknown,
+    update: string,
+    remove: string,
+  ];
+  return describe<KeyRow>(connection, 'foreign_key_list', table).map((row) => ({
     name: row[2],
     hasAction: /CASCADE|SET/.test(row[5] + row[6]),
   }));

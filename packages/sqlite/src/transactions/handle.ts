@@ -1,10 +1,10 @@
 /* The `tx` of an interactive transaction. */
 import { kindOf, rethrowLater } from '@bellwether/basics';
-import { classifyScript } from '../sql/classify.ts';
 import { atStatement } from '../sql/failures.ts';
 import { badArgument, parametersOf } from '../sql/parameters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { toRunResult } from '../sql/rows.ts';
+import { classifyScript } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
 import type { InteractiveTransaction, OpenTransaction, ResultSet } from '../types.ts';
 import type { SqlArguments, Statement } from '../types.ts';

@@ -16,6 +16,9 @@ const SQL_HELP = `
 Without SQL, it reads a script from standard input, or starts a shell on a terminal. A script stops
 at its first error. Put " -- " before SQL that begins with a comment.
 
+The output of sqlite3's .dump loads atomically, at any size. While a dump of over 4 MiB loads, the
+database answers queries but rejects writes.
+
 ${SHELL_HELP}
 
 Exit codes: 0 success, 1 a statement or the connection failed, 2 invalid arguments.`;
@@ -26,6 +29,13 @@ export function addSql(program: Command, onExitCode: (code: number) => void): vo
     .description("run SQL on an application's database")
     .argument('[SQL]', 'statements, or a command such as .tables')
     .option('--database <name>', 'the database, if the application has several')
+    .option('--file <file>', 'read the script or dump from this file')
+    .option('--import', 'load the script as a large dump is loaded', false)
+    .option(
+      '--statement-timeout <ms>',
+      "how long a statement may run (default: the database's statementTimeoutMs)",
+      timeoutArgument,
+    )
     .option('--json', 'print one line of JSON for each statement', false)
     .option('--timeout <ms>', 'how long to wait for each statement', timeoutArgument, 60_000);
   withApp(command);

@@ -1,6 +1,6 @@
 /* Divides the input of `bellwether sql` into statements and commands. */
 import { TextDecoder } from 'node:util';
-import { sourceOf, statementsOf, tokensOf } from '@bellwether/sqlite/internal';
+import { encodingOf, sourceOf, statementsOf, tokensOf } from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
 
 /** For one line, and for the lines of one statement or transaction. */
@@ -81,14 +81,15 @@ export class SqlInput {
   }
 }
 
-/** Reads UTF-8, or UTF-16 with a byte order mark. CRLF stays, as it may be in a string. */
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+/** Reads UTF-8 or UTF-16. CRLF stays, as it may be in a string. */
+export async function* linesOf(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   let rest = '';
   let hasNewline = false;
   for await (const chunk of chunks) {
-    const encoding = chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8';
-    decoder ??= new TextDecoder(encoding, { fatal: true });
+    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
     const lines = decoded(decoder, chunk).split('\n');
     lines[0] = rest + lines[0]!;
     rest = lines.pop()!;

@@ -5,18 +5,32 @@ import { forTerminal, jsonForTerminal, nameForTerminal } from '../keys/text.ts';
 import { resultJson, resultText } from './result-text.ts';
 import { SHELL_HELP } from './sql-command.ts';
 import { INPUT_CHARACTERS_MAX, type Step } from './sql-input.ts';
+import { commit } from './sql-transaction.ts';
 
 const BEGIN = /^begin( deferred| immediate| exclusive)?( transaction)?$/;
 const END = /^(commit|end|rollback)( transaction)?$/;
 const SETS_FOREIGN_KEYS = /^pragma foreign_keys [=(]/;
+/** These have no effect beyond their write. */
+const NEEDS_REST = /^(savepoint |create temp(orary)? |create \w+ temp \.)/;
 const OF_USER =
   "FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*' AND name NOT GLOB '_bellwether_*'";
-const TABLES = `SELECT name ${OF_USER} AND type IN ('table', 'view') ORDER BY name`;
+export const TABLES = `SELECT name ${OF_USER} AND type IN ('table', 'view') ORDER BY name`;
 const SCHEMA = `SELECT sql || ';' ${OF_USER} AND tbl_name LIKE ? ORDER BY rowid`;
 
 interface SessionOptions {
   readonly databases: readonly string[];
   readonly json: boolean;
+  readonly timeoutMs: number;
+  /** False for the shell, whose input has no foreseeable end. */
+  readonly isScript: boolean;
+}
+
+interface Transaction {
+  readonly steps: Step[];
+  readonly line: number;
+  characters: number;
+  /** True if it has no BEGIN, and takes in the rest of the script. */
+  readonly isImplicit: boolean;
 }
 
 /** Runs the steps of a script or a shell, and prints their results. */
@@ -26,9 +40,12 @@ export class SqlSession {
   hasExited = false;
   readonly #database: Queries;
   readonly #options: SessionOptions;
-  #transaction: { readonly steps: Step[]; readonly line: number; characters: number } | undefined;
-  /** The pragma that has turned foreign keys off. It lasts for one write, so it precedes each. */
-  #keysOff: Step | undefined;
+  #transaction: Transaction | undefined;
+  /** The pragma lasts for one write, so it precedes each. */
+  #areKeysOff = false;
+  #statements = 0;
+  /** Set if the script begins with COMMIT, and so expects a migrator's transaction around it. */
+  #isEnclosed = false;
 
   constructor(database: Queries, options: SessionOptions) {
     this.#database = database;
@@ -51,47 +68,58 @@ export class SqlSession {
   }
 
   /** @throws UserError if a transaction is open */
-  end(): void {
+  async end(): Promise<void> {
     if (this.#transaction === undefined) return;
-    this.line = this.#transaction.line;
+    const { steps, line, isImplicit } = this.#transaction;
+    this.line = line;
+    if (isImplicit || this.#isEnclosed) return this.#commit(steps, this.#database);
     throw new UserError(
       'BEGIN has no COMMIT, so its statements were not executed. Is a semicolon missing?',
     );
   }
 
   async #sql(step: Step, database: Queries): Promise<void> {
-    const { text: sql, opening } = step;
+    const { text: sql, opening, line } = step;
+    const { isScript } = this.#options;
     const transaction = this.#transaction;
-    if (END.test(opening)) {
-      if (transaction === undefined)
-        throw new UserError('no transaction is open: BEGIN is missing');
+    const isFirst = this.#statements++ === 0;
+    if (transaction !== undefined) {
+      if (transaction.isImplicit || !END.test(opening)) return collect(transaction, step);
       this.#transaction = undefined;
       if (!opening.startsWith('rollback')) await this.#commit(transaction.steps, database);
-    } else if (transaction !== undefined) {
-      transaction.steps.push(step);
-      transaction.characters += sql.length;
-      if (transaction.characters > INPUT_CHARACTERS_MAX)
-        throw new UserError('the transaction is too large: split it');
+    } else if (END.test(opening)) {
+      this.#isEnclosed = isScript && isFirst && opening.startsWith('commit');
+      if (!this.#isEnclosed) throw new UserError('no transaction is open: BEGIN is missing');
     } else if (BEGIN.test(opening)) {
-      this.#transaction = { steps: [], line: step.line, characters: 0 };
+      this.#transaction = { steps: [], line, characters: 0, isImplicit: false };
     } else if (SETS_FOREIGN_KEYS.test(opening)) {
-      this.#keysOff = classify(sql).kind === 'foreignKeysOff' ? step : undefined;
-    } else if (this.#keysOff !== undefined && !classify(sql).isQuery) {
-      await this.#commit([step], database);
+      this.#areKeysOff = classify(sql).kind === 'foreignKeysOff';
+    } else if (isScript && NEEDS_REST.test(opening)) {
+      this.#beginImplicitly(step);
+    } else if (this.#areKeysOff && !classify(sql).isQuery) {
+      await this.#commit([step], database).catch((error: unknown) => {
+        // In the middle of a table's rebuild, its children have no parents.
+        if (!isScript || !isSqlError(error, 'SQLITE_CONSTRAINT_FOREIGNKEY')) throw error;
+        this.#beginImplicitly(step);
+      });
     } else {
       await this.#printResult(await database.execute({ sql }), step);
     }
   }
 
-  async #commit(steps: readonly Step[], database: Queries): Promise<void> {
+  #beginImplicitly(step: Step): void {
+    this.#transaction = { steps: [step], line: step.line, characters: 0, isImplicit: true };
+  }
+
+  async #commit(all: readonly Step[], database: Queries): Promise<void> {
+    const steps = withSavepoints(all);
     if (steps.length === 0) return;
-    const all = this.#keysOff === undefined ? steps : [this.#keysOff, ...steps];
+    const { timeoutMs } = this.#options;
     try {
-      if (all !== steps) return await database.exec(all.map(({ text }) => text).join(';\n'));
-      const results = await database.executeBatch(steps.map(({ text }) => ({ sql: text })));
+      const results = await commit(database, { steps, areKeysOff: this.#areKeysOff, timeoutMs });
       for (const [at, result] of results.entries()) await this.#printResult(result, steps[at]!);
     } catch (error) {
-      if (isSqlError(error)) this.line = all[error.statementIndex ?? -1]?.line ?? this.line;
+      if (isSqlError(error)) this.line = steps[error.statementIndex ?? -1]?.line ?? this.line;
       throw error;
     }
   }
@@ -130,6 +158,29 @@ export class SqlSession {
   #printResult(result: ResultSet, { opening }: Step): Promise<void> {
     return print(this.#options.json ? [resultJson(result)] : resultText(result, opening));
   }
+}
+
+function collect(transaction: Transaction, step: Step): void {
+  if (!transaction.isImplicit && BEGIN.test(step.opening)) {
+    throw new UserError('a transaction is open: COMMIT is missing');
+  }
+  transaction.steps.push(step);
+  transaction.characters += step.text.length;
+  if (transaction.characters <= INPUT_CHARACTERS_MAX) return;
+  throw new UserError('the transaction is too large: split it, or load the file with --import');
+}
+
+/** Turns the transactions within an implicit one into savepoints. */
+function withSavepoints(steps: readonly Step[]): Step[] {
+  const last = steps.findLast(({ opening }) => BEGIN.test(opening) || END.test(opening));
+  if (last !== undefined && BEGIN.test(last.opening)) {
+    throw new UserError(`the BEGIN in line ${last.line} has no COMMIT`);
+  }
+  return steps.map((step) => {
+    const end = step.opening.startsWith('rollback') ? 'rollback to' : 'release';
+    const verb = BEGIN.test(step.opening) ? 'savepoint' : END.test(step.opening) ? end : undefined;
+    return verb === undefined ? step : { ...step, text: `${verb} "BEGIN"`, opening: `${verb} ` };
+  });
 }
 
 /** Waits for the write, because the process exits without flushing a pipe. */

@@ -1,3 +1,4 @@
+import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { openDatabase } from '@bellwether/sqlite';
 import { RemoteGroups } from '../../app/scripts/script/remote-groups.ts';
@@ -5,17 +6,23 @@ import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { askReplica, replicasOf, rethrowForUser, type TimedAppOptions } from '../app/app-link.ts';
 import { nameForTerminal } from '../keys/text.ts';
+import { inspectInput, loadIfDump } from './sql-dump.ts';
 import { linesOf, SqlInput } from './sql-input.ts';
 import { SqlSession } from './sql-session.ts';
 
 export interface SqlOptions extends TimedAppOptions {
   readonly database?: string;
   readonly json: boolean;
+  readonly file?: string;
+  readonly import: boolean;
+  readonly statementTimeout?: number;
 }
 
 /** @throws UserError */
 export async function runSql(sql: string | undefined, options: SqlOptions): Promise<number> {
-  const { timeout, json } = options;
+  const { json, statementTimeout: statementTimeoutMs } = options;
+  const timeout = options.timeout + (statementTimeoutMs ?? 0);
+  const source = await sourceOf(sql, options);
   const replicas = await replicasOf(options);
   const groupHost = new RemoteGroups(replicas);
   try {
@@ -26,17 +33,52 @@ export async function runSql(sql: string | undefined, options: SqlOptions): Prom
       databases,
     );
     const app = { name: replicas.options.name ?? '', groupHost };
-    const database = await openDatabase({ app, name, requestTimeoutMs: timeout });
-    const session = new SqlSession(database, { databases, json });
-    if (sql !== undefined && sql !== '-') return await runScript(session, sql.split('\n'));
-    return await (process.stdin.isTTY
-      ? runShell(session, name)
-      : runScript(session, linesOf(process.stdin)));
+    const opened = await openDatabase({ app, name, requestTimeoutMs: timeout });
+    const database = opened.with({ statementTimeoutMs });
+    const isScript = source !== undefined;
+    const session = new SqlSession(database, { databases, json, timeoutMs: timeout, isScript });
+    if (source === undefined) return await runShell(session, name);
+    if (typeof source === 'string') return await runScript(session, source.split('\n'));
+    const input = options.import
+      ? { chunks: source, kind: 'largeDump' as const }
+      : await inspectInput(source);
+    const connect = () => groupHost.connect(name, undefined);
+    const script = await loadIfDump(input, { database, connect, timeoutMs: timeout }).catch(
+      failLoad,
+    );
+    return script === undefined ? EXIT_DONE : await runScript(session, linesOf(script));
   } catch (error) {
     return rethrowForUser(error);
   } finally {
     await groupHost.close();
   }
+}
+
+/** @returns undefined for the shell */
+async function sourceOf(
+  sql: string | undefined,
+  { file = '-', import: isImport }: SqlOptions,
+): Promise<string | AsyncIterable<Uint8Array> | undefined> {
+  if (sql !== undefined && sql !== '-') {
+    if (file === '-' && !isImport) return sql;
+    throw new UserError('--file and --import take no SQL argument: use --file FILE', EXIT_USAGE);
+  }
+  if (file === '-') return process.stdin.isTTY && !isImport ? undefined : process.stdin;
+  try {
+    const handle = await open(file);
+    if ((await handle.stat()).isDirectory()) throw new Error('it is a directory');
+    return handle.createReadStream();
+  } catch (error) {
+    throw new UserError(
+      nameForTerminal(`cannot read ${file}: ${(error as Error).message}`),
+      EXIT_USAGE,
+    );
+  }
+}
+
+function failLoad(error: Error & { indeterminate?: boolean }): never {
+  const text = error.message.split('\n').map(nameForTerminal).join('\n');
+  throw new UserError(error.indeterminate === true ? text : `nothing was loaded: ${text}`);
 }
 
 function chooseDatabase(wanted: string | undefined, names: readonly string[]): string {
@@ -55,11 +97,10 @@ function chooseDatabase(wanted: string | undefined, names: readonly string[]): s
   );
 }
 
-/** What a dump has besides the user's tables. */
-const OF_DUMP = /_bellwether_|writable_schema|sqlite_(stat|schema|master)|too large|the limit/;
-const DUMP_ADVICE =
-  'To load a whole dump, make a file of it with "sqlite3 FILE < DUMP", and pass that to ' +
-  'openDatabase as importFrom';
+/** What an import accepts, but a write does not. */
+const OF_DUMP =
+  /_bellwether_|sqlite_(stat|schema|master)|longer than|characters|not valid utf|no parent|localtime/;
+const DUMP_ADVICE = 'If this is a dump, load it with --import, or with importFrom of openDatabase';
 
 async function runScript(
   session: SqlSession,
@@ -72,7 +113,7 @@ async function runScript(
       if (session.hasExited) break;
     }
     await session.run(input.end());
-    session.end();
+    await session.end();
     return EXIT_DONE;
   } catch (error) {
     const place = session.line === undefined ? '' : `line ${session.line}: `;
@@ -116,7 +157,7 @@ async function runShell(session: SqlSession, name: string): Promise<number> {
     prompt();
   }
   terminal.close();
-  session.end();
+  await session.end();
   return EXIT_DONE;
 }
 

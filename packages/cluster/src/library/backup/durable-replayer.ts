@@ -97,7 +97,7 @@ export class DurableReplayer {
     const state = new DurableState(this.#stateMachine, this.#machine, directory);
     try {
       await build(state);
-      yield { index: state.index, chunks: state.snapshot() };
+      yield { index: state.index, chunks: state.snapshot('backup') };
     } catch (cause) {
       const isExplained =
         isClusterError(cause) ||

@@ -42,7 +42,11 @@ export { writeRecovered } from './recovery.ts';
 export { checkIsNotInnerFolder, checkIsNotJournal } from '../../service/backup/stopped-node.ts';
 export { Survivors } from './survivors.ts';
 export { areOfOneHistory } from '../../service/backup/one-history.ts';
-export { hasRoomLike, isWritable } from '../../service/backup/temporary-directory.ts';
+export {
+  hasRoomLike,
+  isWritable,
+  temporaryDirectoryOr,
+} from '../../service/backup/temporary-directory.ts';
 export { outdatedDirectories } from '../../service/backup/outdated-directories.ts';
 export { machineReplayer } from './offline.ts';
 export { STATE_FOLDER, StateDirectory } from '../../service/state-directory.ts';

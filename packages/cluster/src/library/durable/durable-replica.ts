@@ -155,7 +155,7 @@ export class DurableReplica<Command, Result, Query, Answer> implements DurableEv
       failure.storedIndex = this.#state.index;
       throw failure;
     }
-    return this.#state.snapshot();
+    return this.#state.snapshot(purpose);
   }
 
   beginRestore(): Promise<void> {

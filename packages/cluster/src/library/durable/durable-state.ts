@@ -9,7 +9,15 @@ import { StreamedSnapshot } from './streamed-snapshot.ts';
 
 type Files = Pick<
   DurableStateMachine,
-  'open' | 'commit' | 'flush' | 'snapshot' | 'restore' | 'close' | 'needsCommit' | 'hasLostFiles'
+  | 'open'
+  | 'commit'
+  | 'flush'
+  | 'snapshot'
+  | 'snapshotForBackup'
+  | 'restore'
+  | 'close'
+  | 'needsCommit'
+  | 'hasLostFiles'
 >;
 
 /** The versions of the state machine that the state's commands have needed. */
@@ -93,8 +101,11 @@ export class DurableState {
   }
 
   /** @throws SnapshotFailure */
-  snapshot(): StreamedSnapshot {
-    return new StreamedSnapshot(this.#machine, this.#versions.versionUsed, this.#snapshots);
+  snapshot(purpose: 'log' | 'backup' = 'log'): StreamedSnapshot {
+    const machine = this.#machine;
+    const snapshot = () =>
+      (purpose === 'backup' && machine.snapshotForBackup?.()) || machine.snapshot();
+    return new StreamedSnapshot({ snapshot }, this.#versions.versionUsed, this.#snapshots);
   }
 
   /** Discards the state, and any restore in progress. */

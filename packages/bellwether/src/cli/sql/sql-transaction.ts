@@ -1,0 +1,77 @@
+/*
+ * Commits the statements between BEGIN and COMMIT. They are collected first, so that the application's
+ * writes never wait for a person or a pipe.
+ */
+import { isClusterError } from '@bellwether/cluster';
+import { isSqlError, type Queries, type ResultSet } from '@bellwether/sqlite';
+import type { Step } from './sql-input.ts';
+
+const KEYS_OFF = 'PRAGMA foreign_keys=OFF;\n';
+const NOT_IN_BATCH = /^(savepoint|release|rollback) |^pragma foreign_keys [=(] (off|false|no|0)/;
+
+export interface Collected {
+  readonly steps: readonly Step[];
+  readonly areKeysOff: boolean;
+  /** How long the transaction may hold the write lock. */
+  readonly timeoutMs: number;
+}
+
+/**
+ * Uses one write where it can, and else an interactive transaction.
+ *
+ * @returns the result of each step; none while foreign keys are off
+ * @throws SqlError with the step's position as `statementIndex`
+ */
+export async function commit(database: Queries, collected: Collected): Promise<ResultSet[]> {
+  const { steps, areKeysOff } = collected;
+  try {
+    if (areKeysOff) return await asScript(database, steps).then(() => []);
+    if (!steps.some(({ opening }) => NOT_IN_BATCH.test(opening))) {
+      return await database.executeBatch(steps.map(({ text }) => ({ sql: text })));
+    }
+  } catch (error) {
+    if (!isSqlError(error, 'SQL_TOO_LARGE') || error.statementIndex !== undefined) throw error;
+  }
+  return interactively(database, collected);
+}
+
+/** With these first lines, a script may have what a dump has. Version 1 refuses the BEGIN. */
+async function asScript(database: Queries, steps: readonly Step[]): Promise<void> {
+  const body = steps.map(({ text }) => `${text};\n`).join('');
+  try {
+    await at((index) => index - 2, database.exec(`${KEYS_OFF}BEGIN TRANSACTION;\n${body}COMMIT`));
+  } catch (error) {
+    const isOld = isSqlError(error, 'SQL_REFUSED') && error.statementIndex === -1;
+    if (!isOld && !isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw error;
+    await at((index) => index - 1, database.exec(KEYS_OFF + body));
+  }
+}
+
+async function interactively(database: Queries, collected: Collected): Promise<ResultSet[]> {
+  const { steps, areKeysOff, timeoutMs } = collected;
+  const results: ResultSet[] = [];
+  const tx = await database.begin();
+  try {
+    tx.extend(timeoutMs);
+    if (areKeysOff) await tx.exec(KEYS_OFF);
+    for (const { text: sql } of steps) results.push(await tx.execute({ sql }));
+    await tx.commit();
+  } catch (error) {
+    await tx.rollback();
+    if (isSqlError(error)) error.statementIndex = results.length;
+    throw error;
+  }
+  return areKeysOff ? [] : results;
+}
+
+/** Converts the position of a failed statement in a script to that of its step. */
+async function at(stepOf: (index: number) => number, script: Promise<unknown>): Promise<void> {
+  try {
+    await script;
+  } catch (error) {
+    if (isSqlError(error) && error.statementIndex !== undefined) {
+      error.statementIndex = stepOf(error.statementIndex);
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,64 @@
+/* What leaves a replica: a copy for a peer is verified, and one for a backup is compacted. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { isClusterError } from '@bellwether/cluster';
+import { writeNewFile } from '@bellwether/cluster/internal';
+import { removeDatabase, scratchPathOf } from './journals.ts';
+import { FILE_LIMITS } from '../limits.ts';
+import type { Snapshot } from './snapshot.ts';
+import { withThread } from './sql-thread.ts';
+import type { Store } from './store.ts';
+
+/** Receives damage that only a verification has found. It throws to fail the copy. */
+export type OnDamage = (error: Error) => void;
+
+export type Copy = (
+  store: Store,
+  snapshot: Snapshot,
+  onDamage: OnDamage,
+) => AsyncIterable<Uint8Array>;
+
+/** The node sends a copy only once it is complete, so the verification can run beside it. */
+export const verifiedCopy: Copy = async function* (store, snapshot, onDamage) {
+  // Lost files cannot be opened. They are being written back as they are.
+  if (store.files.lostPath !== undefined) return yield* snapshot.chunks();
+  let hasFailed = false;
+  const verified = store.verifier.verify().catch((error: unknown) => {
+    if (!isClusterError(error, 'STATE_DAMAGED')) throw error;
+    onDamage(error);
+  });
+  verified.catch(() => (hasFailed = true));
+  for await (const chunk of snapshot.chunks()) {
+    if (hasFailed) break;
+    yield chunk;
+  }
+  await verified;
+};
+
+export const compactCopy: Copy = async function* (store, snapshot, onDamage) {
+  const { isOutOfSpace, purge, warnNotPurged } = await import('./standalone.ts');
+  const { checkStructure } = await import('./integrity.ts');
+  const file = scratchPathOf(store.files.path, randomUUID());
+  try {
+    try {
+      // Filling the disk would stop the replica's log.
+      store.checkRoomFor(snapshot.bytes + 2 * store.space().usedBytes);
+      await writeNewFile(file, snapshot.chunks());
+      await withThread(file, 'write', async (connection) => {
+        await connection.exec('PRAGMA journal_mode = DELETE');
+        await checkStructure(connection);
+        await purge(connection, file);
+      });
+    } catch (error) {
+      if (isClusterError(error, 'STATE_DAMAGED')) onDamage(error);
+      else if (!isOutOfSpace(error)) throw error;
+      warnNotPurged(error);
+      await removeDatabase(file);
+      return yield* snapshot.chunks();
+    }
+    store.endSnapshot(snapshot);
+    yield* createReadStream(file, { highWaterMark: FILE_LIMITS.chunkBytesMax });
+  } finally {
+    await removeDatabase(file);
+  }
+};

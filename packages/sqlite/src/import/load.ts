@@ -1,0 +1,50 @@
+/*
+ * Runs a file of SQL of any size on an application's database, from a script. Writes stop, the
+ * script runs the file on a backup, and the result replaces the database as an import does.
+ */
+import { join } from 'node:path';
+import { ClusterError } from '@bellwether/cluster';
+import type { CallLink } from '@bellwether/cluster/internal';
+import { receiveBackup } from '../backup.ts';
+import { withThread, type ThreadConnection } from '../files/sql-thread.ts';
+import type { Reply, Request } from '../remote/messages.ts';
+import { loadDriver } from '../sql/driver.ts';
+import { Attempt, type ProposeStep } from './attempt.ts';
+import type { Reporting } from './progress.ts';
+
+export interface LoadOptions extends Reporting {
+  /** A private directory for the new database. */
+  readonly scratch: string;
+  /** For each step but the last, in which the replicas write the whole file. */
+  readonly timeoutMs: number;
+}
+
+const NOT_CONFIRMED =
+  'the load was not confirmed: another is running, or a replica was lost. It took effect ' +
+  'completely or not at all, so check the tables before you repeat it';
+
+/** @throws ClusterError; SqlError DRIVER_MISSING; as `prepareCopy` */
+export async function loadFile(link: CallLink, file: string, options: LoadOptions): Promise<void> {
+  loadDriver();
+  const { prepareCopy } = await import('./preparation.ts');
+  const copy = join(options.scratch, 'database.sqlite');
+  const propose: ProposeStep = async (step, call) => {
+    const timeoutMs = step.step === 'finish' ? Infinity : options.timeoutMs;
+    const request: Request = { type: 'load', step };
+    return ((await link.call('write', request, { ...call, timeoutMs })) as Reply).value;
+  };
+  const write = async (): Promise<void> => {
+    await receiveBackup(link, copy, { signal: options.signal });
+    await withThread(copy, 'write', dropEmptyHistory);
+    await prepareCopy(copy, file, options);
+  };
+  const begin = { kind: 'import', step: 'load' } as const;
+  if (await new Attempt(propose, options).run(begin, copy, write)) return;
+  throw new ClusterError('OUTCOME_UNKNOWN', NOT_CONFIRMED, { indeterminate: true });
+}
+
+/** The dump of a backup creates this table. */
+async function dropEmptyHistory(connection: ThreadConnection): Promise<void> {
+  const applied = await connection.query('SELECT 1 FROM _bellwether_migrations LIMIT 1');
+  if (applied.length === 0) await connection.exec('DROP TABLE _bellwether_migrations');
+}

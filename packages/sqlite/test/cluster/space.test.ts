@@ -1,0 +1,57 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { backupStoppedNodes } from '@bellwether/cluster';
+import { expect, it } from 'vitest';
+import { databaseStateMachine } from '../../src/index.ts';
+import { countOf, fileIn, fill, NOTES, open, PATIENT } from '../node/support.ts';
+import { temporaryDirectory, useHosts } from '../node/support.ts';
+
+const SMALL_BYTES = 300_000;
+const sizeOf = (file: string): number => statSync(file).size + statSync(`${file}-wal`).size;
+
+const newDatabase = useHosts(3);
+
+it('VACUUM shrinks every replica, and keeps rowids and concurrent writes', async () => {
+  const { startAll, dataDirOf } = newDatabase();
+  const dbs = await startAll({ migrations: ['CREATE TABLE notes (body)', fill('notes', 2000)] });
+  await dbs[0].run('DELETE FROM notes WHERE rowid % 1000 > 0');
+  const insert = 'INSERT INTO notes VALUES (1)';
+  await Promise.all([
+    dbs[0].exec('VACUUM'),
+    dbs[1].run(insert),
+    dbs[2].transaction((tx) => tx.run(insert)),
+  ]);
+  for (const [at, db] of dbs.entries()) {
+    const { rows } = await db.execute({ sql: 'SELECT rowid FROM notes' });
+    expect(rows.flat()).toEqual([1000, 2000, 2001, 2002]);
+    expect(sizeOf(fileIn(dataDirOf(at + 1)))).toBeLessThan(SMALL_BYTES);
+  }
+});
+
+it('a file that is mostly free shrinks by itself', async () => {
+  const dataDir = temporaryDirectory();
+  const db = await open({ dataDir, migrations: [NOTES, fill('notes', 6000)] });
+  await db.run('DELETE FROM notes WHERE id > 10');
+  await expect.poll(() => sizeOf(fileIn(dataDir)), PATIENT).toBeLessThan(SMALL_BYTES);
+  await db.run(fill('notes', 1));
+  expect(await countOf(db)).toBe(11);
+});
+
+it('no kind of backup has free pages or deleted rows', async () => {
+  const [dataDir, directory] = [temporaryDirectory(), temporaryDirectory()];
+  const db = await open({ dataDir, migrations: [NOTES, fill('notes', 1000)] });
+  await db.exec(`CREATE VIRTUAL TABLE search USING fts5 (a);
+    INSERT INTO search VALUES ('kept'), ('password')`);
+  await db.exec('DELETE FROM search WHERE rowid = 2; DELETE FROM notes');
+  const files = ['plain', 'online', 'stopped'].map((name) => join(directory, name));
+  await db.backup(files[0]!);
+  await db.cluster.backup(files[1]!);
+  await db.close();
+  await backupStoppedNodes(files[2]!, { from: [dataDir], stateMachine: databaseStateMachine() });
+  for (const text of files.map((file) => readFileSync(file, 'latin1'))) {
+    expect(text.length).toBeLessThan(SMALL_BYTES);
+    expect(['kept', 'password', 'xxxx'].filter((it) => text.includes(it))).toEqual(['kept']);
+  }
+  expect(readdirSync(directory)).toHaveLength(3);
+  expect(readdirSync(dirname(fileIn(dataDir))).join()).not.toContain('scratch');
+});
