@@ -44,7 +44,6 @@ class ReplayMachine extends DatabaseMachine {
 export function replayMachine(
   given: object | undefined,
 ): DurableStateMachine<unknown, unknown, unknown> {
-  return new ReplayMachine(
-    (given as { transactions?: Transactions } | undefined)?.transactions ?? {},
-  );
+  const { transactions = {} }: { transactions?: Transactions } = given ?? {};
+  return new ReplayMachine(transactions);
 }

@@ -71,12 +71,15 @@ export function addTls(program: Command): void {
 
 /** In a replica's environment, a failure to reach the default server would look like an outage. */
 function noteIgnoredDiscovery(_: Command, command: Command): void {
-  const hasTarget = ['isForApp', 'admin', 'from', 'to'].some((it) => command.getOptionValue(it));
+  const hasTarget = ['isForApp', 'admin', 'from', 'to', 'database'].some((it) =>
+    command.getOptionValue(it),
+  );
   const isDefault = command.getOptionValueSource('server') === 'default' && !hasTarget;
   if (!isDefault || !process.env['BELLWETHER_DISCOVERY']?.trim()) return;
   process.stderr.write(
     'bellwether: this command line is for servers, and ignores BELLWETHER_DISCOVERY. An ' +
-      'application takes health, locks, backup and sql, without --group, and restore --to DIR\n',
+      'application takes health, locks, backup, keep and sql, without --group, ' +
+      'history --database, and restore --to DIR\n',
   );
 }
 

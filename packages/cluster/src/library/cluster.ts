@@ -43,7 +43,8 @@ import {
   usesDiscovery,
   type WithDiscovery,
 } from './library-start.ts';
-import { databaseFactsOf, type Inspection, LeadershipTimes } from './inspection.ts';
+import { databaseFactsOf } from './database-facts.ts';
+import { type Inspection, LeadershipTimes } from './inspection.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import type { Member } from '../shared/membership/members.ts';
 import type { ClusterOptions } from './options.ts';

@@ -12,7 +12,7 @@ import type { ConsensusMember, ConsensusTiming } from '../shared/consensus-optio
 import type { PeerTls } from '../shared/transport/peer-tls.ts';
 import type { HistoryBounds } from '@bellwether/storage';
 import { historyBoundsOf, type RecoveryOptions } from '../service/backup/settings.ts';
-import { databaseFactsOf } from './inspection.ts';
+import { databaseFactsOf } from './database-facts.ts';
 
 /** Options for starting a node of an embedded cluster. */
 export interface ClusterOptions<

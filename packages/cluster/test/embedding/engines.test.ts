@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { DatabaseFacts } from '../../src/library/inspection.ts';
+import type { DatabaseFacts } from '../../src/library/database-facts.ts';
 import { Accounts, bank, type Branch, deposit } from './accounts.ts';
 
 const PATIENT = { timeout: 30_000, interval: 100 };

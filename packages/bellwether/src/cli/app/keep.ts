@@ -66,10 +66,12 @@ async function keepInApp(replica: string, options: KeepOptions): Promise<Kept> {
   if (!options.yes) await confirm(`replace ${groupTitle(group)} on all other replicas`, options);
   const link = new ReplicaLink(replicas, { service: 'admin' });
   const request: AdminRequest = { type: 'keepReplica', name: group.name, node };
-  const result = await link
-    .call('write', request, { timeoutMs: options.timeout })
-    .finally(() => link.close());
-  return { kept: node, ...(result as KeptReplica), names };
+  try {
+    const result = await link.call('write', request, { timeoutMs: options.timeout });
+    return { kept: node, ...(result as KeptReplica), names };
+  } finally {
+    await link.close();
+  }
 }
 
 function divergedAmong(groups: readonly GroupHealth[], name: string | undefined): GroupHealth {

@@ -8,7 +8,7 @@ import { createHandler } from '../../../src/node/handler/index.ts';
 import { findFreePortPairs } from '../../../src/testing/ports.ts';
 import { outcomeOf } from '../../support/outcome.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
-import { get, metricsOf, SLOW } from './handler-calls.ts';
+import { api, get, metricsOf, SLOW } from './handler-calls.ts';
 import { output, refusal, start } from './shop.ts';
 
 const OPTIONS = {
@@ -76,11 +76,11 @@ describe('databases that differ without a majority', { timeout: 90_000 }, () => 
     expect(await refusal('keep', 'web-9', ...target)).toContain('choose among web-');
     expect(await refusal('keep', 'web-1', ...target)).toContain('add --yes');
 
-    let isKept = false;
+    const done = new AbortController();
     const written = all.map(async (db) => {
-      while (!isKept) await db.run('UPDATE carts SET a = a + 1');
+      while (!done.signal.aborted) await db.run('UPDATE carts SET a = a + 1');
     });
-    const kept = output('keep', 'web-1', '--yes', ...target).finally(() => (isKept = true));
+    const kept = output('keep', 'web-1', '--yes', ...target).finally(() => done.abort());
     await Promise.all([kept, ...written]);
     expect(await itemsOf(all)).toEqual(['of 1', 'of 1', 'of 1']);
     expect(onFile(join(plans[2]!.dataDir, 'damaged'), 'SELECT item FROM orders')).toBe('of 2');
@@ -108,7 +108,10 @@ describe('databases that differ without a majority', { timeout: 90_000 }, () => 
 
     const all = await Promise.all(plans.map(open));
     expect(all[0]!.cluster.status.divergence).toMatchObject({ subjects: ['table orders'] });
-    expect(await metricsOf(createHandler(all[0]!))).toMatchObject({ diverged: 1 });
+    const [handler] = all.map((db) => createHandler(db, { dashboard: { authorize: () => true } }));
+    expect(await metricsOf(handler!)).toMatchObject({ diverged: 1 });
+    const shown = async () => JSON.stringify(await api(handler!, 'databases'));
+    await expect.poll(shown, SLOW).toContain('"state":"degraded"');
     expect(await output('keep', '--from', plans[1]!.dataDir, '--yes')).toContain(
       'Copied to node 1',
     );

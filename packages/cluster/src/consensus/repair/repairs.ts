@@ -125,7 +125,11 @@ export class Repairs {
   }
 
   /** The service has found that its state differs from that of `donors`, or is damaged. */
-  onRebuildRequest({ reason, donors, isKept }: Extract<ToConsensus, { type: 'rebuild' }>): void {
+  onRebuildRequest({
+    reason,
+    donors,
+    isKept,
+  }: Omit<Extract<ToConsensus, { type: 'rebuild' }>, 'type'>): void {
     if (this.#node.restorer.isRestoring) return;
     if (donors === undefined) return this.onStateMissing(reason);
     this.#record.counts.diverged += 1;

@@ -18,11 +18,11 @@ import { freeBytes } from '../../service/backup/temporary-directory.ts';
 import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
 import { ifReadable } from '../../service/formation/stored-replicas.ts';
 import { decodePreamble } from '../../shared/snapshot-preamble.ts';
-import { databaseFactsOf, type Inspection } from '../inspection.ts';
-import { historyOf } from '../options.ts';
+import { databaseFactsOf } from '../database-facts.ts';
+import { type ClusterOptions, historyOf } from '../options.ts';
 import { STATE_FOLDER } from '../../service/state-directory.ts';
 
-type Options = Inspection['options'] & { readonly stateMachine: object };
+type Options = Omit<ClusterOptions, 'stateMachine'> & { readonly stateMachine: object };
 
 /** The bound of a snapshot's timestamps; undefined for a checkpoint or an unreadable file. */
 export function timeOfSnapshot(log: LogHistory, base: HistoryBase): number | undefined {

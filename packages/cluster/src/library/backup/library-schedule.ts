@@ -5,13 +5,19 @@ import {
 } from '../../service/backup/schedule/backup-schedule.ts';
 import { resolveBackups } from '../../service/backup/settings.ts';
 import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
-import type { Inspection } from '../inspection.ts';
+import type { DatabaseFacts } from '../database-facts.ts';
+import type { ClusterOptions } from '../options.ts';
 import type { Image } from '../../service/backup/image.ts';
 import { saveScheduled } from '../../service/backup/schedule/backup-source.ts';
 
+interface ScheduledNode extends Pick<ScheduleParts, 'listen'> {
+  readonly options: Pick<ClusterOptions, 'backups' | 'dataDir' | 'clusterId' | 'onEvent'>;
+  readonly database: DatabaseFacts | undefined;
+}
+
 /** Starts the scheduled backups of a `Cluster` or a `ClusterHost`, if it has that option. */
 export function librarySchedule(
-  { options, listen, database }: Inspection,
+  { options, listen, database }: ScheduledNode,
   consensus: ConsensusClient,
   source: { image(): Promise<Image> },
 ): BackupSchedule | undefined {

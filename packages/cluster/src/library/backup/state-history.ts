@@ -106,7 +106,11 @@ export class StateHistory {
       const states = replayer.replayTo(index, base, flattened(this.#log.entriesAfter(base)));
       const next = await this.#unlessLost(() => states.next());
       if (next?.done !== false) continue;
-      return use(stateBytesOf(next.value)).finally(() => states.return(undefined));
+      try {
+        return await use(stateBytesOf(next.value));
+      } finally {
+        await states.return(undefined);
+      }
     }
     const message = `entry ${index} cannot be reached: ${[...this.problems].join('; ')}`;
     throw new ClusterError('RECOVERY_REFUSED', message);

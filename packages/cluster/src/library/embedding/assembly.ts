@@ -22,7 +22,7 @@ import { LoggedOnce } from '../../shared/transport/logged-once.ts';
 import { consensusOptionsFor } from '../../service/node-consensus.ts';
 import { ComparisonFile } from '../../service/comparison-file.ts';
 import { ReplicaGuard } from '../divergence/replica-guard.ts';
-import { databaseFactsOf } from '../inspection.ts';
+import { databaseFactsOf } from '../database-facts.ts';
 
 /** The components of an embedded node. */
 export interface ClusterParts<Command, Result, Query, Answer> {

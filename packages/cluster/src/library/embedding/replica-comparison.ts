@@ -3,7 +3,7 @@ import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { decodeReport, encodeReport, type Finding } from './comparison-report.ts';
 import type { Applied } from './machine.ts';
 import { hashOf } from './structural-hash.ts';
-import type { CheckedPart, DatabaseFacts } from '../inspection.ts';
+import type { CheckedPart, DatabaseFacts } from '../database-facts.ts';
 
 /** Describes replicas that applied the same commands but got different results or states. */
 export interface Divergence {
