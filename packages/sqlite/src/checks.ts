@@ -25,10 +25,10 @@ export function startChecks(replica: Replica): void {
 }
 
 /** A check fails under overload, or if this replica catches up from a snapshot meanwhile. */
-async function checkUntilDone({ cluster }: Replica, cursor: string): Promise<void> {
+async function checkUntilDone({ cluster, writes }: Replica, cursor: string): Promise<void> {
   while (cluster.failure === undefined) {
     try {
-      return void (await cluster.propose({ kind: 'check', cursor }, untimed()));
+      return void (await writes.write({ kind: 'check', cursor }, untimed()));
     } catch {
       await new Promise<void>((resolve) =>
         realTime.setTimeout(resolve, NODE_LIMITS.passGapMs).unref(),
@@ -51,8 +51,8 @@ async function paceChecks(replica: Replica, term: Term): Promise<void> {
     const isImporting = replica.machine.databaseFacts.isImporting();
     if (!isDue || isImporting || !hasPeers(replica)) continue;
     // A check that fails, for example under overload, is repeated.
-    await term
-      .propose({ kind: 'check', cursor: checks.cursor }, { signal: term.signal })
+    await replica.writes
+      .write({ kind: 'check', cursor: checks.cursor }, { signal: term.signal })
       .catch(ignore);
     checkedMs = realTime.nowMs();
   }

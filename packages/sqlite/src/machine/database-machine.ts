@@ -4,6 +4,7 @@ import { realTime } from '@bellwether/basics';
 import { CommandRejected, isClusterError } from '@bellwether/cluster';
 import type { CommandContext, CommitContext, DurableStateMachine } from '@bellwether/cluster';
 import { writeNewFile } from '@bellwether/cluster/internal';
+import { CheckProgress } from '../check-progress.ts';
 import { databaseFacts } from '../database-facts.ts';
 import { compactCopy, type Copy, type OnDamage, verifiedCopy } from '../files/copies.ts';
 import { removeDatabase } from '../files/journals.ts';
@@ -44,16 +45,6 @@ interface MachineEvents {
   lock: [];
 }
 
-/** What the leader needs to pace the comparison of replicas. It is not replicated. */
-export interface CheckProgress {
-  /** Where the current pass continues; '' between passes. */
-  cursor: string;
-  /** True if there has been a write, or a check out of order, since the last pass began. */
-  needsPass: boolean;
-  /** The duration of the last check. */
-  tookMs: number;
-}
-
 /** An SQLite database as a durable state machine. Its listeners must not throw. */
 export class DatabaseMachine
   extends EventEmitter<MachineEvents>
@@ -63,7 +54,7 @@ export class DatabaseMachine
   readonly codec = databaseCodec;
   readonly version = VERSION;
   readonly requiredVersion = requiredVersion;
-  readonly checks: CheckProgress = { cursor: '', needsPass: false, tookMs: 0 };
+  readonly checks = new CheckProgress();
   readonly databaseFacts = databaseFacts(
     () => join(this.#directory, DATABASE_FILE),
     () => this.#state,
@@ -295,14 +286,10 @@ export class DatabaseMachine
     const { store, writer } = this.#open;
     const beganMs = realTime.nowMs();
     store.files.checkIdentity();
-    if (command.cursor === '') {
-      this.checks.needsPass = false;
-      // A pass must read the file, and not the page cache.
-      store.writing.exec('PRAGMA shrink_memory');
-    } else if (command.cursor !== this.checks.cursor) this.checks.needsPass = true;
+    // A pass must read the file, and not the page cache.
+    if (command.cursor === '') store.writing.exec('PRAGMA shrink_memory');
     const outcome = writer.apply(command, context);
-    this.checks.cursor = outcome.ok ? (outcome.value as { next: string }).next : '';
-    this.checks.tookMs = realTime.nowMs() - beganMs;
+    this.checks.onCheck(command.cursor, outcome, realTime.nowMs() - beganMs);
     return outcome;
   }
 }

@@ -5,7 +5,7 @@ import { startChecks } from '../../src/checks.ts';
 import { NODE_LIMITS } from '../../src/limits.ts';
 import type { DatabaseCommand } from '../../src/machine/commands.ts';
 import { DatabaseMachine } from '../../src/machine/database-machine.ts';
-import type { DatabaseCluster } from '../../src/replica.ts';
+import type { Replica } from '../../src/replica.ts';
 import { scriptCommand } from '../../src/sql/commands.ts';
 import { NOTES, temporaryDirectory } from './support.ts';
 
@@ -23,25 +23,19 @@ async function leadChecks(memberCount: number) {
     machine.apply(command, { index: (index += 1), term: 1, origin: 1, timeMs: 0 });
     await machine.commit(index);
   };
-  const term = { propose, signal: new AbortController().signal };
+  const term = { signal: new AbortController().signal };
   const members = { members: Array.from({ length: memberCount }) };
-  const cluster = {
-    propose,
-    members,
-    status: {},
-    lead: (work: (given: object) => unknown) => work(term),
-  };
-  startChecks({ machine, cluster: cluster as unknown as DatabaseCluster, isAlone: false });
+  const writes = { write: vi.fn(propose) };
+  const start = (lead: (work: (given: object) => unknown) => unknown): void =>
+    startChecks({ machine, writes, cluster: { members, status: {}, lead } } as unknown as Replica);
+  start((work) => work(term));
   const checkedIn = async (durationMs: number): Promise<string[]> => {
     await vi.advanceTimersByTimeAsync(durationMs);
     return cursors.splice(0);
   };
-  const startFollower = (): void => {
-    const follower = { ...cluster, lead: () => undefined } as unknown as DatabaseCluster;
-    startChecks({ machine, cluster: follower, isAlone: false });
-  };
+  const startFollower = (): void => start(() => undefined);
   const write = (sql: string) => propose(scriptCommand(sql));
-  return { write, propose, checkedIn, startFollower, progress: machine.checks };
+  return { write, writes, propose, checkedIn, startFollower, progress: machine.checks };
 }
 
 describe("the leader's checks", () => {
@@ -56,13 +50,23 @@ describe("the leader's checks", () => {
     expect(await checkedIn(NODE_LIMITS.idlePassGapMs + 2000)).toEqual(pass);
   });
 
-  it('make a whole pass for a replica that starts during one', async () => {
-    const { write, propose, checkedIn, startFollower } = await leadChecks(3);
+  it('finish the pass during which a replica starts, and then make a whole one', async () => {
+    const { write, propose, checkedIn, startFollower, progress } = await leadChecks(3);
+    await write(`${NOTES}; CREATE TABLE others (a)`);
+    const pass = await checkedIn(2000);
+    while (progress.cursor !== pass.at(-1))
+      await propose({ kind: 'check', cursor: progress.cursor });
+    startFollower();
+    expect(await checkedIn(60_000)).toEqual([...pass.slice(0, -1), '', pass.at(-1), ...pass]);
+  });
+
+  it('make a pass for a replica whose first check fails', async () => {
+    const { write, writes, checkedIn, startFollower } = await leadChecks(3);
     await write(NOTES);
     const pass = await checkedIn(2000);
-    await propose({ kind: 'check', cursor: '' });
+    writes.write.mockRejectedValueOnce(new Error('overloaded'));
     startFollower();
-    expect(await checkedIn(60_000)).toEqual(['', ...pass]);
+    expect(await checkedIn(60_000)).toEqual(pass);
   });
 
   it('repeat a pass that a late check of the previous one has cut short', async () => {
