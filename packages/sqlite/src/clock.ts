@@ -21,6 +21,7 @@ const CHECKS_KEPT = 3;
 export class DatabaseClock {
   readonly #node: Node;
   readonly #reports = new Map<number, { readonly aheadMs: number; checksLeft: number }>();
+  #sampledMs = 0;
   #samples: number[] = [];
   /** The log's time minus the monotonic clock. */
   #offsetMs: number | undefined;
@@ -60,7 +61,8 @@ export class DatabaseClock {
 
   #check(): void {
     const { timeMs, peers, raft } = this.#node.status;
-    if (timeMs === undefined || this.#node.failure !== undefined) return;
+    if (timeMs === undefined || timeMs === this.#sampledMs || this.#node.failure) return;
+    this.#sampledMs = timeMs;
     // A status can only be late.
     this.#samples = [...this.#samples, timeMs - realTime.nowMs()].slice(-CHECKS_KEPT);
     this.#offsetMs = Math.max(...this.#samples);

@@ -15,6 +15,7 @@ export function databaseFacts(
 ): DatabaseFacts {
   const sizeOf = (file: string): number => unlessFailing(() => statSync(file).size) ?? 0;
   return {
+    problem: () => state()?.problem,
     bytes: () => sizeOf(path()) + sizeOf(`${path()}-wal`),
     schema: () => {
       const open = state();

@@ -45,6 +45,7 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
     let scripts: ScriptCalls | undefined;
     opened.attached?.onOpened({
       serve: (request, call) => (scripts ??= new ScriptCalls(opened)).serve(request, call),
+      unproposed: () => opened.writes.length,
       reopen,
     });
   };

@@ -58,6 +58,9 @@ export const TIME_LIMITS = {
   /** A write that has timed out is refused for this long without another try. */
   refusedMs: 60_000,
   readProcessesMax: 4,
+  /** A container gets one for this much of its memory, and none without this much to spare. */
+  memoryBytesPerReadProcess: 384 * MIB,
+  processMemoryBytes: 48 * MIB,
   processIdleMs: 30_000,
   processStartMsMax: 30_000,
   /** The pauses after a process could not start, and after one has died. */

@@ -44,6 +44,8 @@ export interface AttachRequest {
 export interface GroupFeatures {
   /** Runs the calls of scripts. */
   readonly serve?: CallHandler;
+  /** Counts the calls that have not reached the `Cluster` yet. A shutdown gives them a moment. */
+  readonly unproposed?: () => number;
   /** Attaches the group again, because the replica has moved to another directory. */
   readonly reopen?: () => Promise<void>;
 }

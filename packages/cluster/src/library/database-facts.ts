@@ -24,6 +24,8 @@ export interface CheckedPart {
 
 /** The property `databaseFacts` of a database's state machine. Its methods do not throw. */
 export interface DatabaseFacts {
+  /** Why this replica applies no writes, although its peers may. */
+  problem(): string | undefined;
   /** The size of this replica's files. */
   bytes(): number;
   /** Undefined while the file cannot be read. */

@@ -69,9 +69,14 @@ function canSpill(connection: Connection): boolean {
   }
 }
 
-/** Searches in SQLite's order, but does not accept its last resort, the working directory. */
+/** The directory that SQLite chooses by itself, other than its last resort, the working directory. */
+export function systemTemporaryDirectory(): string | undefined {
+  const { SQLITE_TMPDIR = '', TMPDIR = '' } = process.env;
+  const unix = [SQLITE_TMPDIR, TMPDIR, '/var/tmp', '/usr/tmp', '/tmp'];
+  return (process.platform === 'win32' ? [tmpdir()] : unix).find(isWritable);
+}
+
 function systemHasRoomLike(directory: string): boolean {
-  const unix = [process.env['TMPDIR'] ?? '', '/var/tmp', '/usr/tmp', '/tmp'];
-  const system = (process.platform === 'win32' ? [tmpdir()] : unix).find(isWritable);
+  const system = systemTemporaryDirectory();
   return system !== undefined && hasRoomLike(system, directory);
 }

@@ -50,7 +50,7 @@ export class OpenState {
     this.writer = new Writer(store.writing, transactions);
     this.#access = new WriteAccess(store, this.writer, timing.log);
     this.applier = new Applier(this.writer, this.#access, timing, owner);
-    this.rehearsals = new Rehearsals(this.writer, this.#access, timing);
+    this.rehearsals = new Rehearsals(store, this.writer, this.#access, timing);
     this.reads = new Reads(store, this.applier, timing);
     this.reader = this.reads.readers.usual;
     const stored = this.writer.getMeta(CONTROL_KEY);

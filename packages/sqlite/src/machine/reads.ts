@@ -3,7 +3,7 @@ import { withSteps } from '@bellwether/cluster/internal';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { Read } from '../process/calls.ts';
-import { interrupted, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
+import { interrupted, memoryLimit, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
 import { classify } from '../sql/classify.ts';
 import { valuesFor } from '../sql/parameters.ts';
 import { type Commits, type ReadMethod, unbound } from '../sql/reader.ts';
@@ -27,7 +27,8 @@ export class Reads {
     this.readers = new Readers(store.files.path, store.reading, commits);
     this.#commits = commits;
     this.#timing = timing;
-    const length = TIME_LIMITS.readProcessesMax;
+    const fitting = Math.floor(memoryLimit() / TIME_LIMITS.memoryBytesPerReadProcess);
+    const length = Math.max(1, Math.min(fitting, TIME_LIMITS.readProcessesMax));
     this.#processes = Array.from({ length }, () => new SqlProcess(store, timing.log));
     this.#idle = [...this.#processes];
   }

@@ -4,6 +4,7 @@
  */
 import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
+import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import { interrupted, ProcessEnded } from '../process/sql-process.ts';
 import { type Classified, classify } from '../sql/classify.ts';
@@ -15,6 +16,7 @@ import type { Writer } from '../sql/writer.ts';
 import type { Timing } from '../timing.ts';
 import { type Draft, fingerprintOf } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
+import { diskTooFull, watchDisks } from './disk-guard.ts';
 import { isLocked } from './foreign-lock.ts';
 import type { WriteAccess } from './write-access.ts';
 
@@ -39,13 +41,15 @@ interface Position {
 
 /** Its methods reject with what ends the transaction. */
 export class Rehearsals {
+  readonly #store: Store;
   readonly #writer: Writer;
   readonly #access: WriteAccess;
   readonly #timing: Timing;
   #last: Position | undefined;
   #beganMs = 0;
 
-  constructor(writer: Writer, access: WriteAccess, timing: Timing) {
+  constructor(store: Store, writer: Writer, access: WriteAccess, timing: Timing) {
+    this.#store = store;
     this.#writer = writer;
     this.#access = access;
     this.#timing = timing;
@@ -129,7 +133,13 @@ export class Rehearsals {
         this.#beganMs = realTime.nowMs();
         return await work();
       } catch (error) {
+        const isFull = (error as NodeJS.ErrnoException | undefined)?.code === 'ENOSPC';
+        const wasStopped = access.isProcessRehearsing && !access.process.isRunning;
         await access.discardRehearsal();
+        // A rollback leaves the WAL at its size.
+        if (isFull || wasStopped)
+          access.take('write', () => this.#store.shrink()).catch(() => undefined);
+        if (isFull) throw diskTooFull();
         throw error instanceof ProcessEnded ? interrupted(error) : error;
       }
     };
@@ -201,7 +211,8 @@ export class Rehearsals {
     const isLimited = statement !== undefined && !isMaintenance(statement);
     const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;
     const onTimedOut = (): Error => this.#timing.onTimedOut(step.sql, limitMs);
-    return process.within({ limitMs, signal, onTimedOut }, process.call('step', step, at));
+    const outcome = process.within({ limitMs, signal, onTimedOut }, process.call('step', step, at));
+    return watchDisks(this.#store.files.path, outcome, () => void process.end(diskTooFull()));
   }
 
   #isCostly(statement: Classified, limits: TimeLimits): boolean {

@@ -1,4 +1,5 @@
 /* The child process. Neither driver can interrupt a statement, but a process can be killed. */
+import { writeFile } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { describeThrown } from '../thrown.ts';
 import { Calls } from './calls.ts';
@@ -32,6 +33,8 @@ function answer({ name, args }: Request): Reply {
 }
 
 process.title = 'bellwether-sql';
+// If memory runs out, Linux should end this process rather than the application.
+writeFile('/proc/self/oom_score_adj', '1000', { flag: 'r+' }, () => undefined);
 // These go to a whole group of processes, and the parent needs this one while it shuts down.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 new Worker(WATCHDOG, { eval: true }).unref();

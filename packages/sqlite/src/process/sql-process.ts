@@ -156,10 +156,15 @@ export class SqlProcess {
   }
 }
 
+export const memoryLimit = (): number => process.constrainedMemory() || Infinity;
+
 function spawnProgram(store: Store): ChildProcess {
   // Such an executable would start the application again.
   if ('pkg' in process || process.getBuiltinModule('node:sea').isSea()) {
     throw new Error('the program is a single executable');
+  }
+  if (memoryLimit() - process.memoryUsage.rss() < TIME_LIMITS.processMemoryBytes) {
+    throw new Error('the memory limit leaves no room for it');
   }
   const source = programSource();
   const [directory] = store.reading.query('PRAGMA temp_store_directory').flat();

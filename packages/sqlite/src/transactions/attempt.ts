@@ -112,14 +112,9 @@ export class Attempt {
 
 /** This replica may wait for space, or repair its file, while the others go on. */
 function explained(cause: unknown): unknown {
-  if (isClusterError(cause, 'STOPPED')) {
-    const message = 'the transaction was rolled back, because this replica reopened its file';
-    return new SqlError('TRANSACTION_CONFLICT', `${message}: run it again`, { cause });
-  }
-  if ((cause as NodeJS.ErrnoException | undefined)?.code !== 'ENOSPC') return cause;
-  return new SqlError('SQLITE_FULL', "this replica's disk is too full for the transaction", {
-    cause,
-  });
+  if (!isClusterError(cause, 'STOPPED', 'STATE_DAMAGED')) return cause;
+  const message = 'the transaction was rolled back, because this replica must reopen its file';
+  return new SqlError('TRANSACTION_CONFLICT', `${message}: run it again`, { cause });
 }
 
 let slice: { readonly beganMs: number; readonly ended: Promise<void> } | undefined;

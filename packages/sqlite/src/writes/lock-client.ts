@@ -1,7 +1,6 @@
 import { realTime } from '@bellwether/basics';
 import { type ClusterError, isClusterError } from '@bellwether/cluster';
 import { TRANSACTION_LIMITS } from '../limits.ts';
-import { VERSION } from '../machine/commands.ts';
 import { ignore, type Node, untimed } from '../replica.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
 import { isHeldBy, type LockState, UNLOCKED } from '../sql/write-lock.ts';
@@ -96,6 +95,15 @@ export class LockClient {
     return blocked.length > 0 && blocked.includes(this.#node.cluster.id);
   }
 
+  /**
+   * The others would wait for a holder that has yet to apply its grant. Also, only a current state
+   * tells a member with an older release from one that has never run.
+   */
+  get #mayBeBehind(): boolean {
+    const { status, appliedIndex } = this.#node.cluster;
+    return !this.#hasCaughtUp || appliedIndex < status.raft.commitIndex;
+  }
+
   #ask(action: CommandOf<'lock'>['action'], value: number): void {
     this.#isAsking = true;
     const onAnswer = (): void => {
@@ -114,9 +122,10 @@ export class LockClient {
 
   async #propose(action: CommandOf<'lock'>['action'], value: number): Promise<void> {
     const { cluster } = this.#node;
-    // Only a current state tells an older member from one that has never run.
-    if (!this.#hasCaughtUp && cluster.lowestVersion < VERSION) await cluster.readBarrier(untimed());
-    this.#hasCaughtUp = true;
+    if (action.startsWith('join') && this.#mayBeBehind) {
+      await cluster.readBarrier(untimed());
+      this.#hasCaughtUp = true;
+    }
     const outcome = await cluster.propose({ kind: 'lock', action, value }, untimed());
     if (!outcome.ok) throw outcome.error;
   }

@@ -3,7 +3,8 @@
  * a filter and not a guarantee: the data may grow before the write is applied.
  */
 import { createHash } from 'node:crypto';
-import { realTime } from '@bellwether/basics';
+import { realTime, sleep } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import { type Node, readCurrent, untimed } from '../replica.ts';
@@ -44,20 +45,28 @@ export class Vetter {
     }
   }
 
-  /** @throws SqlError SQL_TIMED_OUT. The log decides about all other errors */
+  /** @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish */
   async vet(command: WriteCommand, count: number, limits: TimeLimits): Promise<void> {
     const limitMs = this.#limitOf(command, limits);
     const bytes = commandCodec.encode({ ...command, seed: new Uint8Array(0) });
     const key = createHash('sha256').update(bytes).digest('base64');
     // A caller that retries in a loop would keep this replica from applying the log.
     if ((this.#refused.get(key) ?? 0) >= limitMs) throw timedOut(limitMs);
-    try {
-      await this.#rehearse(command, count, limitMs);
-    } catch (error) {
-      if (!isSqlError(error, 'SQL_TIMED_OUT', 'SQLITE_INTERRUPT')) return;
-      if (error.code === 'SQL_TIMED_OUT') this.#refused.set(key, limitMs);
-      realTime.setTimeout(() => this.#refused.delete(key), TIME_LIMITS.refusedMs).unref();
-      throw error;
+    for (;;) {
+      try {
+        return await this.#rehearse(command, count, limitMs);
+      } catch (error) {
+        if (isSqlError(error, 'SQL_TIMED_OUT')) {
+          this.#refused.set(key, limitMs);
+          realTime.setTimeout(() => this.#refused.delete(key), TIME_LIMITS.refusedMs).unref();
+        }
+        // OR ROLLBACK ends a rehearsal. The log decides about that, as about any statement's error.
+        if (isSqlError(error, 'SQLITE_CONSTRAINT')) return;
+        const isRepaired = isClusterError(error, 'STOPPED', 'STATE_DAMAGED');
+        if (!isRepaired || this.#node.cluster.failure !== undefined) throw error;
+        this.#node.machine.reportIfDamage(error);
+        await sleep(TIME_LIMITS.lockedRetryMsMax);
+      }
     }
   }
 

@@ -1,3 +1,5 @@
+import { statSync } from 'node:fs';
+import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Database, Transaction } from '../../src/index.ts';
 import { openConnection } from '../../src/sql/connection.ts';
@@ -45,6 +47,24 @@ describe('a statement that would not end', () => {
     ).toBeDefined();
     expect(find(/secret/)).toBeUndefined();
   });
+
+  const noMounts = whyNoMounts();
+
+  it.skipIf(noMounts)(
+    titled('is stopped before it fills the disk, which it frees', noMounts),
+    async () => {
+      const dataDir = temporaryDirectory();
+      const disk = new SmallDisk(dataDir, 200 * 2 ** 20);
+      onTestFinished(() => disk.remove());
+      const db = await open({ dataDir, migrations: [SALES], retention: { segmentBytes: 2 ** 20 } });
+      const filling = db
+        .with({ statementTimeoutMs: 60_000 })
+        .run('UPDATE sale SET amount = (SELECT zeroblob(1e6) FROM sale b WHERE b.id >= sale.id)');
+      await expect(filling).rejects.toMatchObject({ code: 'SQLITE_FULL' });
+      expect(await db.run('INSERT INTO total VALUES (1)')).toMatchObject({ lastInsertRowid: 1 });
+      expect(statSync(`${fileIn(dataDir)}-wal`).size).toBeLessThan(2 ** 20);
+    },
+  );
 
   it('is named if it was committed, and skipEntries gets past it', async () => {
     const { find, onEvent } = logged();

@@ -1,4 +1,4 @@
-// One replica for kills.test.ts, which sends it calls and receives their results.
+// One replica for replica-parent.ts, which sends it calls and receives their results.
 import { openDatabase } from '@bellwether/sqlite';
 
 function caught(tx, statements) {

@@ -128,9 +128,9 @@ export class AppGroups implements GroupHost {
 
   /** Lets the calls in flight finish, and hands over the leadership of each group. */
   async leave(): Promise<void> {
-    const isBusy = ({ cluster }: AppGroup): boolean =>
+    const isBusy = ({ cluster, features }: AppGroup): boolean =>
       cluster?.leadership.isServing === true &&
-      cluster.pending.proposals + cluster.pending.reads > 0;
+      cluster.pending.proposals + cluster.pending.reads + (features?.unproposed?.() ?? 0) > 0;
     const endMs = realTime.nowMs() + DRAIN_MS;
     while (this.all.some(isBusy) && realTime.nowMs() < endMs) await sleep(LIMITS.reportDelayMs);
     await this.#node?.keeper.leave();

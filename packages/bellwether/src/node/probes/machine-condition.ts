@@ -18,7 +18,7 @@ export function problemOfMachine(
   conditions.set(cluster, condition);
   if (condition.phase !== 'serving') return condition.text;
   const missing = missingCopyOf(cluster.status);
-  return missing && `${PHASE_TEXTS.rebuilding}: ${missing}`;
+  return missing ? `${PHASE_TEXTS.rebuilding}: ${missing}` : cluster.inspection.database?.problem();
 }
 
 function conditionOf(cluster: InspectedCluster, groupName: string | undefined) {
