@@ -178,7 +178,7 @@ export interface SqliteOptions<T extends Transactions = Transactions> extends Ti
   /** Applied once each, in order. Only append to this list. */
   readonly migrations?: readonly Migration[] | undefined;
   readonly transactions?: T | undefined;
-  /** An SQLite file whose contents a new cluster starts with. It is only read, and only once. */
+  /** An SQLite file or a dump with which a new cluster starts. It is only read, and only once. */
   readonly importFrom?: string | undefined;
   /** Cancels the wait for a cluster, an import or migrations, which has no timeout. */
   readonly signal?: AbortSignal | undefined;

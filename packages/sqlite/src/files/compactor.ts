@@ -82,6 +82,7 @@ export class Compactor {
       store.checkRoomFor(2 * usedBytes);
       await store.vacuum();
       if (this.#isClosed) return;
+      this.#plan();
       // The tables have other root pages.
       writer.reload('changed');
       const sizes = `from ${usedBytes + freeBytes} to ${store.space().usedBytes} bytes`;

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { backupStoppedNodes } from '@bellwether/cluster';
 import { expect, it } from 'vitest';
+import { Pin } from '../../src/files/pin.ts';
 import { databaseStateMachine } from '../../src/index.ts';
 import { countOf, fileIn, fill, NOTES, open, PATIENT } from '../node/support.ts';
 import { temporaryDirectory, useHosts } from '../node/support.ts';
@@ -28,10 +29,16 @@ it('VACUUM shrinks every replica, and keeps rowids and concurrent writes', async
   }
 });
 
-it('a file that is mostly free shrinks by itself', async () => {
+it('a file that is mostly free shrinks by itself, once its readers have left', async () => {
   const dataDir = temporaryDirectory();
-  const db = await open({ dataDir, migrations: [NOTES, fill('notes', 6000)] });
+  const events: string[] = [];
+  const onEvent = (text: string): void => void events.push(text);
+  await (await open({ dataDir, migrations: [NOTES, fill('notes', 6000)] })).close();
+  const db = await open({ dataDir, onEvent });
+  const reader = new Pin(fileIn(dataDir));
   await db.run('DELETE FROM notes WHERE id > 10');
+  await expect.poll(() => events.join(), PATIENT).toContain('compacted the database');
+  reader.release();
   await expect.poll(() => sizeOf(fileIn(dataDir)), PATIENT).toBeLessThan(SMALL_BYTES);
   await db.run(fill('notes', 1));
   expect(await countOf(db)).toBe(11);

@@ -14,7 +14,9 @@ const START_BYTES_MAX = 4 * 1024 * 1024;
 /** Input that stops within this may still turn out to be a dump. */
 const FIRST_LINES = /^\s*(?:\/\*.*\*\/\s*)?(?:PRAGMA foreign_keys=OFF;\s*)?$/;
 
-export interface Input {
+const IS_DATABASE = 'the input is a database, not SQL: pipe in the output of sqlite3 FILE .dump';
+
+interface Input {
   readonly chunks: AsyncIterable<Uint8Array>;
   /** A small dump fits into one write. */
   readonly kind: 'script' | 'smallDump' | 'largeDump';
@@ -35,6 +37,7 @@ export async function inspectInput(source: AsyncIterable<Uint8Array>): Promise<I
       return { chunks: all(), kind: isDump ? kindOf(textOf(start)) : 'script' };
     start.push(next.value);
     bytes += next.value.length;
+    if (textOf(start.slice(0, 1)).startsWith('SQLite format 3')) throw new UserError(IS_DATABASE);
     isDump ||= beginsAsDump(textOf(start));
     if (!isDump && !FIRST_LINES.test(textOf(start))) break;
   }

@@ -9,7 +9,7 @@ import type { Step } from './sql-input.ts';
 const KEYS_OFF = 'PRAGMA foreign_keys=OFF;\n';
 const NOT_IN_BATCH = /^(savepoint|release|rollback) |^pragma foreign_keys [=(] (off|false|no|0)/;
 
-export interface Collected {
+interface Collected {
   readonly steps: readonly Step[];
   readonly areKeysOff: boolean;
   /** How long the transaction may hold the write lock. */
