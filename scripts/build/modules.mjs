@@ -1,10 +1,11 @@
-// Builds `bundle/`: the ES modules of the library and the command, which share their chunks. Nothing
-// is minified, and a comment names each module, so that stack traces stay readable.
+// Builds `bundle/`: the ES modules of the library and the command, which share their chunks. Our
+// code is not minified, and a comment names each module, so that stack traces stay readable.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { APP_LOADERS } from './app-loaders.mjs';
 import { mergeByUse } from './chunks.mjs';
+import { MINIFY_DEPENDENCIES, NO_INDENTATION } from './compact.mjs';
 import { BUNDLE, entryModules, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import {
   COMMENTS,
@@ -58,7 +59,7 @@ export async function buildModules() {
     ...OUTPUT,
     codeSplitting: mergeByUse(chunks),
     chunkFileNames: '[name].chunk.js',
-    plugins: [APP_LOADERS, ONE_BYTE_TEXT],
+    plugins: [APP_LOADERS, MINIFY_DEPENDENCIES, ONE_BYTE_TEXT],
   });
   writeLicenses(chunks.flatMap(({ moduleIds }) => moduleIds));
 }
@@ -68,7 +69,7 @@ export async function buildConsensusProcess() {
   const bundle = await rolldown({
     ...INPUT,
     input: join(PACKAGES, 'cluster', 'dist', 'consensus', 'channel', 'consensus-process.js'),
-    plugins: [filesBeside(BUNDLE), DIRECT_BUILTINS, ONE_BYTE_TEXT],
+    plugins: [filesBeside(BUNDLE), DIRECT_BUILTINS, NO_INDENTATION, ONE_BYTE_TEXT],
   });
   await bundle.write({ ...OUTPUT, chunkFileNames: '[name].js' });
 }
