@@ -8,6 +8,7 @@ import { prepared, tarballOf } from './prepared.ts';
 import { EmptyProject } from './project.ts';
 
 const PROGRAM = readFileSync(new URL('testdata/sqlite/main.ts', import.meta.url), 'utf8');
+const KNEX_PROGRAM = readFileSync(new URL('testdata/sqlite/knex.ts', import.meta.url), 'utf8');
 const PRINTED = '1,2,3 SQLITE_CONSTRAINT_UNIQUE numbers\n';
 
 const tools = await prepared('tools');
@@ -24,11 +25,12 @@ beforeAll(async () => {
   project.linkPeers();
   for (const name of ['esbuild', 'webpack']) project.link(name, tools);
   project.write('main.ts', PROGRAM);
+  project.write('knex.ts', KNEX_PROGRAM);
   const esbuild = join(tools, 'node_modules', '.bin', 'esbuild');
-  for (const [format, file] of Object.entries({ esm: 'main.mjs', cjs: 'main.cjs' })) {
+  for (const [format, ending] of Object.entries({ esm: '.mjs', cjs: '.cjs' })) {
     await output(
       esbuild,
-      ['main.ts', `--format=${format}`, `--outfile=${file}`],
+      ['main.ts', 'knex.ts', `--format=${format}`, '--outdir=.', `--out-extension:.js=${ending}`],
       project.directory,
     );
   }
@@ -46,10 +48,19 @@ it.each([
   expect(await output(process.execPath, args, project.directory)).toBe(PRINTED);
 });
 
+it.each([
+  ['import', ['knex.mjs']],
+  ['the CommonJS build', ['--no-experimental-require-module', 'knex.cjs']],
+])('a program uses Knex and the Prisma adapter through %s', async (_how, args) => {
+  expect(await output(process.execPath, args, project.directory)).toBe('none 1 sqlite\n');
+});
+
 // Drizzle's own declarations do not pass a check of libraries.
 it.each(CONSUMERS)('the program compiles by the rules of $name', async (consumer) => {
-  project.write(consumer.file, PROGRAM);
-  await project.compile({ ...consumer, checks: 'own' }, ROOT);
+  for (const program of [PROGRAM, KNEX_PROGRAM]) {
+    project.write(consumer.file, program);
+    await project.compile({ ...consumer, checks: 'own' }, ROOT);
+  }
 });
 
 it.each([

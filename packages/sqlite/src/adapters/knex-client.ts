@@ -3,10 +3,15 @@ import SqliteClient from 'knex/lib/dialects/better-sqlite3/index.js';
 import migrator from 'knex/lib/migrations/migrate/Migrator.js';
 import { SqlError } from '../errors.ts';
 import type { ResultSet, Statement } from '../types.ts';
-import { type Executor, objectsOf, statementOf } from './common.ts';
+import { type Executor, objectsOf, refusal, statementOf } from './common.ts';
 import { firstWords, NO_RESULT, OrmConnection } from './orm-connection.ts';
 
 const FOREIGN_KEYS_OFF = 'pragma foreign_keys = off';
+
+const LOCKS_MIGRATIONS = /^update `\w*migrations_lock` set `is_locked` = \? where/;
+const OTHER_COPY =
+  'this migrator belongs to another copy of knex than the one that bellwether imports, so it is ' +
+  'not safe on several replicas: install one copy, for example with `npm dedupe`';
 
 let connections = 0;
 
@@ -20,6 +25,7 @@ class KnexConnection extends OrmConnection {
   query(statement: Statement): Promise<ResultSet> | ResultSet {
     if (this.__knexTxId === undefined && !this.isRebuilding && !this.isInTransaction)
       return this.execute(statement);
+    if (!this.isRebuilding && LOCKS_MIGRATIONS.test(statement.sql)) throw refusal(OTHER_COPY);
     const words = firstWords(statement.sql);
     if (words === 'pragma foreign_keys')
       return { ...NO_RESULT, columns: ['foreign_keys'], rows: [[1]] };

@@ -1,5 +1,5 @@
 import { CompiledQuery, type DatabaseConnection, type QueryResult } from 'kysely';
-import { isSqlError } from '../errors.ts';
+import { isSqlError, SqlError } from '../errors.ts';
 import type { ResultSet, Statement } from '../types.ts';
 import { type Executor, objectsOf, refusal, statementOf } from './common.ts';
 import { OrmConnection } from './orm-connection.ts';
@@ -25,7 +25,12 @@ export class KyselyConnection extends OrmConnection implements DatabaseConnectio
   #migrator: { table?: string | undefined; readonly isOutermost: boolean } | undefined;
 
   async executeQuery<R>(query: CompiledQuery | BatchedQuery): Promise<QueryResult<R>> {
-    const result = await this.#resultOf(query);
+    let result: ResultSet;
+    try {
+      result = await this.#resultOf(query);
+    } catch (error) {
+      throw withCallersStack(error);
+    }
     const hasInserted = result.changes > 0 && MAY_INSERT.has(query.query.kind);
     return {
       rows: objectsOf(result) as R[],
@@ -90,4 +95,13 @@ function withAdvice(error: unknown): never {
       "which completes the Migrator's history";
   }
   throw error;
+}
+
+/** The error was made where the statement ran. It is copied, because several calls may share it. */
+function withCallersStack(error: unknown): unknown {
+  if (!isSqlError(error)) return error;
+  const { code, message, cause } = error;
+  const copy = new SqlError(code, message, cause === undefined ? undefined : { cause });
+  Error.captureStackTrace(Object.assign(copy, error), withCallersStack);
+  return copy;
 }

@@ -1,6 +1,6 @@
 /** Prisma's interface for drivers is structural, so this imports none of its packages. */
 import { type Executor, statementOf, withMethod } from './common.ts';
-import { adapterError, rethrowForPrisma } from './prisma-errors.ts';
+import { adapterError, rethrowForPrisma, rethrowFromCommit } from './prisma-errors.ts';
 import {
   argumentOf,
   detectTimestampFormat,
@@ -75,7 +75,7 @@ export function createAdapter(
         ...queryable(tx, format),
         // Prisma then sends no COMMIT or ROLLBACK as SQL.
         options: { usePhantomQuery: true },
-        commit: () => tx.commit().catch(rethrowForPrisma),
+        commit: () => tx.commit().catch(rethrowFromCommit),
         rollback: () => tx.rollback().catch(rethrowForPrisma),
         createSavepoint: onSavepoint('SAVEPOINT'),
         rollbackToSavepoint: onSavepoint('ROLLBACK TO'),

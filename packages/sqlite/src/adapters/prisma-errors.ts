@@ -15,13 +15,20 @@ export function rethrowForPrisma(error: unknown): never {
   throw adapterError({ originalCode: code, originalMessage: message, ...describe(error) }, message);
 }
 
+/** Prisma gives the failure of a commit no code, and programs retry by these two. */
+export function rethrowFromCommit(error: unknown): never {
+  if (!isSqlError(error, 'TRANSACTION_CONFLICT', 'TRANSACTION_TIMED_OUT')) rethrowForPrisma(error);
+  const code = error.code === 'TRANSACTION_CONFLICT' ? 'P2034' : 'P2028';
+  throw Object.assign(adapterError(describe(error), error.message), { code });
+}
+
 function describe(error: SqlError): Description {
   const { code, message } = error;
   if (isSqlError(error, 'SQLITE_CONSTRAINT_UNIQUE', 'SQLITE_CONSTRAINT_PRIMARYKEY')) {
     return { kind: 'UniqueConstraintViolation', ...columnsIn(message) };
   }
   if (code === 'SQLITE_CONSTRAINT_NOTNULL')
-    return { kind: 'NullConstraintViolation', ...columnsIn(message) };
+    return { kind: 'NullConstraintViolation', constraint: columnsIn(message).constraint };
   // SQLite reports ON DELETE RESTRICT as a trigger's failure.
   if (code === 'SQLITE_CONSTRAINT_FOREIGNKEY' || code === 'SQLITE_CONSTRAINT_TRIGGER') {
     return { kind: 'ForeignKeyConstraintViolation', constraint: { foreignKey: {} } };

@@ -80,6 +80,14 @@ describe('the Kysely dialect', () => {
     ).rejects.toMatchObject({ code: 'SQLITE_CONSTRAINT_UNIQUE' });
   });
 
+  it("has the caller in an error's stack", async () => {
+    const { kysely } = await start();
+    async function caller() {
+      await sql`DELETE FROM missing`.execute(kysely);
+    }
+    await expect(caller()).rejects.toHaveProperty('stack', expect.stringContaining('caller'));
+  });
+
   it("builds a schema, and introspects only the user's tables", async () => {
     const { kysely } = await start();
     await kysely.schema

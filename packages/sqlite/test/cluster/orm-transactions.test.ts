@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { drizzle } from '../../src/drizzle.ts';
 import { client } from '../../src/knex.ts';
 import { batch, dialect } from '../../src/kysely.ts';
+import { adapter } from '../../src/prisma.ts';
 import { sharedDatabase } from '../adapters/open.ts';
 
 const databaseWith = sharedDatabase();
@@ -176,4 +177,13 @@ describe('Knex', () => {
       expect(await knex('c')).toEqual([]);
     },
   );
+});
+
+it("a commit that comes too late has Prisma's code", async () => {
+  const { db } = await start();
+  const connection = await adapter(db.with({ transactionTimeoutMs: 100 })).connect();
+  const tx = await connection.startTransaction();
+  // This write waits for the timeout.
+  await db.run('DELETE FROM t');
+  await expect(tx.commit()).rejects.toMatchObject({ code: 'P2028' });
 });
