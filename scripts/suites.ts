@@ -92,6 +92,7 @@ const LONG = [
     `cut-links disasters failover-causes failover-reports leader-placement machine/*
      partial-failures recipes/* seeds-5 slow-conditions`,
   ),
+  ...tests('sqlite', 'orms/*'),
   ...tests('storage', 'crash-exhaustive'),
   ...tests('testbed', 'network slowness'),
 ];

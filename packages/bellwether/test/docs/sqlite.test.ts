@@ -8,24 +8,33 @@ import { scratchDirectory } from '../support/scratch.ts';
 import { readBlocks, ROOT } from './blocks.ts';
 
 /** pages.test.ts checks their types. Here they run in order, and share the first one's `db`. */
-it('the programs of docs/guides/sqlite.md print what their comments show', async () => {
-  const programs = readBlocks()
-    .filter(({ page, language }) => page === 'docs/guides/sqlite.md' && /^[jt]s$/.test(language))
-    .map(({ code }) => code);
-  const moduleOf = (code: string): string =>
-    `${transformSync('block.ts', code).code}globalThis.db = db;`;
-  const shown = programs.flatMap((code) => code.match(/(?<=console\.log.*; \/\/ ).*/g) ?? []);
-  const cwd = scratchDirectory({
-    ...Object.fromEntries(programs.map((code, i) => [`${i}.mjs`, moduleOf(code)])),
-    'main.mjs': `for (let i = 0; i < ${programs.length}; i++) {
+it.each([
+  ['docs/guides/sqlite.md', 8],
+  ['docs/guides/sqlite-orms.md', 3],
+])(
+  'the programs of %s print what their comments show',
+  async (guide, shownMin) => {
+    const programs = readBlocks()
+      .filter(({ page, language }) => page === guide && /^[jt]s$/.test(language))
+      // Prisma needs a generated client; packages/sqlite/test/orms has one.
+      .filter(({ code }) => !code.includes('PrismaClient'))
+      .map(({ code }) => code);
+    const moduleOf = (code: string): string =>
+      `${transformSync('block.ts', code).code}globalThis.db = db;`;
+    const shown = programs.flatMap((code) => code.match(/(?<=console\.log.*; \/\/ ).*/g) ?? []);
+    const cwd = scratchDirectory({
+      ...Object.fromEntries(programs.map((code, i) => [`${i}.mjs`, moduleOf(code)])),
+      'main.mjs': `for (let i = 0; i < ${programs.length}; i++) {
       await import('./' + i + '.mjs');
       await new Promise(setImmediate);
       db.removeAllListeners('change');
     }
     await db.close();`,
-  });
-  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
-  const { stdout } = await promisify(execFile)(process.execPath, ['main.mjs'], { cwd });
-  expect(shown.length).toBeGreaterThan(8);
-  expect(stdout.trimEnd().split('\n')).toEqual(shown);
-}, 60_000);
+    });
+    symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
+    const { stdout } = await promisify(execFile)(process.execPath, ['main.mjs'], { cwd });
+    expect(shown.length).toBeGreaterThanOrEqual(shownMin);
+    expect(stdout.trimEnd().split('\n')).toEqual(shown);
+  },
+  60_000,
+);

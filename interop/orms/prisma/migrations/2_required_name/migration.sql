@@ -1,0 +1,10 @@
+PRAGMA defer_foreign_keys=ON;
+PRAGMA foreign_keys=OFF;
+CREATE TABLE "new_Author" ("id" INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT, "name" TEXT NOT NULL);
+INSERT INTO "new_Author" ("id", "name") SELECT "id", "name" FROM "Author";
+DROP TABLE "Author";
+ALTER TABLE "new_Author" RENAME TO "Author";
+CREATE UNIQUE INDEX "Author_name_key" ON "Author"("name");
+PRAGMA foreign_key_check;
+PRAGMA foreign_keys=ON;
+PRAGMA defer_foreign_keys=OFF;

@@ -1,0 +1,60 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { Replica, titled } from '@bellwether/testbed';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../node/support.ts';
+import { PROJECT, whyNotInstalled } from './project.ts';
+
+interface Tasks {
+  compare(directory: string, format: string): Record<'ours' | 'theirs', Record<string, string>>;
+}
+
+const whyNoReference = existsSync(new URL('../../node_modules/better-sqlite3', PROJECT))
+  ? undefined
+  : "Prisma's adapter needs better-sqlite3, which the checkout builds on Node.js 20";
+
+function run(command: string) {
+  // Generating needs no engine. Naming any file keeps Prisma from downloading one.
+  const env = {
+    ...process.env,
+    CHECKPOINT_DISABLE: '1',
+    PRISMA_SCHEMA_ENGINE_BINARY: process.execPath,
+  };
+  const { status, stdout, stderr } = spawnSync(process.execPath, command.split(' '), {
+    cwd: PROJECT,
+    env,
+    encoding: 'utf8',
+  });
+  return status === 0 ? 'ok' : stdout + stderr;
+}
+
+describe.skipIf(whyNotInstalled)(
+  titled('the Prisma adapter', whyNotInstalled),
+  { timeout: 60_000 },
+  () => {
+    beforeAll(() => expect(run('node_modules/prisma/build/index.js generate')).toBe('ok'), 60_000);
+
+    it('has the type that PrismaClient takes', () => {
+      const options =
+        '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --types node';
+      expect(run(`../../node_modules/typescript/bin/tsc ${options} types.ts`)).toBe('ok');
+    });
+
+    it.skipIf(whyNoReference).each(['iso8601', 'unixepoch-ms'])(
+      titled("answers as Prisma's own on an imported file with %s dates", whyNoReference),
+      async (format) => {
+        const program = new Replica<Tasks>(
+          [process.execPath, fileURLToPath(new URL('prisma.mjs', PROJECT))],
+          { name: 'prisma' },
+        );
+        program.start();
+        onTestFinished(() => program.kill());
+        const { ours, theirs } = await program.ask('compare', temporaryDirectory(), format);
+        expect(ours).toEqual(theirs);
+        expect(ours['byDate']).toBe('2');
+        expect(ours['unique']).toContain('P2002');
+      },
+    );
+  },
+);
