@@ -1,8 +1,13 @@
-import { findFreePorts } from '@bellwether/testbed';
+import {
+  findFreePorts,
+  type Operation,
+  PlainSqlite,
+  RandomSql,
+  summaryOf,
+} from '@bellwether/testbed';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ResultSet } from '../../src/types.ts';
-import { type Operation, PlainSqlite, RandomSql, summaryOf } from './random-sql.ts';
 import { ReplicaProcess } from './replica-parent.ts';
 import { temporaryFile } from './replica.ts';
 

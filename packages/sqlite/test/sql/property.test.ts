@@ -1,3 +1,4 @@
+import { type Operation, PlainSqlite, summaryOf, RandomSql } from '@bellwether/testbed';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SqlError } from '../../src/errors.ts';
@@ -9,7 +10,6 @@ import {
 } from '../../src/sql/commands.ts';
 import type { Outcome } from '../../src/sql/writer.ts';
 import type { Statement, Transaction } from '../../src/types.ts';
-import { type Operation, PlainSqlite, summaryOf, RandomSql } from './random-sql.ts';
 import { Replica, temporaryFile } from './replica.ts';
 
 const SEEDS = fc.sample(fc.noBias(fc.nat()), Number(process.env['BELLWETHER_SQL_SEEDS'] ?? 3));

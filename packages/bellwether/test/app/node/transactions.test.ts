@@ -7,14 +7,9 @@ import {
   openDatabase,
 } from 'bellwether/sqlite';
 import { startTestApp, type TestApp } from 'bellwether/testing';
+import { type Operation, PlainSqlite, RandomSql, summaryOf } from '@bellwether/testbed';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import {
-  type Operation,
-  PlainSqlite,
-  RandomSql,
-  summaryOf,
-} from '../../../../sqlite/test/sql/random-sql.ts';
 
 const FAULTS = Number(process.env['BELLWETHER_KILLS'] ?? 2);
 const [SEED] = fc.sample(fc.noBias(fc.nat()), 1) as [number];

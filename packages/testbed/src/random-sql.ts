@@ -1,8 +1,20 @@
 /** Seeded random SQL, and one plain SQLite file that says what its results must be. */
 import { createRequire } from 'node:module';
-import { loadDriver } from '../../src/sql/driver.ts';
-import type { Outcome } from '../../src/sql/writer.ts';
-import type { ResultSet, SqlValue, Statement } from '../../src/types.ts';
+
+type SqlValue = null | number | bigint | string | Uint8Array;
+
+interface Statement {
+  readonly sql: string;
+  readonly params?: readonly SqlValue[] | undefined;
+}
+
+interface ResultSet {
+  readonly changes: number;
+  readonly rows: SqlValue[][];
+}
+
+type Outcome =
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: unknown };
 
 export interface Operation {
   /** `caught` is a transaction function that catches the error of each statement. */
@@ -174,10 +186,13 @@ export class PlainSqlite {
 
   constructor(file: string) {
     type Class = new (file: string) => PlainDatabase;
-    const driver = createRequire(import.meta.url)(loadDriver().specifier) as Class & {
-      DatabaseSync?: Class;
-    };
-    this.#database = new (driver.DatabaseSync ?? driver)(file);
+    const builtIn = process.getBuiltinModule('node:sqlite') as
+      { DatabaseSync: Class; StatementSync: { prototype: object } } | undefined;
+    const isUsable = builtIn !== undefined && 'setReturnArrays' in builtIn.StatementSync.prototype;
+    const load = createRequire(import.meta.url);
+    this.#database = new (isUsable ? builtIn.DatabaseSync : (load('better-sqlite3') as Class))(
+      file,
+    );
     this.#database.exec('PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL');
   }
 
@@ -227,7 +242,7 @@ export class PlainSqlite {
   }
 
   #run({ sql, params }: Statement): Expected {
-    const rows = this.rows(sql, params as SqlValue[]);
+    const rows = this.rows(sql, params);
     const isModification = /^(?:INSERT|UPDATE|DELETE)/.test(sql);
     return { changes: isModification ? (this.rows('SELECT changes()')[0]![0] as number) : 0, rows };
   }
