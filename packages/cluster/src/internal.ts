@@ -37,7 +37,7 @@ export { GroupChannels } from './service/groups/group-channels.ts';
 export { GroupKeeper } from './service/groups/group-keeper.ts';
 export * from './service/groups/group-plans.ts';
 export { ComparisonFile } from './service/comparison-file.ts';
-export { JSON_KINDS, jsonInMessage, jsonMessage } from './service/json-message.ts';
+export { isOfKind, JSON_KINDS, jsonInMessage, jsonMessage } from './service/json-message.ts';
 export * from './service/node-consensus.ts';
 export * from './service/node-options.ts';
 export { flushDirectory } from './service/state-directory.ts';

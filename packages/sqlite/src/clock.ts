@@ -3,18 +3,17 @@
  * machine's clock. But the log's time follows a step of the clocks only slowly, and one machine's
  * clock may be wrong. Both then use the clock of the majority.
  *
- * A replica whose clock differs from the log's time tells its peers: 'BWCK' | difference in ms f64.
+ * A replica whose clock differs from the log's time tells its peers.
  */
 import { realTime } from '@bellwether/basics';
 import type { Cluster } from '@bellwether/cluster';
+import { isOfKind, JSON_KINDS, jsonInMessage, jsonMessage } from '@bellwether/cluster/internal';
 import { TIME_LIMITS } from './limits.ts';
 import { VERSION } from './machine/commands.ts';
 
 type Node = Pick<Cluster, 'id' | 'status' | 'failure' | 'inspection' | 'lowestVersion'>;
 
 const { clockToleranceMs, clockCheckMs } = TIME_LIMITS;
-const MAGIC = 0x4257434b;
-const MESSAGE_BYTES = 12;
 /** A peer's report, and a sample of the log's time, counts for this many checks. */
 const CHECKS_KEPT = 3;
 
@@ -83,15 +82,13 @@ export class DatabaseClock {
   }
 
   #send(peer: number, aheadMs: number): void {
-    const bytes = Buffer.alloc(MESSAGE_BYTES);
-    bytes.writeDoubleBE(aheadMs, bytes.writeUInt32BE(MAGIC));
-    this.#node.inspection.sendTo(peer, bytes);
+    this.#node.inspection.sendTo(peer, jsonMessage(JSON_KINDS.clockReport, { aheadMs }));
   }
 
   #onMessage(from: number, bytes: Uint8Array): void {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (bytes.length !== MESSAGE_BYTES || view.getUint32(0) !== MAGIC) return;
-    this.#reports.set(from, { aheadMs: view.getFloat64(4), checksLeft: CHECKS_KEPT });
+    if (!isOfKind(JSON_KINDS.clockReport, bytes)) return;
+    const { aheadMs } = jsonInMessage(bytes) as { aheadMs: number };
+    this.#reports.set(from, { aheadMs, checksLeft: CHECKS_KEPT });
   }
 }
 

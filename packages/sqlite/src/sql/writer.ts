@@ -242,13 +242,15 @@ export class Writer {
     return { ok: true, value };
   }
 
-  #failed({ index }: Entry, error: unknown): Outcome {
+  #failed({ index, id }: Entry, error: unknown): Outcome {
     const isResult = isSqlError(error) || error instanceof FunctionFailed;
     if (!isResult && !(error instanceof Postponed)) throw error;
     this.#meta.rollback();
     this.executor.onRolledBack();
     this.#isRunRolledBack = this.#run.length > 0;
     if (!isResult) throw error;
+    // A replica that has diverged must still agree on the lock. Only a transaction has dependants.
+    if (id === index) this.#meta.lock = afterWrite(this.#meta.lock, id);
     this.#meta.recordFailure(isSqlError(error) ? error.code : 'FUNCTION_FAILED');
     this.#index = index;
     return { ok: false, error: isSqlError(error) ? error : error.cause };

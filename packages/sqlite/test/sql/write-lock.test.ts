@@ -63,7 +63,7 @@ it('applies a transaction only on the state on which it was rehearsed', () => {
     'done',
   ]);
   apply(1, lock('joinExclusive'));
-  apply(1, plain('d'));
+  expect(apply(1, plain('a'))).toBe('failed');
   expect(apply(1, replay(idOf(entries[4]!), 'e'))).toBe('blocked');
 });
 
