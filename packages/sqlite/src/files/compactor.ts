@@ -12,8 +12,8 @@ interface State {
 }
 
 /**
- * Returns a replica's free space: after a VACUUM, and by itself where that is quick. No result depends
- * on it, so each replica decides alone, and a failure is only reported.
+ * Returns a replica's free space: after a VACUUM, and by itself where that is quick. No result
+ * depends on it, so each replica decides alone, and a failure is only reported.
  */
 export class Compactor {
   readonly #state: State;

@@ -1,7 +1,7 @@
 /*
  * Repairs a replica whose file has failed its verification. Such a file may still answer nearly all
- * queries, and the peers may have the same damage, for example from one imported file. So the replica
- * gives up its file only when another has verified its own.
+ * queries, and the peers may have the same damage, for example from one imported file. So the
+ * replica gives up its file only when another has verified its own.
  */
 import { isClusterError } from '@bellwether/cluster';
 import type { Condition } from '../machine/commands.ts';
@@ -23,15 +23,18 @@ export function repairWhenPossible({ cluster, machine }: Replica, log: Log): voi
       if (machine.state === state) machine.reportIfDamage(error);
     });
   };
+  const askPeers = (): void => {
+    report('damaged').catch((failure: unknown) => {
+      // A peer of version 1 cannot verify its file, but always sends it.
+      if (isClusterError(failure, 'VERSION_NOT_SUPPORTED')) repair();
+    });
+  };
   machine.on('unverified', (error) => {
     if (found?.error === error) return;
     const isNew = found?.state !== machine.state || found?.error.message !== error.message;
     found = { error, state: machine.state };
     if (isNew) log(`the database file is damaged: ${error.message}. ${CONSEQUENCE}`, 'warn');
-    report('damaged').catch((failure: unknown) => {
-      // A peer of version 1 cannot verify its file, but always sends it.
-      if (isClusterError(failure, 'VERSION_NOT_SUPPORTED')) repair();
-    });
+    askPeers();
   });
   machine.on('condition', ({ file }, origin) => {
     if (origin === cluster.id) return;

@@ -110,7 +110,7 @@ export class Store {
     return this.#pauseFor(rewrite());
   }
 
-  /** Empties the WAL and truncates the file, unless they are in use. Nothing may write meanwhile. */
+  /** Empties the WAL and truncates the file, unless they are read. Nothing may write meanwhile. */
   shrink(): Promise<void> {
     return this.#pauseFor(this.#shrink());
   }

@@ -63,7 +63,7 @@ function portableValueAt(tokens: Tokens, at: number): [text: string, tokens: num
 }
 
 const CONTROL =
-  /^(?:(begin)(?: deferred| immediate| exclusive)?|commit|end|(rollback))(?: transaction(?: \S*)?)?$/;
+  /^(?:(begin)(?: deferred| immediate| exclusive)?|commit|end|(rollback))( transaction( \S*)?)?$/;
 
 /** What a statement does to the transaction around it. A savepoint does nothing to it. */
 export function controlOf(tokens: Tokens): 'begin' | 'commit' | 'rollback' | undefined {

@@ -38,7 +38,7 @@ export interface Plan {
 
 const NO_COLUMNS: readonly string[] = Object.freeze([]);
 
-/** This row of `_bellwether_meta` counts the VACUUMs. Each replica performs them after the commit. */
+/** This row of `_bellwether_meta` counts the VACUUMs. They are performed after the commit. */
 export const VACUUMS_KEY = 'vacuums';
 const COUNT_VACUUM = `INSERT INTO _bellwether_meta VALUES ('${VACUUMS_KEY}', 1)
   ON CONFLICT DO UPDATE SET value = value + 1`;
@@ -260,7 +260,7 @@ export class Executor {
         return connection.exec(COUNT_VACUUM);
       case 'deleteActionsOn':
         this.hasDefined = true;
-        return addDeleteActions(connection, this.currentSchema());
+        return addDeleteActions(connection, this.currentSchema().tables);
       case 'deleteActionsOff':
         return void dropTemporary(connection, IS_ACTION);
       case 'editSchema':

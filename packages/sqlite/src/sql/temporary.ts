@@ -1,6 +1,6 @@
 /** TEMP objects. They end with their command, because a restart or a snapshot would lose them. */
 import type { Connection } from './connection.ts';
-import type { Schema } from './schema.ts';
+import { fold } from './tokens.ts';
 import { quoteName, quoteText } from './values.ts';
 
 /** Selects users' objects in temp.sqlite_schema. */
@@ -27,12 +27,15 @@ export function dropTemporary(
  * Performs ON DELETE CASCADE and SET NULL while foreign keys are off. The check before the commit
  * finds what this leaves, such as the deeper levels of a table that refers to itself.
  */
-export function addDeleteActions(connection: Connection, schema: Schema): void {
+export function addDeleteActions(
+  connection: Connection,
+  tables: ReadonlyMap<string, { readonly name: string; readonly type: string }>,
+): void {
   const actions = new Map<string, string>();
-  for (const { name, type } of schema.tables.values()) {
+  for (const { name, type } of tables.values()) {
     if (type !== 'table') continue;
     for (const [parent, action, condition, nulls] of foreignKeysOf(connection, name)) {
-      const table = schema.find(parent);
+      const table = tables.get(fold(parent));
       if (table?.type !== 'table') continue;
       const child = quoteName(name);
       const verb = action === 'CASCADE' ? `DELETE FROM ${child}` : `UPDATE ${child} SET ${nulls}`;

@@ -139,6 +139,13 @@ describe('the findings of an import', () => {
     );
   });
 
+  it('can be corrected by a migration', async () => {
+    const dump = asDump("CREATE TABLE t (at DEFAULT (datetime('now','localtime')));");
+    const fix = "UPDATE sqlite_schema SET sql = replace(sql, ',''localtime''', '')";
+    const { db } = await imported(fileWith(dump), [fix, 'INSERT INTO t DEFAULT VALUES']);
+    expect(await countOf(db, 't')).toBe(1);
+  });
+
   it('include an index that had to be rebuilt', async () => {
     const sql = 'CREATE TABLE t (a, b); CREATE INDEX i ON t (a); INSERT INTO t VALUES (1, 2)';
     const { db, events } = await imported(await databaseWith(sql, { '(a)': '(b)' }));

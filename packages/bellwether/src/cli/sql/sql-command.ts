@@ -30,7 +30,7 @@ export function addSql(program: Command, onExitCode: (code: number) => void): vo
     .argument('[SQL]', 'statements, or a command such as .tables')
     .option('--database <name>', 'the database, if the application has several')
     .option('--file <file>', 'read the script or dump from this file')
-    .option('--import', 'load the script as a large dump is loaded', false)
+    .option('--as-dump', 'load the script as a large dump is loaded', false)
     .option(
       '--statement-timeout <ms>',
       "how long a statement may run (default: the database's statementTimeoutMs)",

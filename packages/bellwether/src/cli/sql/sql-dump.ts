@@ -75,12 +75,13 @@ export async function loadIfDump(
   target: Target,
 ): Promise<Iterable<Uint8Array> | Input['chunks'] | undefined> {
   const { kind, chunks } = input;
-  if (kind === 'largeDump') return void (await load(chunks, target));
+  if (kind === 'largeDump') return load(chunks, target).then(() => undefined);
   if (kind === 'script' || (await target.database.get(TABLES)) !== undefined) return chunks;
   const kept: Uint8Array[] = [];
   for await (const chunk of chunks) kept.push(chunk);
   try {
-    return void (await load(kept, target));
+    await load(kept, target);
+    return undefined;
   } catch (error) {
     const { code } = error as { code?: unknown };
     if (/^(?:DRIVER_MISSING|VERSION_NOT_SUPPORTED|EROFS|EACCES|ENOENT)$/.test(String(code)))

@@ -167,7 +167,7 @@ function collect(transaction: Transaction, step: Step): void {
   transaction.steps.push(step);
   transaction.characters += step.text.length;
   if (transaction.characters <= INPUT_CHARACTERS_MAX) return;
-  throw new UserError('the transaction is too large: split it, or load the file with --import');
+  throw new UserError('the transaction is too large: split it, or load the file with --as-dump');
 }
 
 /** Turns the transactions within an implicit one into savepoints. */

@@ -1,6 +1,6 @@
 /*
- * Commits the statements between BEGIN and COMMIT. They are collected first, so that the application's
- * writes never wait for a person or a pipe.
+ * Commits the statements between BEGIN and COMMIT. They are collected first, so that the
+ * application's writes never wait for a person or a pipe.
  */
 import { isClusterError } from '@bellwether/cluster';
 import { isSqlError, type Queries, type ResultSet } from '@bellwether/sqlite';

@@ -14,7 +14,7 @@ export interface SqlOptions extends TimedAppOptions {
   readonly database?: string;
   readonly json: boolean;
   readonly file?: string;
-  readonly import: boolean;
+  readonly asDump: boolean;
   readonly statementTimeout?: number;
 }
 
@@ -39,7 +39,7 @@ export async function runSql(sql: string | undefined, options: SqlOptions): Prom
     const session = new SqlSession(database, { databases, json, timeoutMs: timeout, isScript });
     if (source === undefined) return await runShell(session, name);
     if (typeof source === 'string') return await runScript(session, source.split('\n'));
-    const input = options.import
+    const input = options.asDump
       ? { chunks: source, kind: 'largeDump' as const }
       : await inspectInput(source);
     const connect = () => groupHost.connect(name, undefined);
@@ -57,13 +57,13 @@ export async function runSql(sql: string | undefined, options: SqlOptions): Prom
 /** @returns undefined for the shell */
 async function sourceOf(
   sql: string | undefined,
-  { file = '-', import: isImport }: SqlOptions,
+  { file = '-', asDump }: SqlOptions,
 ): Promise<string | AsyncIterable<Uint8Array> | undefined> {
   if (sql !== undefined && sql !== '-') {
-    if (file === '-' && !isImport) return sql;
-    throw new UserError('--file and --import take no SQL argument: use --file FILE', EXIT_USAGE);
+    if (file === '-' && !asDump) return sql;
+    throw new UserError('--file and --as-dump take no SQL argument: use --file FILE', EXIT_USAGE);
   }
-  if (file === '-') return process.stdin.isTTY && !isImport ? undefined : process.stdin;
+  if (file === '-') return process.stdin.isTTY && !asDump ? undefined : process.stdin;
   try {
     const handle = await open(file);
     if ((await handle.stat()).isDirectory()) throw new Error('it is a directory');
@@ -99,8 +99,8 @@ function chooseDatabase(wanted: string | undefined, names: readonly string[]): s
 
 /** What an import accepts, but a write does not. */
 const OF_DUMP =
-  /_bellwether_|sqlite_(stat|schema|master)|longer than|characters|not valid utf|no parent|localtime/;
-const DUMP_ADVICE = 'If this is a dump, load it with --import, or with importFrom of openDatabase';
+  /_bellwether_|sqlite_s[tc]|longer than|characters|not valid utf|no parent|localtime/;
+const DUMP_ADVICE = 'If this is a dump, load it with --as-dump, or with importFrom of openDatabase';
 
 async function runScript(
   session: SqlSession,

@@ -52,7 +52,7 @@ describe('bellwether sql', SLOW, () => {
     });
     const large = asDump(`CREATE TABLE big (a);\nINSERT INTO big VALUES(X'${'ab'.repeat(22e5)}');`);
     const errors = expect.stringContaining('nothing was loaded: line 2: BEGIN has no COMMIT');
-    expect(await sql(large.slice(0, -100))).toMatchObject({ code: 1, errors });
+    expect(await sql(large.slice(0, 100), '--as-dump')).toMatchObject({ code: 1, errors });
     await db.run("UPDATE old SET at = 'kept'");
     const file = join(directory, 'large.sql');
     writeFileSync(file, large);
