@@ -9,7 +9,9 @@ export class Line<T extends { readonly number: number }> {
   }
 
   get first(): T | undefined {
-    return this.#returned[0] ?? this.#new.values().next().value;
+    const [returned] = this.#returned;
+    const [fresh] = this.#new;
+    return (returned?.number ?? Infinity) < (fresh?.number ?? Infinity) ? returned : fresh;
   }
 
   add(item: T): void {
