@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
-import { MINIFY_DEPENDENCIES, NO_INDENTATION, SHORT_EXPORTS } from './compact.mjs';
+import { minifyModules } from './compact.mjs';
 import { HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import { COMMENTS, filesBeside, INLINE_MANIFEST } from './plugins.mjs';
 import { SQL_PROGRAM } from './sql-program.mjs';
@@ -44,7 +44,7 @@ export async function buildCommonJs(home) {
     dynamicImportInCjs: false,
     paths: { '#start-thread': '../bundle/start-thread.cjs' },
     comments: COMMENTS,
-    plugins: home === HOME ? [SHORT_EXPORTS, NO_INDENTATION, MINIFY_DEPENDENCIES] : [],
+    plugins: home === HOME ? [minifyModules('')] : [],
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].chunk.cjs',
   });

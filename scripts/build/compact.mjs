@@ -1,44 +1,31 @@
-// Rolldown plugins that keep the package small. Our own code keeps its names and its lines.
+// Keeps the package small. Functions and classes keep their names, so stack traces have them.
 import { minifySync } from 'rolldown/utils';
 
-function rewriting(name, rewrite) {
+/** The comment that names a module, and its code up to the next one or the exports. */
+const MODULE =
+  /^(\/\/ \S+\n)([^]*?)(?=^\/\/ \S+$|^export |^(?:Object\.defineProperty\()?exports\b|(?![^]))/gm;
+
+/** Other modules use the top-level names. */
+const OPTIONS = { compress: false, mangle: { toplevel: false, keepNames: true } };
+
+/**
+ * A rolldown plugin that minifies each module separately, below its comment.
+ *
+ * @param part selects the modules whose paths contain it
+ */
+export function minifyModules(part) {
+  function minify(all, comment, source) {
+    if (!comment.includes(part)) return all;
+    const { code, errors } = minifySync('module.js', source, OPTIONS);
+    if (errors.length > 0) throw new Error(`cannot minify ${comment}${errors[0].message}`);
+    return `${comment}${code}\n`;
+  }
+
   return {
-    name,
+    name: 'minify modules',
     generateBundle(_options, files) {
-      for (const chunk of Object.values(files))
-        if (chunk.type === 'chunk') chunk.code = rewrite(chunk.code);
+      for (const chunk of Object.values(files).filter(({ type }) => type === 'chunk'))
+        chunk.code = chunk.code.replace(MODULE, minify);
     },
   };
 }
-
-/** The comment that names a dependency's module, and its code up to the next one or the exports. */
-const DEPENDENCY = /^(\/\/ \S*node_modules\/\S+\n)([^]*?)(?=^\/\/ \S+$|^export |(?![^]))/gm;
-
-/** Each module is minified as a script, which keeps its top-level names for the other modules. */
-export const MINIFY_DEPENDENCIES = rewriting('minify dependencies', (text) =>
-  text.replace(DEPENDENCY, (_all, comment, source) => {
-    const options = { compress: false, mangle: { toplevel: false, keepNames: true } };
-    const { code, errors } = minifySync('module.js', source, options);
-    if (errors.length > 0) throw new Error(`cannot minify ${comment}${errors[0].message}`);
-    return `${comment}${code}\n`;
-  }),
-);
-
-/** For further copies of the code. Only rolldown indents with tabs, so no template literal changes. */
-export const NO_INDENTATION = rewriting('no indentation', (text) => text.replace(/^\t+/gm, ''));
-
-const GETTER =
-  /^Object\.defineProperty\(exports, ("[\w$]+"), \{\s+enumerable: true,\s+get: function\(\) \{\s+return ([\w$.]+);\s+\}\s+\}\);$/gm;
-const DEFINE =
-  'function __defineExport(name, get) { Object.defineProperty(exports, name, { enumerable: true, get }); }\n';
-
-/** One line for each export of a CommonJS chunk. An entry keeps the form that Node.js can detect. */
-export const SHORT_EXPORTS = {
-  name: 'short exports',
-  generateBundle(_options, files) {
-    for (const chunk of Object.values(files).filter(({ isEntry }) => isEntry === false)) {
-      const code = chunk.code.replace(GETTER, '__defineExport($1, () => $2);');
-      if (code !== chunk.code) chunk.code = code + DEFINE;
-    }
-  },
-};
