@@ -43,7 +43,7 @@ export function drizzle<S extends Schema = Record<string, never>>(
   const schema = config.schema && relationsOf(config.schema);
   const session = new Session(database, { dialect, logger, schema });
   // The proxy's types do not know our result of `run`.
-  const created: unknown = new SqliteRemoteDatabase('async', dialect, session, schema as never);
+  const created: unknown = new SqliteRemoteDatabase('async', dialect, session, schema);
   const orm = created as DrizzleDatabase<S>;
   const run = orm.run.bind(orm);
   orm.run = (query) => warnIfUnused(run(query));
@@ -74,7 +74,7 @@ export async function migrate<S extends Schema>(
 class Dialect extends SQLiteAsyncDialect {
   override migrate(): never {
     throw refusal(
-      "this migrator belongs to another driver: import migrate from 'bellwether/sqlite/drizzle', and await it",
+      'this migrator belongs to another driver: use and await migrate() of bellwether/sqlite/drizzle',
     );
   }
 }

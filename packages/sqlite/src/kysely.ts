@@ -28,7 +28,7 @@ export type BatchResults<Q extends readonly (Compilable | CompiledQuery)[]> = {
  * see each query.
  */
 export async function batch<DB, const Q extends readonly (Compilable | CompiledQuery)[]>(
-  kysely: Kysely<DB>,
+  kysely: Pick<Kysely<DB>, 'introspection' | 'executeQuery'>,
   queries: Q,
 ): Promise<BatchResults<Q>> {
   if (!usesOurDialect(kysely)) {

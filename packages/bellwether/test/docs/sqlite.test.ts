@@ -9,7 +9,7 @@ import { readBlocks, ROOT } from './blocks.ts';
 
 /** pages.test.ts checks their types. Here they run in order, and share the first one's `db`. */
 it.each([
-  ['docs/guides/sqlite.md', 8],
+  ['docs/guides/sqlite.md', 9],
   ['docs/guides/sqlite-orms.md', 3],
 ])(
   'the programs of %s print what their comments show',

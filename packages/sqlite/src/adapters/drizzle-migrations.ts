@@ -6,10 +6,11 @@ import { checksumOf, pathOf, readText } from './migration-files.ts';
 interface Entry {
   readonly tag: string;
   /** When Drizzle Kit generated it. This identifies it in Drizzle's table. */
-  readonly when: number;
+  readonly when: number | string;
 }
 
 interface File extends Entry {
+  readonly when: number;
   readonly hash: string;
 }
 

@@ -79,20 +79,17 @@ export class Session extends SQLiteRemoteSession<Record<string, unknown>, Tables
 }
 
 const METHODS = ['run', 'all', 'get', 'values'] as const;
-type Methods<Result> = Record<(typeof METHODS)[number], (argument: unknown) => Result>;
+type Methods = Record<(typeof METHODS)[number], (argument: unknown) => unknown>;
 
 /** Every call starts at once, as with a synchronous driver, and is added to `calls`. */
 function transactionOn(executor: Executor, settings: Settings, calls: Calls): Transaction {
-  function watched<Result, Target>(
-    target: Target,
-    start: (result: Result) => Promise<unknown>,
-  ): Target {
-    const methods = target as Methods<unknown>;
+  function watched<Target>(target: Target, start: (result: never) => Promise<unknown>): Target {
+    const methods = target as Methods;
     for (const name of METHODS) {
       const original = methods[name];
       const what = name === 'run' ? undefined : `the result of ${name}()`;
       methods[name] = (argument) =>
-        calls.add(start(original.call(target, argument) as Result), what);
+        calls.add(start(original.call(target, argument) as never), what);
     }
     return target;
   }

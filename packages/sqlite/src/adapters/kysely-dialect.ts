@@ -72,12 +72,12 @@ function guardCallbacks(): void {
   };
   const { execute } = prototype;
   prototype.execute = function (callback, ...rest) {
-    const guarded: typeof callback = (trx) =>
-      trx.getExecutor().adapter instanceof Adapter
-        ? connectionOf(trx).then((it) =>
-            it instanceof KyselyConnection ? it.within(() => callback(trx)) : callback(trx),
-          )
+    const guarded: typeof callback = async (trx) => {
+      const connection = trx.getExecutor().adapter instanceof Adapter && (await connectionOf(trx));
+      return connection instanceof KyselyConnection
+        ? connection.within(() => callback(trx))
         : callback(trx);
+    };
     return execute.call(this, guarded, ...rest);
   };
 }

@@ -143,8 +143,8 @@ it("Prisma's history is shared by the option and the migrator, and reports a fai
 
 describe("Kysely's Migrator", () => {
   const running =
-    (...statements: string[]) =>
-    async (kysely: Kysely<unknown>) => {
+    (...statements: string[]): Migration['up'] =>
+    async (kysely) => {
       for (const text of statements) await kyselySql.raw(text).execute(kysely);
     };
   const migratorOf = (db: Database, migrations: Record<string, Migration>) =>
