@@ -18,6 +18,7 @@ class Versioned extends Accounts {
     this.#version = version;
     this.#executed = executed;
     this.databaseFacts = {
+      problem: () => undefined,
       bytes: () => 0,
       schema: () => undefined,
       isImporting: () => false,

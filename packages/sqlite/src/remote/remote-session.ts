@@ -88,9 +88,9 @@ export class RemoteSession implements Session {
     this.#timer?.current?.unref();
   }
 
-  #abort(error: unknown): void {
+  #abort(reason: unknown): void {
     if (this.signal.aborted) return;
-    this.#aborted.abort(error);
+    this.#aborted.abort(reason);
     this.#finish('abandon').catch(ignore);
   }
 }

@@ -131,7 +131,8 @@ export class LockClient {
   }
 
   #keepPlace(): void {
-    this.#timer ??= realTime.setTimeout(() => {
+    if (this.#timer !== undefined) return;
+    this.#timer = realTime.setTimeout(() => {
       this.#timer = undefined;
       if (this.#position >= 0) this.#renew();
       this.#owner.onChange();

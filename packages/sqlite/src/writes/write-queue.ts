@@ -1,4 +1,4 @@
-import { NO_OPTIONS, realTime } from '@bellwether/basics';
+import { NO_OPTIONS, realTime, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
@@ -222,17 +222,22 @@ export class WriteQueue {
     next.isVetted = suspects === 0;
     if (next.isVetted) return this.#lock.share();
     this.#lock.leave();
-    if (this.#writesInFlight + this.#commitsInFlight > 0) return false;
-    this.#isVetting = true;
-    void this.#vetter
-      .vet(command as WriteCommand, suspects, call.options)
-      .catch((error: Error) => this.#reject(next, error))
-      .finally(() => {
-        next.isVetted = true;
-        this.#isVetting = false;
-        this.#advance();
-      });
+    if (this.#writesInFlight + this.#commitsInFlight === 0) void this.#vet(next, suspects);
     return false;
+  }
+
+  async #vet(write: Write, suspects: number): Promise<void> {
+    this.#isVetting = true;
+    try {
+      await this.#vetter.vet(write.command as WriteCommand, suspects, write.call.options);
+      write.isVetted = true;
+    } catch (error) {
+      // A refusal needs no I/O, and a caller that retries must not block the event loop.
+      await sleep(0);
+      this.#reject(write, error as Error);
+    }
+    this.#isVetting = false;
+    this.#advance();
   }
 
   #lingerNow(): void {

@@ -26,8 +26,10 @@ async function openMachine(directory = temporaryDirectory()) {
   const commit = () => machine.commit(index);
   const write = (sql: string) => {
     const outcome = apply(scriptCommand(sql));
-    const check = (): undefined => void expect(outcome).toMatchObject({ ok: true });
-    return commit()?.then(check) ?? check();
+    const check = (): void => expect(outcome).toMatchObject({ ok: true });
+    const committed = commit();
+    if (committed === undefined) check();
+    return committed?.then(check);
   };
   const value = (sql: string) =>
     machine.query(({ reader }) => reader.execute(sql, []).rows[0]![0]) as number;
