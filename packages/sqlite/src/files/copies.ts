@@ -1,12 +1,13 @@
 /* What leaves a replica: a copy for a peer is verified, and one for a backup is compacted. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
-import { writeNewFile } from '@bellwether/cluster/internal';
+import { ARCHIVE_LIMITS, withSteps, writeNewFile } from '@bellwether/cluster/internal';
 import { removeDatabase, scratchPathOf } from './journals.ts';
 import { FILE_LIMITS } from '../limits.ts';
 import type { Snapshot } from './snapshot.ts';
-import { withThread } from './sql-thread.ts';
+import { type ThreadConnection, withThread } from './sql-thread.ts';
 import type { Store } from './store.ts';
 
 /** Receives damage that only a verification has found. It throws to fail the copy. */
@@ -35,23 +36,32 @@ export const verifiedCopy: Copy = async function* (store, snapshot, onDamage) {
   await verified;
 };
 
+/** The reader of a backup gives up if the first chunk takes too long. */
+const COMPACTING_MS_MAX = 0.8 * ARCHIVE_LIMITS.chunkMsMax;
+const COMPACTING = { what: 'compacting', afterwards: 'nothingHappens' } as const;
+
 export const compactCopy: Copy = async function* (store, snapshot, onDamage) {
   const { isOutOfSpace, purge, warnNotPurged } = await import('./standalone.ts');
   const { checkStructure } = await import('./integrity.ts');
   const file = scratchPathOf(store.files.path, randomUUID());
+  const deadlineMs = realTime.nowMs() + COMPACTING_MS_MAX;
+  const compact = async (connection: ThreadConnection): Promise<void> => {
+    await connection.exec('PRAGMA journal_mode = DELETE');
+    await checkStructure(connection);
+    await purge(connection, file);
+  };
   try {
     try {
       // Filling the disk would stop the replica's log.
       store.checkRoomFor(snapshot.bytes + 2 * store.space().usedBytes);
       await writeNewFile(file, snapshot.chunks());
-      await withThread(file, 'write', async (connection) => {
-        await connection.exec('PRAGMA journal_mode = DELETE');
-        await checkStructure(connection);
-        await purge(connection, file);
-      });
+      const timeoutMs = Math.ceil(deadlineMs - realTime.nowMs());
+      await withSteps(COMPACTING, { timeoutMs }, (signal) =>
+        withThread(file, 'write', compact, signal),
+      );
     } catch (error) {
       if (isClusterError(error, 'STATE_DAMAGED')) onDamage(error);
-      else if (!isOutOfSpace(error)) throw error;
+      else if (!isOutOfSpace(error) && !isClusterError(error, 'TIMED_OUT')) throw error;
       warnNotPurged(error);
       await removeDatabase(file);
       return yield* snapshot.chunks();

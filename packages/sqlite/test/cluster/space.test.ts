@@ -1,11 +1,13 @@
+import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { backupStoppedNodes } from '@bellwether/cluster';
-import { expect, it } from 'vitest';
+import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
+import { expect, it, onTestFinished } from 'vitest';
 import { Pin } from '../../src/files/pin.ts';
 import { databaseStateMachine } from '../../src/index.ts';
 import { countOf, fileIn, fill, NOTES, open, PATIENT } from '../node/support.ts';
-import { temporaryDirectory, useHosts } from '../node/support.ts';
+import { queryFile, temporaryDirectory, useHosts } from '../node/support.ts';
 
 const SMALL_BYTES = 300_000;
 const sizeOf = (file: string): number => statSync(file).size + statSync(`${file}-wal`).size;
@@ -61,4 +63,21 @@ it('no kind of backup has free pages or deleted rows', async () => {
   }
   expect(readdirSync(directory)).toHaveLength(3);
   expect(readdirSync(dirname(fileIn(dataDir))).join()).not.toContain('scratch');
+});
+
+const noMounts = whyNoMounts();
+
+it.skipIf(noMounts)(titled('a backup succeeds without room to compact it', noMounts), async () => {
+  const directory = temporaryDirectory();
+  const disk = new SmallDisk(directory, 3 * 2 ** 20);
+  onTestFinished(() => disk.remove());
+  const db = await open({
+    dataDir: temporaryDirectory(),
+    migrations: [NOTES, fill('notes', 2000)],
+  });
+  const warned = once(process, 'warning');
+  await db.backup(join(directory, 'tight.db'));
+  expect(String(await warned)).toContain('could not be compacted');
+  expect(readdirSync(directory)).toEqual(['tight.db']);
+  expect(queryFile(join(directory, 'tight.db'), 'SELECT count(*) FROM notes')).toEqual([[2000]]);
 });
