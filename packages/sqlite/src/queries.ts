@@ -58,10 +58,7 @@ export function localRunner(current: () => OpenReplica): Runner {
   return {
     read(method, sql, params, options, waiting) {
       const { cluster, clock } = current();
-      return cluster.read(
-        ({ reads }) => reads.read(method, sql, params, options, clock.forQuery),
-        waiting,
-      );
+      return cluster.read(({ reads }) => reads.read(method, sql, params, options, clock), waiting);
     },
     write: (command, options) => current().writes.write(command, options),
     transaction: (name, args, options) => runNamed(current(), name, args, options),

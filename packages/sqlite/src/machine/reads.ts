@@ -1,5 +1,6 @@
 import { clearTimer, realTime, setTimer } from '@bellwether/basics';
 import { withSteps } from '@bellwether/cluster/internal';
+import type { DatabaseClock } from '../clock.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { Read } from '../process/calls.ts';
@@ -33,18 +34,17 @@ export class Reads {
     this.#idle = [...this.#processes];
   }
 
-  /**
-   * @param timeMs replaces this machine's clock
-   * @returns the result, or a promise of it
-   */
+  /** @returns the result, or a promise of it */
   read(
     method: ReadMethod,
     sql: string,
     params: SqlParameters | undefined,
     options: QueryOptions,
-    timeMs: number | undefined,
+    clock: Pick<DatabaseClock, 'forQuery'>,
   ): unknown {
     const query = classify(sql);
+    const needsTime = query.mayReadClock || this.readers.usual.hasTimedViews;
+    const timeMs = needsTime ? clock.forQuery : undefined;
     const reader = this.readers.at(timeMs);
     const cost = reader.costs.of(query);
     if (cost.worst === 0) return reader[method](sql, params);

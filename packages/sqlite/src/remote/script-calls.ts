@@ -98,7 +98,7 @@ export class ScriptCalls {
     const answer = ({ reads }: OpenState): boolean | Promise<boolean> => {
       if (!call.hasRoom) return false;
       const limits = { ...request.limits, signal: call.signal };
-      const result = reads.read(request.type, sql, params, limits, this.#replica.clock.forQuery);
+      const result = reads.read(request.type, sql, params, limits, this.#replica.clock);
       return result instanceof Promise ? result.then(send) : send(result);
     };
     const send = (value: unknown): boolean => {

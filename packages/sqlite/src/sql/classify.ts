@@ -11,6 +11,7 @@ import {
   checkDefinition,
   checkModification,
   checkStatement,
+  DATE_FUNCTIONS,
   isTemporary,
   localSourcesOf,
   refusalInWrite,
@@ -64,6 +65,7 @@ export interface Classified {
   /** See `localSourcesOf`. */
   readonly localSources: readonly string[];
   readonly callsChanges: boolean;
+  readonly mayReadClock: boolean;
   /** Whether it creates a TEMP object. */
   readonly isTemporary: boolean;
   /** The first version of the state machine that accepts it in a write. */
@@ -75,6 +77,10 @@ export interface Classified {
 const CHANGES = new Set(['changes']);
 
 export const callsChanges = (tokens: Tokens): boolean => callsOf(tokens, CHANGES).length > 0;
+
+export const mayReadClock = (tokens: Tokens): boolean =>
+  tokens.some(({ key }) => key.startsWith('current_')) ||
+  callsOf(tokens, DATE_FUNCTIONS).length > 0;
 
 const cache = new SqlCache((sql) => {
   if (typeof sql === 'string' && sql.length > SQL_LIMITS.statementBytesMax) {
@@ -130,6 +136,7 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
     targets,
     localSources: localSourcesOf(tokens),
     callsChanges: callsChanges(tokens),
+    mayReadClock: mayReadClock(tokens),
     isTemporary: effect.isTemporary ?? false,
     version: effect.version ?? 1,
     refusalInWrite: refusal?.message,

@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import type { ResultSet, Row, SqlParameters, Statement } from '../types.ts';
 import { SqlCache } from './cache.ts';
-import { classify } from './classify.ts';
+import { classify, mayReadClock } from './classify.ts';
 import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
@@ -10,6 +10,7 @@ import { translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { columnsOf, readResult, ResultBudget, toRow, toRunResult } from './rows.ts';
+import { tokensOf } from './tokens.ts';
 
 interface Query {
   readonly native: NativeStatement;
@@ -34,6 +35,7 @@ export class Reader {
   readonly #queries: SqlCache<Query>;
   readonly #commits: Commits;
   #costs: Costs | undefined;
+  #hasTimedViews: boolean | undefined;
   #schemaGeneration: number;
 
   /** @param connection a read-only connection to the writer's file */
@@ -52,6 +54,14 @@ export class Reader {
   get costs(): Costs {
     this.#followSchema();
     return (this.#costs ??= new Costs(this.#connection, this.#commits));
+  }
+
+  /** Whether a query can read the clock without naming it. */
+  get hasTimedViews(): boolean {
+    this.#followSchema();
+    return (this.#hasTimedViews ??= this.#connection
+      .query("SELECT sql FROM sqlite_schema WHERE type = 'view'")
+      .some(([sql]) => mayReadClock([...tokensOf(sql as string)])));
   }
 
   get(sql: string, params?: SqlParameters): Row | undefined {
@@ -91,7 +101,7 @@ export class Reader {
     if (this.#schemaGeneration === this.#commits.schemaGeneration) return;
     this.#schemaGeneration = this.#commits.schemaGeneration;
     this.#queries.clear();
-    this.#costs = undefined;
+    this.#costs = this.#hasTimedViews = undefined;
     // SQLite would not load the statistics of a later ANALYZE by itself.
     this.#connection.exec('PRAGMA writable_schema = RESET');
   }
