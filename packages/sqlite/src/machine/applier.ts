@@ -51,7 +51,9 @@ export class Applier implements Commits {
     { indeterminate: true },
   );
   #deferred: Deferred[] = [];
-  #beganMs = 0;
+  /** The start of the current command. Within a run it is the end of the last, to save clock reads. */
+  #beganMs: number | undefined;
+  #statements = 0;
 
   constructor(writer: Writer, access: WriteAccess, timing: Timing, owner: ApplierOwner) {
     this.#writer = writer;
@@ -85,6 +87,7 @@ export class Applier implements Commits {
 
   commit(index: number, context: CommitContext | undefined): Promise<void> | undefined {
     const access = this.#access;
+    this.#beganMs = undefined;
     if (context !== undefined) access.closeOn(context.signal);
     if (this.#deferred.length > 0 || access.isWriting) return this.#commitLater(index, context);
     if (!access.isFree || this.#writer.rehearsal.isOpen) {
@@ -120,15 +123,17 @@ export class Applier implements Commits {
   }
 
   #applyHere(command: DatabaseCommand, context: CommandContext): Outcome {
-    this.#beganMs = realTime.nowMs();
+    const beganMs = (this.#beganMs ??= realTime.nowMs());
+    this.#statements = 0;
     const outcome = this.#owner.applyHere(command, context);
-    const tookMs = realTime.nowMs() - this.#beganMs;
+    const tookMs = (this.#beganMs = realTime.nowMs()) - beganMs;
     if (isSql(command)) this.#timing.onApplied(command, context.index, tookMs);
     return outcome;
   }
 
   readonly #gate = (statement: Classified): void => {
-    const isLong = realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax;
+    const isLong =
+      this.#statements++ > 0 && realTime.nowMs() - this.#beganMs! > TIME_LIMITS.inlineMsMax;
     const { worst } = this.#writer.executor.costs.of(statement);
     if (isLong || worst > TIME_LIMITS.inlineRowsMax) throw new Postponed('costly');
   };
@@ -182,6 +187,8 @@ export class Applier implements Commits {
     } catch (error) {
       if (!(error instanceof Postponed) || isLocked(error)) throw error;
       next.isCostly = true;
+    } finally {
+      this.#beganMs = undefined;
     }
   }
 

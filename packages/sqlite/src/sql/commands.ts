@@ -28,7 +28,8 @@ export function statementCommand(statement: Statement): CommandOf<'statements'> 
       'it ends with its call; create and use it in one exec(), batch() or transaction()';
     throw refused('a TEMP object by itself', remedy);
   }
-  return withinLimit({ kind: 'statements', seed: newSeed(), statements });
+  const command = { kind: 'statements', seed: newSeed(), statements } as const;
+  return isSmall(statements[0]!) ? command : withinLimit(command);
 }
 
 export function batchCommand(batch: readonly (string | Statement)[]): CommandOf<'statements'> {
@@ -88,6 +89,13 @@ function bind(statement: Statement): BoundStatement {
   const classified = classify(statement.sql);
   checkInWrite(classified);
   return { sql: classified.sql, values: valuesFor(classified.placeholders, statement.params) };
+}
+
+/** Saves measuring the usual write. A character has at most 3 bytes, and a value 9 besides. */
+function isSmall({ values }: BoundStatement): boolean {
+  let length = 0;
+  for (const value of values) length += 3 + ((value as { length?: number } | null)?.length ?? 0);
+  return 3 * length < SQL_LIMITS.commandBytesMax - 2 * SQL_LIMITS.statementBytesMax;
 }
 
 function withinLimit<C extends Command>(command: C): C {

@@ -80,7 +80,8 @@ export class Vetter {
     let count = 0;
     // An earlier statement may have filled a table, or dropped an index.
     let isOutdated = false;
-    for (const [at, statement] of statements.entries()) {
+    for (let at = 0; at < statements.length; at++) {
+      const statement = statements[at]!;
       const cost: Cost = isOutdated ? UNKNOWN_COST : (costs?.of(statement) ?? UNKNOWN_COST);
       const isSuspect =
         cost === UNKNOWN_COST

@@ -66,7 +66,7 @@ export class WriteQueue {
     this.#node = node;
     this.#clock = clock;
     this.#vetter = new Vetter(node);
-    this.#timeoutMs = node.cluster.inspection.options.requestTimeoutMs;
+    this.#timeoutMs = node.cluster.inspection.options.requestTimeoutMs ?? undefined;
     this.#lock = new LockClient(node, {
       onChange: () => this.#advance(),
       onRefused: (error) => {
@@ -86,7 +86,8 @@ export class WriteQueue {
 
   /** @throws as `Cluster.propose`; SqlError SQL_TIMED_OUT */
   write(command: Command, options: WriteOptions = NO_OPTIONS): Promise<Outcome> {
-    const call = { options, beganMs: realTime.nowMs() };
+    const isTimed = (options.timeoutMs ?? this.#timeoutMs) !== undefined;
+    const call = { options, beganMs: isTimed ? realTime.nowMs() : 0 };
     const isClear = this.length === 0 && this.#lock.isUnused;
     const isVetted = isClear && this.#vetter.countSuspects(command, options) === 0;
     const write = { number: ++this.#numbers, command, call, isVetted };
@@ -139,7 +140,8 @@ export class WriteQueue {
 
   /** The options for the call's next step. */
   optionsOf({ options, beganMs }: Call): CallOptions {
-    const { signal, timeoutMs = this.#timeoutMs } = options;
+    const { signal } = options;
+    const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
     if (timeoutMs === undefined) return signal === undefined ? NO_OPTIONS : { signal };
     return { signal, timeoutMs: Math.max(0, Math.ceil(timeoutMs - realTime.nowMs() + beganMs)) };
   }
