@@ -84,6 +84,9 @@ export const TRANSACTION_LIMITS = {
   /** A replica that does not renew the write lock for this long loses it to the next. */
   leaseMs: 2000,
   renewMs: 100,
+  /** A script shows this often that it is alive. Its transaction ends after this much silence. */
+  scriptBeatMs: 1000,
+  scriptSilenceMsMax: 10_000,
   /** While others wait, a holder begins no further transaction after this long. */
   turnMs: 10,
   /** An idle holder keeps the lock this long, unless another replica wants it. */

@@ -48,12 +48,12 @@ export class Timing {
   /** Most queries that could be slow stop early, so without a chosen limit they get a chance. */
   isCostlyQuery(query: Classified, cost: Cost, call: TimeLimits): boolean {
     if (cost.worst <= TIME_LIMITS.inlineRowsMax) return false;
-    if (cost.worst > (this.chosenLimitMs(call) ?? Infinity) * TIME_LIMITS.rowsPerMs) return true;
     if ((this.#lastRunMs.get(query) ?? 0) > TIME_LIMITS.inlineQueryMsMax) return true;
-    return this.mayRunAway(query, cost);
+    return this.mayRunAway(query, cost, call);
   }
 
-  mayRunAway(statement: Classified, { nested }: Cost): boolean {
+  mayRunAway(statement: Classified, { worst, nested }: Cost, call: TimeLimits): boolean {
+    if (worst > (this.chosenLimitMs(call) ?? Infinity) * TIME_LIMITS.rowsPerMs) return true;
     const wasQuick = (this.#lastRunMs.get(statement) ?? Infinity) <= TIME_LIMITS.quickMs;
     return nested > (wasQuick ? TIME_LIMITS.trustedRowsMax : TIME_LIMITS.inlineNestedRowsMax);
   }

@@ -16,7 +16,7 @@ export type SqlValue = null | number | bigint | string | Uint8Array;
 /** A parameter's value. A safe integer is bound as INTEGER, and a boolean as 0 or 1. */
 export type SqlInput = SqlValue | boolean;
 
-/** Values for `?`, or for `:name`, `@name` and `$name` by their names without the prefix. */
+/** Values for `?`, or for `:name`, `@name` and `$name` by their names, with or without the prefix. */
 export type SqlParameters = readonly SqlInput[] | Readonly<Record<string, SqlInput>>;
 
 /** Parameters as arguments: one for each `?`, or a single array or object. */

@@ -126,12 +126,10 @@ abstract class Client extends SqliteClient {
     return super.ddl(compiler, pragma, connection);
   }
 
-  override transaction(
-    container: (trx: { client: Client }) => unknown,
-    ...rest: unknown[]
-  ): unknown {
+  override transaction(container: (trx: Transactor) => unknown, ...rest: unknown[]): unknown {
     return super.transaction(
-      (trx: { client: Client }) => {
+      (trx: Transactor) => {
+        reportFailedCommit(trx);
         const { begun } = trx.client;
         // Knex calls this even after BEGIN has failed.
         return begun && (this.shared ?? begun).within(() => container(trx));
@@ -159,6 +157,23 @@ abstract class Client extends SqliteClient {
       await connection.end(how);
     }
   }
+}
+
+interface Transactor {
+  readonly client: Client;
+  readonly executionPromise: Promise<unknown>;
+  commit: (value?: unknown) => Promise<unknown>;
+}
+
+/** Knex's `commit()` resolves even if COMMIT fails, which here it does after any timeout or conflict. */
+function reportFailedCommit(trx: Transactor): void {
+  const { commit, executionPromise } = trx;
+  trx.commit = (value) => {
+    const committed = Promise.all([commit(value), executionPromise]).then(([result]) => result);
+    // A callback need not await it, because its transaction rejects too.
+    committed.catch(() => undefined);
+    return committed;
+  };
 }
 
 export function createClient(database: Executor): unknown {

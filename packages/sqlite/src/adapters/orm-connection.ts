@@ -3,6 +3,7 @@ import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import { classify } from '../sql/classify.ts';
+import { DELETE_ACTIONS } from '../sql/pragmas.ts';
 import { tokensOf } from '../sql/tokens.ts';
 import type { OpenTransaction, ResultSet, Statement } from '../types.ts';
 import { type Executor, forMigrations, withMethod } from './common.ts';
@@ -25,6 +26,8 @@ export class OrmConnection {
   /** The number of open transactions inside `#tx`, which are savepoints. */
   #depth = 0;
   #isMigrating = false;
+  /** False while a migration itself has switched foreign keys off. */
+  #wantsCascades = true;
   #extendedAtMs = -Infinity;
 
   constructor(database: Executor) {
@@ -41,7 +44,13 @@ export class OrmConnection {
 
   async execute(statement: Statement): Promise<ResultSet> {
     const { executor } = this;
-    if (this.#isMigrating) this.#extend();
+    if (this.#isMigrating) {
+      this.#extend();
+      const words = firstWords(statement.sql);
+      if (/^pragma (?:main \. )?foreign_keys ./.test(words))
+        this.#wantsCascades = / (?:on|1)$/.test(words);
+      if (this.#wantsCascades && words.startsWith('delete ')) return cascading(executor, statement);
+    }
     if (this.isRebuilding && this.#tx) await protectReferringRows(this.#tx, statement.sql);
     return executor.execute(statement);
   }
@@ -121,6 +130,12 @@ export function firstWords(sql: string): string {
     if (key !== ';' && words.push(key || text) === 5) break;
   }
   return words.join(' ');
+}
+
+/** A rebuild elsewhere in the run switches foreign keys off for all of it. */
+async function cascading(executor: Executor, statement: Statement): Promise<ResultSet> {
+  const set = (value: string): Statement => ({ sql: `PRAGMA ${DELETE_ACTIONS} = ${value}` });
+  return (await executor.executeBatch([set('ON'), statement, set('OFF')]))[1]!;
 }
 
 /** The pragma also stops the cascades that a migration wants, so it is used only where needed. */

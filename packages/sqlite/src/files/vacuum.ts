@@ -100,7 +100,10 @@ async function restoreSchema(connection: ThreadConnection, schema: SchemaEntry[]
   return editSchema(connection, ['UPDATE sqlite_schema SET rowid = -rowid', ...updates]);
 }
 
-const editSchema = (connection: ThreadConnection, updates: readonly string[]): Promise<void> =>
+export const editSchema = (
+  connection: ThreadConnection,
+  updates: readonly string[],
+): Promise<void> =>
   connection.execEach([
     'PRAGMA synchronous = OFF; PRAGMA writable_schema = ON; BEGIN',
     ...updates,

@@ -3,9 +3,11 @@
  * script runs the file on a backup, and the result replaces the database as an import does.
  */
 import { join } from 'node:path';
-import { ClusterError } from '@bellwether/cluster';
+import { sleep } from '@bellwether/basics';
+import { ClusterError, CommandRejected } from '@bellwether/cluster';
 import type { CallLink } from '@bellwether/cluster/internal';
 import { receiveBackup } from '../backup.ts';
+import { UPKEEP_LIMITS } from '../files/limits.ts';
 import { withThread, type ThreadConnection } from '../files/sql-thread.ts';
 import type { Reply, Request } from '../remote/messages.ts';
 import { loadDriver } from '../sql/driver.ts';
@@ -19,8 +21,11 @@ export interface LoadOptions extends Reporting {
   readonly timeoutMs: number;
 }
 
+const RETRY_MS = 500;
+const OTHER_LOAD = 'another load is running, and this one changed nothing: repeat it afterwards';
+
 const NOT_CONFIRMED =
-  'the load was not confirmed: another is running, or a replica was lost. It took effect ' +
+  'the load was not confirmed, because a replica was lost or gave it up. It took effect ' +
   'completely or not at all, so check the tables before you repeat it';
 
 /** @throws ClusterError; SqlError DRIVER_MISSING; as `prepareCopy` */
@@ -28,10 +33,20 @@ export async function loadFile(link: CallLink, file: string, options: LoadOption
   loadDriver();
   const { prepareCopy } = await import('./preparation.ts');
   const copy = join(options.scratch, 'database.sqlite');
-  const propose: ProposeStep = async (step, call) => {
+  const proposeOnce: ProposeStep = async (step, call) => {
     const timeoutMs = step.step === 'finish' ? Infinity : options.timeoutMs;
     const request: Request = { type: 'load', step };
     return ((await link.call('write', request, { ...call, timeoutMs })) as Reply).value;
+  };
+  // An earlier load whose command was killed is about to be cancelled.
+  const propose: ProposeStep = async (step, call) => {
+    for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
+      const attempt = await proposeOnce(step, call);
+      if (attempt !== undefined || step.step !== 'load') return attempt;
+      if (waitedMs === 0) options.log('waiting for another load to end', 'info');
+      if (waitedMs > 2 * UPKEEP_LIMITS.loadSilenceMsMax) throw new CommandRejected(OTHER_LOAD);
+      await sleep(RETRY_MS);
+    }
   };
   const write = async (): Promise<void> => {
     await receiveBackup(link, copy, { signal: options.signal });

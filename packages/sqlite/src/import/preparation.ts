@@ -10,6 +10,7 @@ import { detach } from '../files/standalone.ts';
 import { schemaOf, sqlErrorOf } from '../files/stored-schema.ts';
 import { vacuum } from '../files/vacuum.ts';
 import { quoteName } from '../sql/values.ts';
+import { correctDoubleQuotes } from './double-quotes.ts';
 import { loadDump } from './dump-loader.ts';
 import type { Reporting } from './progress.ts';
 import { rowFindings } from './row-findings.ts';
@@ -30,6 +31,7 @@ export function prepareCopy(copy: string, dump: string | undefined, reporting: R
     }
     reporting.log('verifying it', 'info');
     await detach(connection, copy);
+    await correctDoubleQuotes(connection);
     report(await findingsOf(connection), reporting);
     const [free, all] = await Promise.all(
       ['freelist_count', 'page_count'].map((it) => connection.query<[number]>(`PRAGMA ${it}`)),

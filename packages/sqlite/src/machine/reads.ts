@@ -1,11 +1,12 @@
-import { clearTimer, realTime, setTimer } from '@bellwether/basics';
-import { withSteps } from '@bellwether/cluster/internal';
+import { type CallOptions, realTime } from '@bellwether/basics';
+import { withSteps, withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { Read } from '../process/calls.ts';
 import { interrupted, memoryLimit, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
 import { classify } from '../sql/classify.ts';
+import { Postponed } from '../sql/failures.ts';
 import { valuesFor } from '../sql/parameters.ts';
 import { type Commits, type ReadMethod, unbound } from '../sql/reader.ts';
 import { Readers } from '../sql/readers.ts';
@@ -13,6 +14,7 @@ import type { Timing } from '../timing.ts';
 import type { QueryOptions, SqlParameters } from '../types.ts';
 
 const READ = { what: 'the read', afterwards: 'nothingHappens' } as const;
+const WAIT = { ...READ, what: 'waiting for other long queries' };
 
 /** Runs queries on the event loop, or the costly ones in child processes. */
 export class Reads {
@@ -51,7 +53,9 @@ export class Reads {
     if (!this.#timing.isCostlyQuery(query, cost, options)) {
       const beganMs = realTime.nowMs();
       try {
-        return reader[method](sql, params);
+        return reader.recursion.briefly(() => reader[method](sql, params));
+      } catch (error) {
+        if (!(error instanceof Postponed)) throw error;
       } finally {
         this.#timing.onRun(query, realTime.nowMs() - beganMs);
       }
@@ -59,9 +63,8 @@ export class Reads {
     const { schemaGeneration } = this.#commits;
     const values = valuesFor(query.placeholders, params);
     const read = { method, sql, values, schemaGeneration, timeMs };
-    const limitMs = this.#timing.chosenLimitMs(options) ?? TIME_LIMITS.longMs;
     return withSteps(READ, { signal: options.signal }, (signal) =>
-      this.#readElsewhere(read, limitMs, signal),
+      this.#readElsewhere(read, options, signal),
     );
   }
 
@@ -71,10 +74,13 @@ export class Reads {
     await Promise.all(this.#processes.map((process) => process.close(reason)));
   }
 
-  async #readElsewhere(read: Read, limitMs: number, signal: AbortSignal): Promise<unknown> {
+  async #readElsewhere(read: Read, options: QueryOptions, signal: AbortSignal): Promise<unknown> {
+    const limitMs = this.#timing.chosenLimitMs(options) ?? TIME_LIMITS.longMs;
     const { method, sql, timeMs } = read;
     const onTimedOut = (): Error => this.#timing.onTimedOut(sql, limitMs);
-    const process = this.#idle.pop() ?? (await this.#nextIdle(limitMs, onTimedOut));
+    // The processes may all be starting, which does not count against a short limit.
+    const timeoutMs = options.timeoutMs ?? limitMs + TIME_LIMITS.processRestartMs;
+    const process = this.#idle.pop() ?? (await this.#nextIdle({ signal, timeoutMs }));
     try {
       signal.throwIfAborted();
       if (!(await process.start()))
@@ -95,19 +101,11 @@ export class Reads {
     }
   }
 
-  /** The processes may all be starting, which does not count against a short limit. */
-  #nextIdle(limitMs: number, onTimedOut: () => Error): Promise<SqlProcess> {
-    return new Promise((resolve, reject) => {
-      const giveUp = (): void => {
-        this.#waiting.splice(this.#waiting.indexOf(take), 1);
-        reject(onTimedOut());
-      };
-      const timer = setTimer(giveUp, limitMs + TIME_LIMITS.processRestartMs);
-      const take = (process: SqlProcess): void => {
-        clearTimer(timer);
-        resolve(process);
-      };
+  #nextIdle(options: CallOptions): Promise<SqlProcess> {
+    return withTimeout(WAIT, options, (waiter) => {
+      const take = (process: SqlProcess): void => waiter.resolve(process);
       this.#waiting.push(take);
+      return () => this.#waiting.splice(this.#waiting.indexOf(take), 1);
     });
   }
 }

@@ -92,8 +92,8 @@ export class Rehearsals {
   }
 
   /** In the state of the open rehearsal. */
-  mayRunAway(statement: Classified): boolean {
-    return this.#timing.mayRunAway(statement, this.#writer.executor.costs.of(statement));
+  mayRunAway(statement: Classified, limits: TimeLimits): boolean {
+    return this.#timing.mayRunAway(statement, this.#writer.executor.costs.of(statement), limits);
   }
 
   /** Prepares for the next transaction, which sees this one's writes if they are kept. */
@@ -206,7 +206,9 @@ export class Rehearsals {
     if (place === 'inline' && statement && this.#isCostly(statement, limits)) {
       throw new Postponed('costly');
     }
-    if (place !== 'process') return this.#writer.rehearsal.step(step, at);
+    const { rehearsal, executor } = this.#writer;
+    if (place === 'inline') return executor.recursion.briefly(() => rehearsal.step(step, at));
+    if (place === 'blocking') return rehearsal.step(step, at);
     const { process } = this.#access;
     const isLimited = statement !== undefined && !isMaintenance(statement);
     const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;

@@ -18,8 +18,8 @@ export type SessionRequest =
   | { readonly type: 'begin'; readonly limits: TimeLimits; readonly timeoutMs: number | undefined }
   | { readonly type: 'steps'; readonly id: string; readonly steps: readonly Step[] }
   | { readonly type: 'extend'; readonly id: string; readonly timeoutMs: number }
-  /** Only 'abandon' may overlap with steps. */
-  | { readonly type: 'commit' | 'rollback' | 'abandon'; readonly id: string };
+  /** Only 'abandon' and 'alive' may overlap with steps. */
+  | { readonly type: 'commit' | 'rollback' | 'abandon' | 'alive'; readonly id: string };
 
 /** The answer to 'begin'. */
 export interface Begun {

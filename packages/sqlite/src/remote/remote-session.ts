@@ -1,4 +1,4 @@
-import { clearTimer, onceAborted, setTimer, type Timer } from '@bellwether/basics';
+import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
@@ -23,6 +23,7 @@ export class RemoteSession implements Session {
   readonly #onEnded: () => void;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
+  readonly #beats: NodeJS.Timeout;
   #timer: Timer;
 
   constructor(begun: Begun, call: Call, options: CallOptions, onEnded: () => void) {
@@ -33,6 +34,9 @@ export class RemoteSession implements Session {
     this.#options = options;
     this.#onEnded = onEnded;
     this.#limitTo(begun.timeoutMs);
+    const beat = (): void =>
+      void call('read', { type: 'alive', id: begun.id }, untimed(this.signal)).catch(ignore);
+    this.#beats = realTime.setInterval(beat, TRANSACTION_LIMITS.scriptBeatMs).unref();
     const onAborted = (): void =>
       this.#abort(
         new ClusterError('ABORTED', 'the transaction: aborted', { cause: signal?.reason }),
@@ -70,6 +74,7 @@ export class RemoteSession implements Session {
 
   async #finish(type: 'commit' | 'rollback' | 'abandon'): Promise<void> {
     clearTimer(this.#timer);
+    realTime.clearTimeout(this.#beats);
     this.#stopListening?.();
     const request = { type, id: this.#id };
     const finished =

@@ -72,6 +72,7 @@ export class ScriptCalls {
       case 'extend':
       case 'commit':
       case 'rollback':
+      case 'alive':
       case 'abandon':
         return this.#reply(call, { value: await this.#sessions.serve(request, signal) });
       case 'load':

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { realTime } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { SqlError } from '../errors.ts';
+import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
 import { unbound } from '../sql/reader.ts';
 import type { Step } from '../sql/rehearsal.ts';
@@ -9,13 +11,17 @@ import { LocalSession } from '../transactions/local-session.ts';
 import { stepOf } from '../transactions/session.ts';
 import type { Begun, SessionRequest } from './messages.ts';
 
+interface Open {
+  readonly id: string;
+  readonly session: LocalSession;
+  /** A script that is frozen or cut off must not hold the lock until a long time limit. */
+  readonly silence: NodeJS.Timeout;
+}
+
 /** The open transactions of scripts. A connection is known by its signal, and has at most one. */
 export class ScriptSessions {
   readonly #replica: Replica;
-  readonly #open = new WeakMap<
-    AbortSignal,
-    { readonly id: string; readonly session: LocalSession }
-  >();
+  readonly #open = new WeakMap<AbortSignal, Open>();
 
   constructor(replica: Replica) {
     this.#replica = replica;
@@ -26,16 +32,23 @@ export class ScriptSessions {
       const options = { ...request.limits, timeoutMs: request.timeoutMs, signal: connection };
       const session = await LocalSession.begin(this.#replica, options);
       const id = randomUUID();
-      this.#open.set(connection, { id, session });
+      const silence = realTime.setTimeout(
+        () => session.abort(lost()),
+        TRANSACTION_LIMITS.scriptSilenceMsMax,
+      );
+      this.#open.set(connection, { id, session, silence: silence.unref() });
       const timeoutMs = this.#replica.machine.timing.transactionLimitMs(options);
       return { id, timeMs: session.timeMs, timeoutMs } satisfies Begun;
     }
     const open = this.#open.get(connection);
     if (open?.id !== request.id) throw lost();
-    const { session } = open;
+    const { session, silence } = open;
+    silence.refresh();
+    if (request.type === 'alive') return undefined;
     if (request.type === 'steps') return session.run(request.steps.map(checked));
     if (request.type === 'extend') return session.extend(request.timeoutMs);
     this.#open.delete(connection);
+    realTime.clearTimeout(silence);
     if (request.type !== 'abandon') return session.finish(request.type);
     return session.abort(new ClusterError('ABORTED', 'the transaction: aborted'));
   }

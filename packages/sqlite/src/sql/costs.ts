@@ -5,8 +5,9 @@ import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { readRows } from './driver.ts';
 import { translate } from './failures.ts';
-import { Bytecode, type Instruction } from './loops.ts';
+import { Bytecode, COUNT_STEP, ENDLESS_STEPS, type Instruction } from './loops.ts';
 import { nativeArguments } from './parameters.ts';
+import { STEP } from './recursion.ts';
 import { fold } from './tokens.ts';
 import { fromNative, quoteName } from './values.ts';
 
@@ -22,7 +23,7 @@ const FREE: Cost = { worst: 0, nested: 0 };
 /** The statement cannot be prepared under the current schema. */
 export const UNKNOWN_COST: Cost = { ...FREE };
 
-const WORST = { equalRows: Infinity, virtualRows: 1000, recursionSteps: 1e9 };
+const WORST = { equalRows: Infinity, virtualRows: 1000, recursionSteps: ENDLESS_STEPS };
 const LIKELY = { equalRows: 10, virtualRows: 10, recursionSteps: 1000 };
 /** This many visits for each row of the largest table still count as one pass over it. */
 const PASS_FACTOR = 30;
@@ -118,11 +119,12 @@ export class Costs {
     return { value: { worst, nested: likely > PASS_FACTOR * largest ? likely : 0 }, until };
   }
 
-  #explain({ sql, placeholders }: Classified): Bytecode | undefined {
+  #explain({ executable, placeholders }: Classified): Bytecode | undefined {
     const args = nativeArguments(placeholders, new Array<SqlValue>(placeholders.count).fill(null));
-    const convert = (row: SqlValue[]): SqlValue[] => row.slice(0, 5).map(fromNative);
+    const convert = (row: SqlValue[]): SqlValue[] =>
+      (String(row[5]).startsWith(STEP) ? row.with(1, COUNT_STEP) : row).slice(0, 5).map(fromNative);
     return unlessInvalid(() => {
-      const { native } = this.#connection.prepare(`EXPLAIN ${sql}`);
+      const { native } = this.#connection.prepare(`EXPLAIN ${executable}`);
       const rows: unknown = readRows(native, args, { convert });
       native.close?.();
       return new Bytecode(rows as Instruction[]);

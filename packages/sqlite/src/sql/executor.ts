@@ -54,7 +54,7 @@ export class Executor {
   gate: ((statement: Classified) => void) | undefined;
   readonly #connection: Connection;
   readonly #functions: DeterministicFunctions;
-  readonly #recursion: RecursionLimit;
+  readonly recursion: RecursionLimit;
   readonly #plans = new SqlCache((sql) => this.#planFor(classify(sql)), release);
   readonly #queries = new SqlCache(localPlan, release);
   readonly #counters: NativeStatement;
@@ -66,7 +66,7 @@ export class Executor {
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#functions = new DeterministicFunctions(connection);
-    this.#recursion = new RecursionLimit(connection);
+    this.recursion = new RecursionLimit(connection);
     defineGuardFunctions(connection);
     this.#counters = connection.prepare(
       'SELECT changes(), last_insert_rowid(), total_changes()',
@@ -167,7 +167,7 @@ export class Executor {
     const { statement } = plan;
     const args = nativeArguments(statement.placeholders, values);
     this.gate?.(statement);
-    this.#recursion.startStatement();
+    this.recursion.startStatement();
     try {
       if (isModification(statement)) return this.#modify(plan, args, budget);
       if (statement.isQuery) return this.#read(plan, args, budget);
@@ -191,7 +191,7 @@ export class Executor {
   /** Executes a query as far as its first row. */
   first(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
     this.gate?.(plan.statement);
-    this.#recursion.startStatement();
+    this.recursion.startStatement();
     try {
       const { native } = this.#prepared(plan);
       const row = native.get(...nativeArguments(plan.statement.placeholders, values));

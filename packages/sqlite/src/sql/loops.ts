@@ -11,6 +11,7 @@ export interface Assumptions {
   /** The most rows that a search for equal keys finds. */
   readonly equalRows: number;
   readonly virtualRows: number;
+  /** For a recursion whose steps are counted. Nothing bounds any other. */
   readonly recursionSteps: number;
 }
 
@@ -19,6 +20,10 @@ interface Region {
   readonly end: number;
   readonly times: number;
 }
+
+/** In place of the opcode that calls the function of a `RecursionLimit`. */
+export const COUNT_STEP = 'CountStep';
+export const ENDLESS_STEPS = 1e9;
 
 const STEPS = new Set(['Next', 'Prev', 'VNext', 'SorterNext']);
 const WHOLE_TABLE = new Set(['Clear', 'Count']);
@@ -116,11 +121,14 @@ class Walk {
     return this.#regions.at(-1)!.times;
   }
 
-  #roundsOf([, opcode, cursor, start]: Instruction): number {
+  #roundsOf([end, opcode, cursor, start]: Instruction): number {
     const { equalRows, virtualRows, recursionSteps } = this.#assumptions;
     const [, first, register] = this.#code[start]!;
     if (opcode === 'VNext') return virtualRows;
-    if (opcode === 'Goto' && first === 'Rewind') return recursionSteps;
+    if (opcode === 'Goto' && first === 'Rewind') {
+      const isCounted = this.#code.slice(start, end).some((it) => it[1] === COUNT_STEP);
+      return isCounted ? recursionSteps : ENDLESS_STEPS;
+    }
     const source = opcode === 'Goto' ? this.#registers.get(register) : this.#cursors.get(cursor);
     // A range loads its second bound between these two instructions.
     const isEquality = /^Idx[GL]/.test(first) && this.#code[start - 1]![1].startsWith('Seek');

@@ -79,10 +79,17 @@ export function valuesFor(placeholders: Placeholders, params: SqlParameters = []
     return values;
   }
   if (isRecord(params) && (names !== undefined || count === 0)) {
-    return (names ?? []).map((name) => checkedValue(params[name], name));
+    return (names ?? []).map((name) => checkedValue(namedValue(params, name), name));
   }
   const expected = isPositional ? 'one value for each ?' : `an object with ${names!.join(', ')}`;
   throw badArgument(`the parameters are ${kindOf(params)}: pass ${expected}`);
+}
+
+/** Other drivers want the name with its prefix. */
+function namedValue(params: Readonly<Record<string, unknown>>, name: string): unknown {
+  const value = params[name];
+  if (value !== undefined) return value;
+  return ['$', ':', '@'].map((prefix) => params[prefix + name]).find((it) => it !== undefined);
 }
 
 function checkedValue(value: unknown, label: number | string): SqlValue {

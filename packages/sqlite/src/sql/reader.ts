@@ -31,7 +31,7 @@ export type ReadMethod = 'all' | 'get' | 'execute';
 /** Answers queries from the last commit. */
 export class Reader {
   readonly #connection: Connection;
-  readonly #recursion: RecursionLimit;
+  readonly recursion: RecursionLimit;
   readonly #queries: SqlCache<Query>;
   readonly #commits: Commits;
   #costs: Costs | undefined;
@@ -41,7 +41,7 @@ export class Reader {
   /** @param connection a read-only connection to the writer's file */
   constructor(connection: Connection, commits: Commits) {
     this.#connection = connection;
-    this.#recursion = new RecursionLimit(connection);
+    this.recursion = new RecursionLimit(connection);
     this.#commits = commits;
     this.#schemaGeneration = commits.schemaGeneration;
     this.#queries = new SqlCache(
@@ -90,7 +90,7 @@ export class Reader {
 
   #prepared(sql: string): Query {
     this.#followSchema();
-    this.#recursion.startStatement();
+    this.recursion.startStatement();
     const query = this.#queries.get(sql);
     if (this.#commits.isSchemaVolatile) query.columns = undefined;
     return query;

@@ -2,27 +2,47 @@
  * Bounds recursive common table expressions. Neither driver can interrupt a statement, so a write
  * that follows a cycle in the data would block every replica, and again after each restart.
  */
+import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
-import { SQL_LIMITS } from '../limits.ts';
+import { SQL_LIMITS, TIME_LIMITS } from '../limits.ts';
 import type { Connection } from './connection.ts';
+import { Postponed } from './failures.ts';
 import { findOutside, sourcesOf } from './syntax.ts';
 import { closingOf, fold, keyAt, nameOf, type Token, type Tokens } from './tokens.ts';
 
-const STEP = '_bellwether_step';
+export const STEP = '_bellwether_step';
+
+const STEPS_PER_PROGRESS = 64;
 
 /** Counts the steps of one statement at a time. */
 export class RecursionLimit {
+  #onProgress: (() => void) | undefined;
   #steps = 0;
 
   constructor(connection: Connection, stepsMax: number = SQL_LIMITS.recursionStepsMax) {
     connection.define(STEP, { deterministic: false, varargs: false }, () => {
-      if (++this.#steps <= stepsMax) return 1;
+      if (++this.#steps % STEPS_PER_PROGRESS === 0) this.#onProgress?.();
+      if (this.#steps <= stepsMax) return 1;
       throw new SqlError(
         'SQL_TOO_LARGE',
         `a recursive query took more than ${stepsMax} steps: ` +
           'check it for a cycle, or give it a LIMIT',
       );
     });
+  }
+
+  /** Runs a query on the event loop. @throws Postponed if its recursion takes too long for that */
+  briefly<T>(run: () => T): T {
+    let untilMs: number | undefined;
+    this.#onProgress = () => {
+      const nowMs = realTime.nowMs();
+      if (nowMs > (untilMs ??= nowMs + TIME_LIMITS.inlineQueryMsMax)) throw new Postponed('costly');
+    };
+    try {
+      return run();
+    } finally {
+      this.#onProgress = undefined;
+    }
   }
 
   startStatement(): void {

@@ -42,9 +42,10 @@ export async function runNamed(
     throw unknownFunction(name, Object.keys(transactions));
   }
   const command = transactionCommand(name, args);
+  const body = transactions[name]!;
   const newCall = () => ({
     name,
-    body: transactions[name]!,
+    body: (...all: Parameters<FunctionCall['body']>) => replica.writes.refusing(() => body(...all)),
     args: argumentsCodec.decode(command.args),
   });
   const call = { options, beganMs: realTime.nowMs() };
@@ -101,7 +102,7 @@ function outcomeOf(call: FunctionCall, draft: Draft, run: RunStatement): Outcome
 
 function statementsOn(
   rehearsals: Rehearsals,
-  { draft }: Job,
+  { draft, limits }: Job,
   tried: ReadonlySet<string | number>,
   run: (step: Step) => StepOutcome,
 ): RunStatement {
@@ -111,7 +112,7 @@ function statementsOn(
     let outcome: StepOutcome;
     try {
       const isKnown = isSavepoint(step) || tried.has(step.sql) || tried.has(draft.steps.length);
-      if (!isKnown && rehearsals.mayRunAway(classify(step.sql))) throw new Suspect(step);
+      if (!isKnown && rehearsals.mayRunAway(classify(step.sql), limits)) throw new Suspect(step);
       outcome = run(step);
     } catch (cause) {
       throw new TransactionEnded('the transaction has ended', { cause });

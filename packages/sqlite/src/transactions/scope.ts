@@ -3,12 +3,21 @@ import { misused } from '../sql/transaction.ts';
 
 /** Notices a call on a database from inside its own transaction, for which a write would wait. */
 export class Scope {
-  readonly #storage = new AsyncLocalStorage<object>();
+  readonly #storage = new AsyncLocalStorage<readonly object[]>();
   readonly #open = new Set<object>();
 
   run<T>(transaction: object, work: () => T): T {
     this.#open.add(transaction);
-    return this.#storage.run(transaction, work);
+    return this.#storage.run([...this.#current, transaction], work);
+  }
+
+  isInside(transaction: object): boolean {
+    return this.#current.includes(transaction);
+  }
+
+  /** The open transaction and savepoints whose callbacks have led to this call. */
+  get #current(): readonly object[] {
+    return this.#storage.getStore()?.filter((it) => this.#open.has(it)) ?? [];
   }
 
   onEnded(transaction: object): void {
@@ -18,7 +27,7 @@ export class Scope {
 
   /** @throws SqlError TRANSACTION_MISUSED */
   checkOutside(): void {
-    if (this.#open.size === 0 || !this.#open.has(this.#storage.getStore()!)) return;
+    if (this.#open.size === 0 || this.#current.length === 0) return;
     throw misused(
       'the database was used inside its own transaction, where a write would wait for ever and a ' +
         "query would miss the transaction's writes: use the callback's argument, tx",

@@ -5,6 +5,7 @@ import type { DatabaseClock } from '../clock.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Node } from '../replica.ts';
 import type { Command, WriteCommand } from '../sql/command-codec.ts';
+import { misused } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
@@ -56,6 +57,7 @@ export class WriteQueue {
   #numbers = 0;
   /** The transaction that is running. */
   #turn: Turn | undefined;
+  #isRefusing = false;
   #isVetting = false;
   #writesInFlight = 0;
   #commitsInFlight = 0;
@@ -90,12 +92,12 @@ export class WriteQueue {
     const call = { options, beganMs: isTimed ? realTime.nowMs() : 0 };
     const isClear = this.length === 0 && this.#lock.isUnused;
     const isVetted = isClear && this.#vetter.countSuspects(command, options) === 0;
-    const write = { number: ++this.#numbers, command, call, isVetted };
+    const write = { number: this.#nextNumber(), command, call, isVetted };
     return isVetted ? this.#send(write) : this.#sendLater(write);
   }
 
   newTurn(): Turn {
-    return { number: ++this.#numbers, leaseMs: TRANSACTION_LIMITS.leaseMs };
+    return { number: this.#nextNumber(), leaseMs: TRANSACTION_LIMITS.leaseMs };
   }
 
   /**
@@ -144,6 +146,21 @@ export class WriteQueue {
     const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
     if (timeoutMs === undefined) return signal === undefined ? NO_OPTIONS : { signal };
     return { signal, timeoutMs: Math.max(0, Math.ceil(timeoutMs - realTime.nowMs() + beganMs)) };
+  }
+
+  /** Runs a transaction's function, whose writes on the database itself would escape a rollback. */
+  refusing<T>(run: () => T): T {
+    this.#isRefusing = true;
+    try {
+      return run();
+    } finally {
+      this.#isRefusing = false;
+    }
+  }
+
+  #nextNumber(): number {
+    if (this.#isRefusing) throw misused('the database was used inside its own transaction: use tx');
+    return ++this.#numbers;
   }
 
   #send(write: Write): Promise<Outcome> {

@@ -48,6 +48,21 @@ describe('a statement that would not end', () => {
     expect(find(/secret/)).toBeUndefined();
   });
 
+  it('leaves the event loop without a chosen limit, also in a recursion', async () => {
+    const cycle =
+      'WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r) SELECT count(*) FROM r';
+    const db = await open({
+      dataDir: temporaryDirectory(),
+      migrations: [`CREATE VIEW cycle AS ${cycle}`],
+    });
+    for (const sql of [cycle, 'SELECT * FROM cycle']) {
+      const inside = db.with({ transactionTimeoutMs: 50 }).transaction((tx) => tx.get(`${sql} a`));
+      await expect(inside).rejects.toMatchObject({ code: 'TRANSACTION_TIMED_OUT' });
+      const alone = db.stale.with({ signal: AbortSignal.timeout(10) }).get(sql);
+      await expect(alone).rejects.toMatchObject({ code: 'ABORTED' });
+    }
+  });
+
   const noMounts = whyNoMounts();
 
   it.skipIf(noMounts)(

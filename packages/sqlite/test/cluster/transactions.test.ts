@@ -84,6 +84,30 @@ describe('an interactive transaction', () => {
     expect(await bodiesOf(other)).toEqual(['a', 'b', 'c']);
   });
 
+  it('keeps concurrent calls out of a savepoint, and fails with a call that was not awaited', async () => {
+    const [db] = await newDatabase().startAll({ migrations });
+    await db.transaction(async (tx) => {
+      const failing = tx.transaction(async () => {
+        await tx.run(ADD, 'lost');
+        await tx.transaction((inner) => inner.run(ADD, 'lost'));
+        throw new Error('no');
+      });
+      const others = [
+        tx.run(ADD, 'a'),
+        tx.transaction((inner) => inner.run(ADD.replace('?', '$b'), { $b: 'b' })),
+      ];
+      await Promise.all([expect(failing).rejects.toThrow('no'), ...others]);
+    });
+    for (const sql of ['INSERT INTO notes VALUES (1, 0)', ADD]) {
+      const hasty = db.transaction((tx) => {
+        void tx.run(ADD, 'lost');
+        tx.run(sql).catch(() => undefined);
+      });
+      await expect(hasty).rejects.toMatchObject({ name: 'SqlError' });
+    }
+    expect(await bodiesOf(db)).toEqual(['a', 'b']);
+  });
+
   it('refuses db inside it, and tx after it', async () => {
     const [db] = await newDatabase().startAll({ migrations });
     const misused = code('TRANSACTION_MISUSED');
@@ -185,6 +209,14 @@ describe('an interactive transaction', () => {
 });
 
 describe('a named transaction', () => {
+  it('refuses a write on db, which would escape its rollback', async () => {
+    let escaped: Promise<unknown> | undefined;
+    const escape = (): void => void (escaped = db.run(ADD, 'a').catch((error: unknown) => error));
+    const [db] = await newDatabase().startAll({ migrations, transactions: { escape } });
+    await db.transaction('escape');
+    expect(await escaped).toMatchObject(code('TRANSACTION_MISUSED'));
+  });
+
   it('runs only where it is called, so it may be random, edited or missing elsewhere', async () => {
     const { start } = newDatabase();
     const adding = (prefix: string) => ({

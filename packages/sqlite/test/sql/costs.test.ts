@@ -9,6 +9,7 @@ const SCHEMA = `CREATE TABLE t (id INTEGER PRIMARY KEY, name UNIQUE, owner, n);
   CREATE TABLE sums (n); CREATE TABLE days (n); CREATE TABLE parent (id INTEGER PRIMARY KEY);
   CREATE TABLE child (id PRIMARY KEY, parent REFERENCES parent ON DELETE CASCADE) WITHOUT ROWID;
   CREATE VIEW pairs AS SELECT a.n FROM t a, t b;
+  CREATE VIEW cycle AS WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r) SELECT * FROM r;
   CREATE TRIGGER daily AFTER INSERT ON days BEGIN INSERT INTO sums SELECT n FROM pairs; END`;
 const FILL = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS})
   INSERT INTO t SELECT i, i, i, i FROM n`;
@@ -36,6 +37,7 @@ const CASES: [sql: string, worst: number, nested: number][] = [
   ['CREATE TABLE copy AS SELECT * FROM pairs', 2, 2],
   ['WITH x AS MATERIALIZED (SELECT n FROM t) SELECT sum(a.n) FROM x a, x b, x c', 3, 3],
   ['WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r) SELECT count(*) FROM r', 3, 1],
+  ['SELECT count(*) FROM cycle', 3, 3],
 ];
 
 it('finds how the work of a statement grows with the tables', () => {

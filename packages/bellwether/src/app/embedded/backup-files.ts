@@ -43,14 +43,20 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     defaultGroup.service.backups.backUp([], async (tree) =>
       use(catalogue.groups.size === 0 ? tree : await imageOf(defaultGroup, tree, groups)),
     );
+  let wasSavedWithoutGroups = false;
   return {
+    // An application's first backup may precede its first database.
+    isOutdated: () =>
+      wasSavedWithoutGroups && parts.groups?.all.some(({ state }) => state === 'open') === true,
     isPremature: () => parts.groups?.all.some(({ state }) => state === 'opening') === true,
-    save: (file, downGroups) =>
-      take(async (backup) => {
+    save: (file, downGroups) => {
+      wasSavedWithoutGroups = catalogue.groups.size === 0 && !parts.groups?.all.length;
+      return take(async (backup) => {
         if ('parts' in backup) return saveScheduled(backup, file, downGroups);
         const { saveBackup } = await import('../../zookeeper/backup-format/backup-file.ts');
         return saveBackup(backup, file);
-      }),
+      });
+    },
     write: (file) =>
       take(async (backup) => {
         if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });

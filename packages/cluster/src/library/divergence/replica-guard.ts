@@ -252,6 +252,9 @@ export class ReplicaGuard {
     const records = this.#records;
     const own = verdict === 'outvotes' ? [this.#id] : [];
     const majority = [...this.#options.comparison.majority, ...own];
+    // A replica that has since copied one of the differing states is no second witness for it.
+    const sinceIndex = differencesIn(records)[0]?.index ?? Infinity;
+    if (majority.some((id) => (records.get(id)?.copiedIndex ?? 0) >= sinceIndex)) return false;
     const differences = majority.flatMap((id) => records.get(id)?.differences ?? []);
     return !differences.some(({ peer }) => majority.includes(peer));
   }

@@ -117,7 +117,8 @@ export class BackupSchedule {
     if (isServing) this.#predecessor.tick(this.#record.sinceMs, this.#timeMs);
     if (this.#attempt !== undefined) return this.#checkDeadline(this.#attempt, nowMs);
     if (!hasListened || !this.#isInCharge(nowMs)) return;
-    if (!isDue(this.#record, this.#config.everyMs, this.#timeMs)) return;
+    const isOutdated = this.#parts.source.isOutdated?.() === true;
+    if (!isOutdated && !isDue(this.#record, this.#config.everyMs, this.#timeMs)) return;
     if (this.#parts.source.isPremature?.() === true) return;
     if (!this.#wouldHidePredecessor(nowMs)) void this.#take();
   }

@@ -18,6 +18,8 @@ export interface BackupSource {
   readonly contents?: 'empty' | 'written' | 'restored';
   /** True while a backup would lack data that is about to arrive, as during an import. */
   isPremature?(): boolean;
+  /** True if this node's last backup should be followed by another at once. */
+  isOutdated?(): boolean;
   /**
    * Writes and verifies a backup of all groups, and leaves nothing behind if it fails. One that
    * omits groups goes to `<file>.partial`.
