@@ -3,9 +3,9 @@
  * machine's clock. But the log's time follows a step of the clocks only slowly, and one machine's
  * clock may be wrong. Both then use the clock of the majority.
  *
- * A replica whose clock differs from the log's time tells its peers.
+ * A replica whose clock differs from the log's time tells its peers, and one that starts asks them.
  */
-import { realTime } from '@bellwether/basics';
+import { realTime, sleep } from '@bellwether/basics';
 import type { Cluster } from '@bellwether/cluster';
 import { isOfKind, JSON_KINDS, jsonInMessage, jsonMessage } from '@bellwether/cluster/internal';
 import { TIME_LIMITS } from './limits.ts';
@@ -17,9 +17,20 @@ const { clockToleranceMs, clockCheckMs } = TIME_LIMITS;
 /** A peer's report, and a sample of the log's time, counts for this many checks. */
 const CHECKS_KEPT = 3;
 
+/** A start waits this long for the peers' reports, if nothing suggests that they matter. */
+const USUAL_WAIT_MS = 50;
+const POLL_MS = 5;
+
+/** The body of a `clockReport` message. Both times are relative to the log's. */
+interface Report {
+  readonly aheadMs: number;
+  readonly correctionMs: number;
+  readonly isAsking: boolean;
+}
+
 export class DatabaseClock {
   readonly #node: Node;
-  readonly #reports = new Map<number, { readonly aheadMs: number; checksLeft: number }>();
+  readonly #reports = new Map<number, Report & { checksLeft: number }>();
   #sampledMs = 0;
   #samples: number[] = [];
   /** The log's time minus the monotonic clock. */
@@ -38,7 +49,21 @@ export class DatabaseClock {
       else realTime.clearTimeout(timer);
     };
     const timer = realTime.setInterval(check, clockCheckMs).unref();
-    this.#check();
+  }
+
+  /** Resolves once the peers that are up have reported, or after a second at most. */
+  async settle(): Promise<void> {
+    const beganMs = realTime.nowMs();
+    for (;;) {
+      this.#decide();
+      const silent = this.#reached.filter((id) => !this.#reports.has(id));
+      const isSuspect =
+        differs(this.#aheadMs) || [...this.#reports.values()].some((it) => differs(it.aheadMs));
+      if (silent.length === 0 && (this.#isUsable || !isSuspect)) return;
+      if (realTime.nowMs() - beganMs > (isSuspect ? clockCheckMs : USUAL_WAIT_MS)) return;
+      this.#send(silent, 'asking');
+      await sleep(POLL_MS);
+    }
   }
 
   /** Undefined if the time of the log entry is right. */
@@ -58,46 +83,78 @@ export class DatabaseClock {
     return Math.floor(realTime.nowMs() + this.#offsetMs + this.#correctionMs);
   }
 
+  get #aheadMs(): number {
+    return realTime.wallMs() - this.#nowMs + this.#correctionMs;
+  }
+
+  /** Version 1 cannot read a write that carries its time. */
+  get #isUsable(): boolean {
+    return this.#node.lowestVersion >= VERSION;
+  }
+
+  get #reached(): readonly number[] {
+    return this.#node.status.peers.filter((it) => it.connected).map((it) => it.nodeId);
+  }
+
   #check(): void {
-    const { timeMs, peers, raft } = this.#node.status;
-    if (timeMs === undefined || timeMs === this.#sampledMs || this.#node.failure) return;
+    if (this.#node.failure !== undefined) return;
+    for (const [id, report] of this.#reports) {
+      if (report.checksLeft-- === 0) this.#reports.delete(id);
+    }
+    this.#sample();
+    this.#decide();
+    if (differs(this.#aheadMs) || this.#correctionMs !== 0) this.#send(this.#reached, 'asking');
+  }
+
+  #sample(): void {
+    const { timeMs } = this.#node.status;
+    if (timeMs === undefined || timeMs === this.#sampledMs) return;
     this.#sampledMs = timeMs;
     // A status can only be late.
     this.#samples = [...this.#samples, timeMs - realTime.nowMs()].slice(-CHECKS_KEPT);
     this.#offsetMs = Math.max(...this.#samples);
-    const aheadMs = realTime.wallMs() - realTime.nowMs() - this.#offsetMs;
-    for (const [id, report] of this.#reports)
-      if (report.checksLeft-- === 0) this.#reports.delete(id);
-    this.#reports.set(this.#node.id, { aheadMs, checksLeft: 0 });
-    const isUsable = this.#node.lowestVersion >= VERSION;
-    const reached = peers.filter((it) => it.connected).map((it) => it.nodeId);
-    if (isUsable && differs(aheadMs)) for (const id of reached) this.#send(id, aheadMs);
-    // A voter that is down leaves the correction as it is.
-    const opinions = raft.membership.voters.map(
-      (id) => this.#reports.get(id)?.aheadMs ?? (reached.includes(id) ? 0 : this.#correctionMs),
-    );
-    const majorityMs = isUsable ? medianOf(opinions) : 0;
-    this.#correctionMs = differs(majorityMs) ? majorityMs : 0;
+  }
+
+  #decide(): void {
+    if (this.#offsetMs === undefined) this.#sample();
+    if (this.#offsetMs === undefined) return;
+    const aheadMs = this.#aheadMs;
+    const known = [this.#correctionMs, ...[...this.#reports.values()].map((it) => it.correctionMs)];
+    // All report while there is a correction. A silent voter, or a tie, leaves the correction as it is.
+    const formerMs = known.find((it) => it !== 0) ?? 0;
+    const opinionOf = (id: number): number =>
+      id === this.#node.id ? aheadMs : (this.#reports.get(id)?.aheadMs ?? formerMs);
+    const majorityMs = medianOf(this.#node.status.raft.membership.voters.map(opinionOf), formerMs);
+    this.#correctionMs = this.#isUsable && differs(majorityMs) ? majorityMs : 0;
     this.#isOwnClockWrong = differs(aheadMs - this.#correctionMs);
   }
 
-  #send(peer: number, aheadMs: number): void {
-    this.#node.inspection.sendTo(peer, jsonMessage(JSON_KINDS.clockReport, { aheadMs }));
+  #send(peers: readonly number[], why: 'asking' | 'telling'): void {
+    if (this.#offsetMs === undefined) return;
+    const report: Report = {
+      aheadMs: this.#aheadMs,
+      correctionMs: this.#correctionMs,
+      isAsking: why === 'asking',
+    };
+    for (const id of peers)
+      this.#node.inspection.sendTo(id, jsonMessage(JSON_KINDS.clockReport, report));
   }
 
   #onMessage(from: number, bytes: Uint8Array): void {
     if (!isOfKind(JSON_KINDS.clockReport, bytes)) return;
-    const { aheadMs } = jsonInMessage(bytes) as { aheadMs: number };
-    this.#reports.set(from, { aheadMs, checksLeft: CHECKS_KEPT });
+    const report = jsonInMessage(bytes) as Report;
+    this.#reports.set(from, { ...report, checksLeft: CHECKS_KEPT });
+    this.#decide();
+    if (report.isAsking) this.#send([from], 'telling');
   }
 }
 
 const differs = (differenceMs: number): boolean => Math.abs(differenceMs) > clockToleranceMs;
 
-/** Between two middle values, the one that is closest to 0. */
-function medianOf(values: readonly number[]): number {
+/** Between two middle values, the one that is closest to `preferred`. */
+function medianOf(values: readonly number[], preferred: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   const low = sorted[(sorted.length - 1) >> 1] ?? 0;
   const high = sorted[sorted.length >> 1] ?? 0;
-  return Math.min(Math.max(0, low), high);
+  return Math.min(Math.max(preferred, low), high);
 }

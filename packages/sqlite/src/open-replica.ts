@@ -79,6 +79,7 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
     if (cluster.leadership.leaderId === 0) log(NO_MAJORITY, 'warn');
   }, NODE_LIMITS.leaderlessWarningMs);
   try {
+    await clock.settle();
     if (attached && importFrom === undefined) await checkNotReplaced(replica, signal, log);
     await bringUpToDate(replica, migrations, { importFrom, signal, log });
     await gate.announce(signal);

@@ -29,10 +29,11 @@ class KnexConnection extends OrmConnection {
     const words = firstWords(statement.sql);
     if (words === 'pragma foreign_keys')
       return { ...NO_RESULT, columns: ['foreign_keys'], rows: [[1]] };
-    if (words === 'pragma foreign_keys = on') this.#beginsWithoutForeignKeys = false;
-    else if (words === FOREIGN_KEYS_OFF && !this.isInTransaction)
-      this.#beginsWithoutForeignKeys = true;
-    else return this.executeOrControl(statement);
+    const isOn = words === 'pragma foreign_keys = on';
+    if (isOn) this.#beginsWithoutForeignKeys = false;
+    if (this.isInTransaction || (!isOn && words !== FOREIGN_KEYS_OFF))
+      return this.executeOrControl(statement);
+    this.#beginsWithoutForeignKeys = !isOn;
     return NO_RESULT;
   }
 

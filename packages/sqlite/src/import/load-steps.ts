@@ -1,6 +1,6 @@
 /* The replicas' side of `loadFile`. */
 import { realTime } from '@bellwether/basics';
-import { ClusterError } from '@bellwether/cluster';
+import { ClusterError, CommandRejected } from '@bellwether/cluster';
 import { MAGIC } from '../files/file-set.ts';
 import { UPKEEP_LIMITS } from '../files/limits.ts';
 import type { ImportStep } from '../machine/commands.ts';
@@ -17,6 +17,12 @@ export async function proposeLoadStep({ cluster }: Replica, given: ImportStep): 
   const isValid = Object.entries(steps).some(([name, holds]) => name === step && holds);
   if (!isValid || ![attempt, at].every(Number.isSafeInteger)) {
     throw new ClusterError('BAD_COMMAND', 'a step of the load is not valid: upgrade the replicas');
+  }
+  const { divergence } = cluster.status;
+  if (divergence !== undefined && (step === 'load' || step === 'finish')) {
+    throw new CommandRejected(
+      `a load would replace the data of all replicas with that of one, but ${divergence.message}: ${divergence.advice}`,
+    );
   }
   const command = { kind: 'import', step, attempt, at, ...(isChunk && { bytes }) } as ImportStep;
   return valueOf(await cluster.propose(command, untimed()));

@@ -66,6 +66,8 @@ export interface Classified {
   readonly localSources: readonly string[];
   readonly callsChanges: boolean;
   readonly mayReadClock: boolean;
+  /** Whether it changes rows, and may call a function. */
+  readonly modifiesWithCalls: boolean;
   /** Whether it creates a TEMP object. */
   readonly isTemporary: boolean;
   /** The first version of the state machine that accepts it in a write. */
@@ -81,6 +83,15 @@ export const callsChanges = (tokens: Tokens): boolean => callsOf(tokens, CHANGES
 export const mayReadClock = (tokens: Tokens): boolean =>
   tokens.some(({ key }) => key.startsWith('current_')) ||
   callsOf(tokens, DATE_FUNCTIONS).length > 0;
+
+const hasCalls = (tokens: Tokens): boolean =>
+  tokens.some(
+    ({ type, key }, at) =>
+      type === 'word' &&
+      keyAt(tokens, at + 1) === '(' &&
+      key !== 'values' &&
+      keyAt(tokens, at - 1) !== 'into',
+  );
 
 const cache = new SqlCache((sql) => {
   if (typeof sql === 'string' && sql.length > SQL_LIMITS.statementBytesMax) {
@@ -136,6 +147,7 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
     targets,
     localSources: localSourcesOf(tokens),
     callsChanges: callsChanges(tokens),
+    modifiesWithCalls: (kind === 'insert' || kind === 'modify') && hasCalls(tokens),
     mayReadClock: mayReadClock(tokens),
     isTemporary: effect.isTemporary ?? false,
     version: effect.version ?? 1,

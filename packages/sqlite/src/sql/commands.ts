@@ -102,7 +102,9 @@ function withinLimit<C extends Command>(command: C): C {
   const bytes = encodedBytes(command);
   if (bytes <= SQL_LIMITS.commandBytesMax) return command;
   const error = tooLarge(`a write has ${bytes} bytes`, SQL_LIMITS.commandBytesMax);
-  if ('sql' in command) error.message += ', or load a dump with importFrom or "bellwether sql"';
+  if ('sql' in command)
+    error.message +=
+      ', use tx.exec() in a transaction, or load a dump with importFrom or "bellwether sql"';
   throw error;
 }
 

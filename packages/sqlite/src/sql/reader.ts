@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import type { ResultSet, Row, SqlParameters, Statement } from '../types.ts';
 import { SqlCache } from './cache.ts';
-import { classify, mayReadClock } from './classify.ts';
+import { type Classified, classify, mayReadClock } from './classify.ts';
 import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
@@ -34,6 +34,7 @@ export class Reader {
   readonly recursion: RecursionLimit;
   readonly #queries: SqlCache<Query>;
   readonly #commits: Commits;
+  readonly #checked = new WeakSet<Classified>();
   #costs: Costs | undefined;
   #hasTimedViews: boolean | undefined;
   #schemaGeneration: number;
@@ -62,6 +63,24 @@ export class Reader {
     return (this.#hasTimedViews ??= this.#connection
       .query("SELECT sql FROM sqlite_schema WHERE type = 'view'")
       .some(([sql]) => mayReadClock([...tokensOf(sql as string)])));
+  }
+
+  /**
+   * A newer SQLite may have the function, and would then execute a write whose caller was told that it
+   * had failed: on another replica, or in a replay of the log.
+   *
+   * @throws SqlError if the write calls a function that this SQLite lacks
+   */
+  checkFunctions(write: Classified): void {
+    if (!write.modifiesWithCalls || this.#checked.has(write)) return;
+    try {
+      this.#connection.prepare(write.sql).native.close?.();
+      this.#checked.add(write);
+    } catch (error) {
+      const name = /^no such function: (.+)/.exec((error as Error).message)?.[1];
+      // Any other error may be due to a schema that is not current.
+      if (name !== undefined && write.sql.includes(name)) throw error;
+    }
   }
 
   get(sql: string, params?: SqlParameters): Row | undefined {

@@ -11,6 +11,7 @@ import { type Node, readCurrent, untimed } from '../replica.ts';
 import { type Classified, classify } from '../sql/classify.ts';
 import { type Command, commandCodec, type WriteCommand } from '../sql/command-codec.ts';
 import { type Cost, type Costs, isMaintenance, UNKNOWN_COST } from '../sql/costs.ts';
+import { atStatement } from '../sql/failures.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { classifyScript } from '../sql/script.ts';
 import { timedOut } from '../timing.ts';
@@ -35,8 +36,9 @@ export class Vetter {
   /** Returns how many of the command's statements must be tried; usually none. */
   countSuspects(command: Command, limits: TimeLimits): number {
     const limitMs = this.#limitOf(command, limits);
-    if (limitMs === Infinity) return 0;
     const statements = statementsOf(command);
+    if (this.#missingFunction(statements) !== undefined) return statements.length;
+    if (limitMs === Infinity) return 0;
     try {
       return this.#count(statements, this.#node.machine.state?.reader.costs, limitMs);
     } catch {
@@ -48,6 +50,8 @@ export class Vetter {
   /** @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish */
   async vet(command: WriteCommand, count: number, limits: TimeLimits): Promise<void> {
     const limitMs = this.#limitOf(command, limits);
+    const missing = this.#missingFunction(statementsOf(command));
+    if (missing !== undefined) throw missing;
     const bytes = commandCodec.encode({ ...command, seed: new Uint8Array(0) });
     const key = createHash('sha256').update(bytes).digest('base64');
     // A caller that retries in a loop would keep this replica from applying the log.
@@ -68,6 +72,17 @@ export class Vetter {
         await sleep(TIME_LIMITS.lockedRetryMsMax);
       }
     }
+  }
+
+  #missingFunction(statements: readonly (Classified & { position?: number })[]): unknown {
+    for (let at = 0; at < statements.length; at++) {
+      try {
+        this.#node.machine.state?.reader.checkFunctions(statements[at]!);
+      } catch (error) {
+        return atStatement(error, statements[at]!.position ?? at);
+      }
+    }
+    return undefined;
   }
 
   #limitOf(command: Command, limits: TimeLimits): number {

@@ -146,6 +146,13 @@ describe('the findings of an import', () => {
     expect(await countOf(db, 't')).toBe(1);
   });
 
+  it("leave out a table's strings in double quotes, which are corrected", async () => {
+    const sql = 'CREATE TABLE t (a CHECK ("a" != 777), b); CREATE INDEX i ON t (b) WHERE a = 888';
+    const { db } = await imported(await databaseWith(sql, { 777: '"x"', 888: '"y"' }));
+    await db.run('ALTER TABLE t RENAME b TO c');
+    await expect(db.run("INSERT INTO t VALUES ('x', 1)")).rejects.toThrow('CHECK');
+  });
+
   it('include an index that had to be rebuilt', async () => {
     const sql = 'CREATE TABLE t (a, b); CREATE INDEX i ON t (a); INSERT INTO t VALUES (1, 2)';
     const { db, events } = await imported(await databaseWith(sql, { '(a)': '(b)' }));

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Database, Transaction } from '../../src/index.ts';
 import { openConnection } from '../../src/sql/connection.ts';
 import { countOf, fileIn, open, temporaryDirectory, useHosts } from '../node/support.ts';
@@ -133,6 +133,15 @@ describe('a costly statement', () => {
     await db.all('SELECT amount, count(*) FROM sold GROUP BY 1');
     expect(find(/slow query \(\d+ ms\): SELECT amount/)).toBeDefined();
   });
+});
+
+it('a write with a function that a later SQLite might have stays out of the log', async () => {
+  const db = await open({ dataDir: temporaryDirectory(), migrations: ['CREATE TABLE t (a)'] });
+  await db.run('INSERT INTO t VALUES (abs(1))');
+  const propose = vi.spyOn(db.cluster as unknown as { propose(): unknown }, 'propose');
+  const batch = db.batch(['DELETE FROM t', 'INSERT INTO t VALUES (later(1))']);
+  await expect(batch).rejects.toMatchObject({ code: 'SQLITE_ERROR', statementIndex: 1 });
+  expect(propose).not.toHaveBeenCalled();
 });
 
 describe("another program's write lock", () => {

@@ -219,8 +219,16 @@ it.each([true, false])(
         ),
       (knex) =>
         knex.transaction(async (trx) => trx('runs').insert({ n: (await trx('p').insert({}))[0] })),
-      (knex) =>
-        knex.schema.alterTable('p', (table) => [table.dropColumn('a'), table.string('b').alter()]),
+      async (knex) => {
+        await knex('p').insert([{ id: 2 }, { id: 3 }]);
+        await knex('runs').insert([{ n: 2 }, { n: 3 }]);
+        await knex('p').where({ id: 2 }).del();
+        await knex.schema.alterTable('p', (table) => [
+          table.dropColumn('a'),
+          table.string('b').alter(),
+        ]);
+        await knex('p').where({ id: 3 }).del();
+      },
       (knex) =>
         knex('runs')
           .del()

@@ -133,6 +133,18 @@ describe('Knex', () => {
     expect(await stored()).toEqual([]);
   });
 
+  it('rejects a manual commit that has failed', async () => {
+    const { db, stored } = await start();
+    const controller = new AbortController();
+    const trx = await createKnex({
+      client: client(db.with({ signal: controller.signal })),
+    }).transaction();
+    await trx('t').insert({ n: 1 });
+    controller.abort();
+    await expect(trx.commit()).rejects.toMatchObject({ code: 'ABORTED' });
+    expect(await stored()).toEqual([]);
+  });
+
   it('has nested and manual transactions, and refuses calls that bypass them', async () => {
     const { knex, stored } = await start();
     await knex.transaction(async (trx) => {

@@ -38,11 +38,18 @@ it.skipIf(noClocks)(
     await all();
     for (const hours of [
       [1, 1, 5],
-      [-7, -1, -1],
+      [0, -1, -1],
     ]) {
       for (const [at, ahead] of hours.entries()) clocks.set(at, ahead * 3600);
       await expect.poll(all, { timeout: 30_000 }).toEqual(new Set([hours[1]]));
     }
+    // With one good clock and one wrong one, a restarted replica continues with its peer's time.
+    await Promise.all([replicas[1]!.kill(), replicas[2]!.kill()]);
+    WallClocks.cleanUpAfter(replicas[1]!.pid);
+    const environment = clocks.environmentOf(1);
+    clocks.set(1, -3600);
+    await replicas[1]!.start(environment);
+    await expect.poll(() => hoursAhead(replicas[1]!)).toEqual([-1, -1, -1]);
   },
 );
 

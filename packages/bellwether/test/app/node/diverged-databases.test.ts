@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Database, openDatabase } from '@bellwether/sqlite';
+import { type Database, type DatabaseOptions, openDatabase } from '@bellwether/sqlite';
 import { loadDriver } from '@bellwether/sqlite/internal';
 import { findFreePorts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -37,6 +37,12 @@ const itemsOf = (all: readonly Database[]) =>
   Promise.all(all.map(async (db) => (await db.get('SELECT item FROM orders'))!['item']));
 const waitsOf = (all: readonly Database[]) =>
   all.map((db) => db.cluster.status.divergence?.waitsFor);
+
+async function open(plan: DatabaseOptions): Promise<Database> {
+  const db = await openDatabase({ ...plan, ...OPTIONS, onEvent: () => undefined });
+  onTestFinished(() => db.close());
+  return db;
+}
 
 describe('databases that differ without a majority', { timeout: 90_000 }, () => {
   it('keep an application ready, name the table, and copy the chosen replica', async () => {
@@ -76,6 +82,9 @@ describe('databases that differ without a majority', { timeout: 90_000 }, () => 
     expect(await refusal('keep', 'web-9', ...target)).toContain('choose among web-');
     expect(await refusal('keep', 'web-1', ...target)).toContain('add --yes');
 
+    const dump = join(scratchDirectory({ 'dump.sql': 'CREATE TABLE more (a);' }), 'dump.sql');
+    expect(await refusal('sql', '--as-dump', '--file', dump, ...target)).toContain('would replace');
+
     const done = new AbortController();
     const written = all.map(async (db) => {
       while (!done.signal.aborted) await db.run('UPDATE carts SET a = a + 1');
@@ -87,6 +96,32 @@ describe('databases that differ without a majority', { timeout: 90_000 }, () => 
     await expect.poll(() => waitsOf(all), SLOW).toEqual([undefined, undefined, undefined]);
   });
 
+  it('get no majority from a replica that has copied one of them', async () => {
+    const ports = await findFreePorts(3);
+    const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
+    const retention = { snapshotAfterBytes: 1, entriesKept: 0, segmentBytes: 64 * 1024 };
+    const plans = peers.map(({ id }) => ({ id, peers, retention, dataDir: scratchDirectory() }));
+    const all = await Promise.all(plans.map(open));
+    await itemsOf(all);
+    plans.forEach(edit);
+    const write = () => all[0]!.run('INSERT INTO carts VALUES (?)', Buffer.alloc(20_000));
+    await write();
+    await expect.poll(() => waitsOf(all), SLOW).toEqual(['operator', 'operator', 'operator']);
+    await all.pop()!.close();
+    const { appliedIndex } = all[0]!.cluster;
+    while (all.some((db) => db.cluster.status.raft.firstIndex <= appliedIndex + 10)) await write();
+    await all[0]!.run('DELETE FROM carts');
+    all.push(await open(plans[2]!));
+    expect(await itemsOf(all)).not.toContain('of 2');
+    // Once the third replica has judged a new comparison, so have the others.
+    await expect
+      .poll(() => write().then(() => all[0]!.cluster.status.divergence?.nodes), SLOW)
+      .toEqual([1, 2, 3]);
+    expect((await itemsOf(all)).slice(0, 2)).toEqual(['of 0', 'of 1']);
+    await all[0]!.cluster.keepReplica(2);
+    expect(await itemsOf(all)).toEqual(['of 1', 'of 1', 'of 1']);
+  });
+
   it('are remembered by two standalone replicas, and are resolved through a directory', async () => {
     const peers = (await findFreePorts(2)).map((port, at) => ({
       id: at + 1,
@@ -94,11 +129,6 @@ describe('databases that differ without a majority', { timeout: 90_000 }, () => 
       port,
     }));
     const plans = peers.map(({ id }) => ({ id, peers, dataDir: scratchDirectory() }));
-    const open = async (plan: (typeof plans)[number]): Promise<Database> => {
-      const db = await openDatabase({ ...plan, ...OPTIONS, onEvent: () => undefined });
-      onTestFinished(() => db.close());
-      return db;
-    };
     const first = await Promise.all(plans.map(open));
     await itemsOf(first);
     plans.forEach(edit);

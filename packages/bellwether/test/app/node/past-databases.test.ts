@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterHost } from '@bellwether/cluster';
 import { type Database, type DatabaseOptions, openDatabase } from '@bellwether/sqlite';
@@ -149,4 +149,16 @@ describe('a database before an accidental DROP TABLE', { timeout: 60_000 }, () =
     await expect(open({ dataDir, history: { bytesMax: -1 } })).rejects.toThrow('history.bytesMax');
     await expect(start({ backups: { directory: 'b' } })).rejects.toThrow('requires dataDir');
   });
+});
+
+it("an application's first database does not wait a whole interval for its first backup", async () => {
+  const [dataDir, directory] = [scratchDirectory(), scratchDirectory()];
+  const app = await start({ dataDir, backups: { directory } });
+  const texts = () =>
+    readdirSync(directory)
+      .filter((name) => name.endsWith('.backup'))
+      .map((name) => readFileSync(join(directory, name), 'latin1'));
+  await expect.poll(texts, SLOW).toHaveLength(1);
+  await open({ app, name: 'shop' });
+  await expect.poll(() => texts().join().includes('CREATE TABLE orders'), SLOW).toBe(true);
 });

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Entry, LogIndex } from '@bellwether/raft';
 import { type GroupId, type HistoryBase, type LogHistory, StorageError } from '@bellwether/storage';
-import { unpackedFile } from '../../service/backup/archive-file.ts';
+import { isTreeBackup, unpackedFile } from '../../service/backup/archive-file.ts';
 import { decodeArchive } from '../../service/backup/archive.ts';
 import type { Part } from '../../service/backup/image.ts';
 import { COMMAND_HEADER_BYTES, commandTimeMs } from '../../shared/command.ts';
@@ -71,6 +71,8 @@ export class StateHistory {
       for await (const each of part()) yield* each.chunks;
     }
     await this.#unlessLost(async () => {
+      // An application writes that format until it has its first group.
+      if (await isTreeBackup(file)) return;
       for await (const { index, timeMs } of part()) {
         this.#bases.push({ index, timeMs, chunks, file: undefined });
         break;

@@ -161,6 +161,10 @@ async function checkIsReplaceable(file: string, { kind }: Manifest): Promise<voi
   throw new ClusterError('BACKUP_FAILED', message);
 }
 
+export async function isTreeBackup(file: string): Promise<boolean> {
+  return (await beginningOf(file)).startsWith(TREE_MAGIC);
+}
+
 async function beginningOf(file: string): Promise<string> {
   const handle = await open(file, 'r');
   try {
