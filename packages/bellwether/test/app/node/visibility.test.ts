@@ -125,7 +125,11 @@ it("has the metrics that an application's alerts use", async () => {
   const used = readFileSync(join(DEPLOY, 'app-alerts.yaml'), 'utf8').match(/bellwether_\w+/g);
   const text = await get(handlerAt(0), 'metrics');
   const absent = [...new Set(used)].filter((name) => !text.includes(`# TYPE ${name} `));
-  expect(absent).toEqual(['bellwether_ready', 'bellwether_failures_tolerated']);
+  expect(absent.sort()).toEqual([
+    'bellwether_divergence', // Only while replicas differ: see diverged-databases.test.ts.
+    'bellwether_failures_tolerated',
+    'bellwether_ready',
+  ]);
 });
 
 it('reports a database that the program has closed', async () => {
