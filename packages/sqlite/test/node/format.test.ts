@@ -1,7 +1,7 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { databaseCodec } from '../../src/machine/commands.ts';
+import { databaseCodec, requiredVersion } from '../../src/machine/commands.ts';
 import { DatabaseMachine } from '../../src/machine/database-machine.ts';
 import {
   countOf,
@@ -17,6 +17,14 @@ import {
 const FORMAT = "FROM _bellwether_meta WHERE key = 'format'";
 const META = 'CREATE TABLE _bellwether_meta (key TEXT PRIMARY KEY, value)';
 const NEWER = "REPLACE INTO _bellwether_meta VALUES ('format', 2)";
+
+const WITH_SIGNED_NAME = `CREATE TABLE notes (body); INSERT INTO notes VALUES ('kept');
+  CREATE TABLE _bellwether_migrations (
+    number INTEGER PRIMARY KEY, name TEXT NOT NULL, hash TEXT NOT NULL, applied_ms INTEGER NOT NULL
+  ) WITHOUT ROWID;
+  INSERT INTO _bellwether_migrations VALUES (1,
+    'first sha256:f01fed80f0d0b07f14135bd22e0186281cc4fb4f8414f02b42672f4584a7e03f',
+    '25cc295b6f0f9cbd78ec3b7284d005c4900841dd0a30b193e5799b191a15a881', 0)`;
 
 describe('the format of the _bellwether_ tables', () => {
   it('stops a replica without a repair if it is newer, and is 1 if it has no number', async () => {
@@ -47,6 +55,26 @@ describe('the format of the _bellwether_ tables', () => {
     await machine.restore(createReadStream(importFrom), directory);
     await expect(machine.open(directory)).rejects.toMatchObject({ code: 'newerFormat' });
     await machine.close();
+  });
+
+  it("knows an ORM's migration by the hash in its name", async () => {
+    const importFrom = join(temporaryDirectory(), 'backup.db');
+    execFile(importFrom, WITH_SIGNED_NAME);
+    const openWith = (sql: string) =>
+      open({ dataDir: temporaryDirectory(), importFrom, migrations: [{ name: 'first', sql }] });
+    expect(await countOf(await openWith('CREATE TABLE notes (body)'))).toBe(1);
+    await expect(openWith('CREATE TABLE notes (text)')).rejects.toMatchObject({
+      code: 'MIGRATION_CHANGED',
+    });
+  });
+
+  it.each([
+    ['\x80\0\0\0\x1f{"kind":"import","step":"load"}', { kind: 'import', step: 'load' }],
+    ['\x80\0\0\0\x24{"kind":"condition","file":"intact"}', { kind: 'condition', file: 'intact' }],
+  ])('reads command %# of version 2', (bytes, command) => {
+    const decoded = databaseCodec.decode(Buffer.from(bytes, 'latin1'));
+    expect(decoded).toEqual(command);
+    expect(requiredVersion(decoded)).toBe(2);
   });
 
   it('refuses an unknown step in the log', () => {
