@@ -1,7 +1,7 @@
 // Node.js should load the application layer and its parts on first use. A user's bundler should make
 // one file, which `import('./part.js')` and `import.meta` prevent. Both use the same chunks, so those
 // import their lazy parts through a table, and the conditions of `#app` select who fills it.
-import { libraryChunks } from './chunks.mjs';
+import { libraryChunks, reachedFrom } from './chunks.mjs';
 
 const IMPORT_CHUNK = `export const loaders = {};
 
@@ -12,6 +12,9 @@ export function importChunk(file) {
 
 /** The functions that lead to lazy imports. */
 const STARTERS = ['joinCluster', 'connectToCluster'];
+
+/** These entry points work without those functions, and share no chunk that has lazy parts. */
+const WITHOUT_APP = /^(?:client|cluster|sqlite.*)$/;
 
 /** For Node.js. `createHandler` has no lazy parts, so bundlers take its module as it is. */
 const HANDLER_ON_DEMAND = `import { createRequire } from 'node:module';
@@ -29,8 +32,16 @@ export const APP_LOADERS = {
   generateBundle(_options, files) {
     const chunks = Object.values(files).filter(({ type }) => type === 'chunk');
     const parts = new Set();
+    const withoutApp = reachedFrom(
+      chunks.filter(({ isEntry, name }) => isEntry && WITHOUT_APP.test(name)),
+      chunks,
+    );
     for (const chunk of libraryChunks(chunks)) {
       const code = chunk.code.replace(/\bimport\(("[^"]+")\)/g, (_call, file) => {
+        if (withoutApp.includes(chunk))
+          this.error(
+            `a user's bundle would lack ${file}: import it statically in ${chunk.fileName}`,
+          );
         parts.add(file);
         return `importChunk(${file})`;
       });

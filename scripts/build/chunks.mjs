@@ -50,7 +50,7 @@ const CHUNKS = {
  *
  * @param importsOf returns the file names that a chunk leads to
  */
-function reachedFrom(roots, chunks, importsOf = (chunk) => chunk.imports) {
+export function reachedFrom(roots, chunks, importsOf = (chunk) => chunk.imports) {
   const reached = new Set(roots);
   for (const chunk of reached) {
     const files = importsOf(chunk);

@@ -9,7 +9,7 @@ import { EmptyProject } from './project.ts';
 
 const PROGRAM = readFileSync(new URL('testdata/sqlite/main.ts', import.meta.url), 'utf8');
 const KNEX_PROGRAM = readFileSync(new URL('testdata/sqlite/knex.ts', import.meta.url), 'utf8');
-const PRINTED = '1,2,3 SQLITE_CONSTRAINT_UNIQUE numbers\n';
+const PRINTED = '1,2,3 SQLITE_CONSTRAINT_UNIQUE numbers\n6 true SQL_TIMED_OUT\n';
 
 const tools = await prepared('tools');
 const project = new EmptyProject();

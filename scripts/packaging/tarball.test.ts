@@ -46,15 +46,16 @@ describe('its chunks', () => {
   });
 
   it('load SQLite only for bellwether/sqlite, and on demand for commands', () => {
+    expect(chunksWith(/^\/\/ sqlite\/dist\/sql\/driver\.js$/m)).toHaveLength(1);
+    // The programs of the SQL thread and process, and the Knex client, name a driver too.
     const withDriver = chunksWith(/(node:|better-)sqlite/);
-    expect(withDriver).toHaveLength(1);
     const reaches = (entry: string, imports = /["']\.\/([\w.-]+\.js)["']/g): boolean => {
       const reached = new Set([entry]);
       for (const file of reached) {
         const text = readFileSync(join(bundle, file), 'utf8').replace(/new URL\(.*?\)/g, '');
         for (const [, next] of text.matchAll(imports)) reached.add(next!);
       }
-      return reached.has(withDriver[0]!);
+      return withDriver.some((file) => reached.has(file));
     };
     const entries = ['app-whole.js', 'client.js', 'cluster.js', 'recipes.js', 'sqlite.js'];
     expect(entries.filter((entry) => reaches(entry))).toEqual(['sqlite.js']);

@@ -9,6 +9,8 @@ import { FILE_LIMITS } from '../limits.ts';
 import type { Snapshot } from './snapshot.ts';
 import { type ThreadConnection, withThread } from './sql-thread.ts';
 import type { Store } from './store.ts';
+import { isOutOfSpace, purge, warnNotPurged } from './standalone.ts';
+import { checkStructure } from './integrity.ts';
 
 /** Receives damage that only a verification has found. It throws to fail the copy. */
 export type OnDamage = (error: Error) => void;
@@ -41,8 +43,6 @@ const COMPACTING_MS_MAX = 0.8 * ARCHIVE_LIMITS.chunkMsMax;
 const COMPACTING = { what: 'compacting', afterwards: 'nothingHappens' } as const;
 
 export const compactCopy: Copy = async function* (store, snapshot, onDamage) {
-  const { isOutOfSpace, purge, warnNotPurged } = await import('./standalone.ts');
-  const { checkStructure } = await import('./integrity.ts');
   const file = scratchPathOf(store.files.path, randomUUID());
   const deadlineMs = realTime.nowMs() + COMPACTING_MS_MAX;
   const compact = async (connection: ThreadConnection): Promise<void> => {

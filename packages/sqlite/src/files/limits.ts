@@ -14,4 +14,8 @@ export const UPKEEP_LIMITS = {
   verifyingShare: 0.1,
   /** A load whose script has been silent for this long is cancelled, so that writes continue. */
   loadSilenceMsMax: 10_000,
+  /** One statement of a dump. A string cannot be much longer. */
+  dumpStatementBytesMax: 500 * MIB,
+  /** An import lists this many findings, and counts the rest. */
+  findingsMax: 200,
 } as const;

@@ -9,6 +9,7 @@ import { Pin } from './pin.ts';
 import { Snapshot } from './snapshot.ts';
 import { checkpointThread, withThread } from './sql-thread.ts';
 import { Verifier } from './verifier.ts';
+import { vacuum } from './vacuum.ts';
 
 /** Commits are not flushed, but a power cut leaves a prefix of them. */
 const SETTINGS = 'PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0';
@@ -100,7 +101,6 @@ export class Store {
   vacuum(): Promise<void> {
     const { path } = this.files;
     const rewrite = async (): Promise<void> => {
-      const { vacuum } = await import('./vacuum.ts');
       await this.#checkpointer.close();
       this.files.checkIdentity();
       await withThread(path, 'write', (connection) => vacuum(connection, path));

@@ -2,6 +2,7 @@ import { realTime } from '@bellwether/basics';
 import { isClusterError, StateDamaged } from '@bellwether/cluster';
 import { UPKEEP_LIMITS } from './limits.ts';
 import { withThread, type ThreadConnection } from './sql-thread.ts';
+import { checkStructure, wrongIndexesOf } from './integrity.ts';
 
 /** Checks all pages and indexes of an open database, on another thread while writes go on. */
 export class Verifier {
@@ -41,7 +42,6 @@ export class Verifier {
 }
 
 async function checkAll(connection: ThreadConnection): Promise<void> {
-  const { checkStructure, wrongIndexesOf } = await import('./integrity.ts');
   await connection.exec('BEGIN');
   await checkStructure(connection);
   const { value } = await wrongIndexesOf(connection).next();

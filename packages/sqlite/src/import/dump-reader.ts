@@ -2,9 +2,9 @@
 import { isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 import { isInsideTrigger, nameOf, replaceTokens, tokensOf } from '../sql/tokens.ts';
+import { UPKEEP_LIMITS } from '../files/limits.ts';
 
-/** A string cannot be much longer. */
-const STATEMENT_BYTES_MAX = 500 * 1024 * 1024;
+const { dumpStatementBytesMax } = UPKEEP_LIMITS;
 
 const [NEWLINE, STAR, DASH, SLASH, SEMICOLON] = [0x0a, 0x2a, 0x2d, 0x2f, 0x3b];
 /** For each byte that opens a quote, the one that closes it. */
@@ -42,9 +42,9 @@ export class DumpReader {
     }
     this.#parts.push(chunk.subarray(start));
     this.#bytes += chunk.length - start;
-    if (this.#bytes <= STATEMENT_BYTES_MAX) return statements;
+    if (this.#bytes <= dumpStatementBytesMax) return statements;
     throw new Error(
-      `a statement after line ${this.#startLine} has over ${STATEMENT_BYTES_MAX} bytes`,
+      `a statement after line ${this.#startLine} has over ${dumpStatementBytesMax} bytes`,
     );
   }
 

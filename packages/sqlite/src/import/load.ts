@@ -13,6 +13,7 @@ import type { Reply, Request } from '../remote/messages.ts';
 import { loadDriver } from '../sql/driver.ts';
 import { Attempt, type ProposeStep } from './attempt.ts';
 import type { Reporting } from './progress.ts';
+import { prepareCopy } from './preparation.ts';
 
 export interface LoadOptions extends Reporting {
   /** A private directory for the new database. */
@@ -31,7 +32,6 @@ const NOT_CONFIRMED =
 /** @throws ClusterError; SqlError DRIVER_MISSING; as `prepareCopy` */
 export async function loadFile(link: CallLink, file: string, options: LoadOptions): Promise<void> {
   loadDriver();
-  const { prepareCopy } = await import('./preparation.ts');
   const copy = join(options.scratch, 'database.sqlite');
   const proposeOnce: ProposeStep = async (step, call) => {
     const timeoutMs = step.step === 'finish' ? Infinity : options.timeoutMs;

@@ -15,8 +15,8 @@ import { loadDump } from './dump-loader.ts';
 import type { Reporting } from './progress.ts';
 import { rowFindings } from './row-findings.ts';
 import { type Finding, schemaFindings } from './schema-findings.ts';
+import { UPKEEP_LIMITS } from '../files/limits.ts';
 
-const FINDINGS_MAX = 200;
 const FINDING_CHARACTERS_MAX = 1000;
 
 /**
@@ -68,7 +68,7 @@ function report(findings: readonly Finding[], { log }: Reporting): void {
 
 function linesOf(findings: readonly Finding[]): string[] {
   const lines = findings
-    .slice(0, FINDINGS_MAX)
+    .slice(0, UPKEEP_LIMITS.findingsMax)
     .map(({ text }) => text.slice(0, FINDING_CHARACTERS_MAX).replace(/\p{Cc}/gu, '?'));
   const rest = findings.length - lines.length;
   return rest > 0 ? [...lines, `and ${rest} more findings`] : lines;

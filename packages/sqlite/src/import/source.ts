@@ -10,6 +10,7 @@ import type { Transactions } from '../types.ts';
 import { encodingOf } from './dump-reader.ts';
 import type { Reporting } from './progress.ts';
 import { copyStopped, standaloneReplicasIn } from './standalone-directory.ts';
+import { prepareCopy } from './preparation.ts';
 
 export function importError(file: string, fault: string, cause?: unknown): ClusterError {
   return new ClusterError('BAD_OPTIONS', `importFrom: ${file} ${fault}`, { cause });
@@ -28,7 +29,6 @@ export async function copySource(
     if (dump !== undefined) await FileSet.create(copy);
     else if (standaloneReplicasIn(file).length > 0) await copyStopped(file, copy, transactions);
     else await copyWithJournals(realpathSync(file), copy, signal);
-    const { prepareCopy } = await import('./preparation.ts');
     await prepareCopy(copy, dump, reporting);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;

@@ -1,6 +1,6 @@
 /**
- * Bounds recursive common table expressions. Neither driver can interrupt a statement, so a write
- * that follows a cycle in the data would block every replica, and again after each restart.
+ * Bounds recursive common table expressions. No time limit applies to a committed write, so one that
+ * follows a cycle in the data must end by a count of steps, which is the same on every replica.
  */
 import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';

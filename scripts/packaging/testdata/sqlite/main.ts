@@ -38,7 +38,24 @@ async function main(): Promise<void> {
 
   const found: (number | undefined)[] = [changes, second.rows[0]?.n, third[0]?.n];
   console.log(found.join(), isSqlError(error) && error.code, tables.map(({ name }) => name).join());
-  await db.backup(`${mkdtempSync('backup-')}/numbers.db`);
+  const backup = `${mkdtempSync('backup-')}/numbers.db`;
+  await db.backup(backup);
   await db.close();
+  await useThreadsAndProcess(backup);
+}
+
+async function useThreadsAndProcess(importFrom: string): Promise<void> {
+  const events: string[] = [];
+  const onEvent = (text: string): void => void events.push(text);
+  const db = await openDatabase({ dataDir: mkdtempSync('data-'), importFrom, onEvent });
+  await db.exec('VACUUM');
+  const row = await db.transaction((tx) => tx.get<{ n: number }>('SELECT sum(n) n FROM numbers'));
+  const endless = `WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r LIMIT 1e15)
+    SELECT count(*) FROM r`;
+  const limited = db.with({ statementTimeoutMs: 50 });
+  const error: unknown = await limited.get(endless).catch((thrown: unknown) => thrown);
+  await db.close();
+  const isCompacted = events.some((text) => text.startsWith('compacted'));
+  console.log(`${row?.n} ${isCompacted} ${isSqlError(error) && error.code}`);
 }
 void main();

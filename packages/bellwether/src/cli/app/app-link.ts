@@ -31,7 +31,7 @@ export async function replicasOf(options: TimedAppOptions): Promise<Replicas> {
       ...settingsOf(given),
       name,
       connectTimeoutMs: Math.min(timeout, CONNECT_MS),
-      // A slow query silences its replica, and must not be repeated on the next.
+      // A slow query may silence its replica, and must not be repeated on the next.
       silenceMsMax: timeout + CONNECT_MS,
     };
     if (chosen.secret === undefined && chosen.tls === undefined) {

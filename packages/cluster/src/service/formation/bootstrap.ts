@@ -86,8 +86,9 @@ function denialAmong({ table, settings, nowMs }: Situation): Sighting | undefine
 export function deniedText({ address }: Sighting): string {
   return (
     `the replica at ${addressText(address)} and this one have no secret in common, or one has a ` +
-    'certificate that is expired or not trusted. To rotate a secret, first deploy both the old and ' +
-    'the new one. If the address belongs to another application, set `expectedReplicas`'
+    "certificate that is expired or not trusted, or not yet valid by the other's clock. To rotate a " +
+    'secret, first deploy both the old and the new one. If the address belongs to another ' +
+    'application, set `expectedReplicas`'
   );
 }
 
