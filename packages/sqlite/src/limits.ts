@@ -95,6 +95,8 @@ export const TRANSACTION_LIMITS = {
   pipelinedStatementsMax: 256,
   /** Statements that follow each other without I/O give the event loop a turn this often. */
   sliceMs: 10,
+  /** A batch runs this many between two such turns, and the child process repeats this many at once. */
+  sliceStatements: 100,
   /** The writes and transactions of one replica that wait for the lock. */
   waitingMax: 65_536,
 } as const;

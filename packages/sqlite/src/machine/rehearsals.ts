@@ -5,8 +5,8 @@
 import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
-import { TIME_LIMITS } from '../limits.ts';
-import { interrupted, ProcessEnded } from '../process/sql-process.ts';
+import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { interrupted, type Limit, ProcessEnded } from '../process/sql-process.ts';
 import { type Classified, classify } from '../sql/classify.ts';
 import { isMaintenance } from '../sql/costs.ts';
 import { Postponed } from '../sql/failures.ts';
@@ -185,10 +185,22 @@ export class Rehearsals {
     this.#access.checkOpen();
     if (place === 'process') await this.#access.process.call('begin', draft.header);
     else this.#writer.rehearsal.begin(draft.header);
+    if (place === 'process' && which === 'writes') return this.#repeatInProcess(job, draft);
     for (const [at, step] of draft.steps.entries()) {
       if (which === 'writes' && step.mode !== 'write') continue;
       const outcome = await this.#step(job, step, at, place);
       if (fingerprintOf(outcome) !== step.fingerprint) throw conflict();
+    }
+  }
+
+  /** The writes have run on the same state, so they need no time limit, and can share round trips. */
+  async #repeatInProcess({ signal }: Job, draft: Draft): Promise<void> {
+    const { sliceStatements } = TRANSACTION_LIMITS;
+    const writes = draft.steps.filter(({ mode }) => mode === 'write');
+    const limit = { limitMs: Infinity, signal, onTimedOut: conflict };
+    for (let at = 0; at < writes.length; at += sliceStatements) {
+      const call = this.#access.process.call('repeat', writes.slice(at, at + sliceStatements));
+      if (!(await this.#supervise(call, limit))) throw conflict();
     }
   }
 
@@ -209,11 +221,16 @@ export class Rehearsals {
     const { rehearsal, executor } = this.#writer;
     if (place === 'inline') return executor.recursion.briefly(() => rehearsal.step(step, at));
     if (place === 'blocking') return rehearsal.step(step, at);
-    const { process } = this.#access;
     const isLimited = statement !== undefined && !isMaintenance(statement);
     const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;
     const onTimedOut = (): Error => this.#timing.onTimedOut(step.sql, limitMs);
-    const outcome = process.within({ limitMs, signal, onTimedOut }, process.call('step', step, at));
+    const call = this.#access.process.call('step', step, at);
+    return this.#supervise(call, { limitMs, signal, onTimedOut });
+  }
+
+  #supervise<T>(call: Promise<T>, limit: Limit): Promise<T> {
+    const { process } = this.#access;
+    const outcome = process.within(limit, call);
     return watchDisks(this.#store.files.path, outcome, () => void process.end(diskTooFull()));
   }
 

@@ -8,6 +8,7 @@ import { type ReadMethod, unbound } from '../sql/reader.ts';
 import { Readers } from '../sql/readers.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { type Outcome, Writer } from '../sql/writer.ts';
+import { type Draft, fingerprintOf } from '../transactions/draft.ts';
 
 export interface Read extends BoundStatement {
   readonly method: ReadMethod;
@@ -76,6 +77,11 @@ export class Calls {
 
   step(step: Step, position: number): StepOutcome {
     return this.#writer!.rehearsal.step(step, position);
+  }
+
+  /** Returns false, and stops, at the first write that has another result. */
+  repeat(writes: Draft['steps']): boolean {
+    return writes.every((step, at) => fingerprintOf(this.step(step, at)) === step.fingerprint);
   }
 
   end(how: 'keep' | 'undo'): void {

@@ -107,7 +107,7 @@ export class Interpreter {
   }
 
   #scriptWork(sql: string): Work {
-    let statements: ScriptStatement[];
+    let statements: readonly ScriptStatement[];
     try {
       statements = classifyScript(sql);
     } catch (error) {

@@ -64,7 +64,7 @@ export class Rehearsal {
     this.#writes = 0;
   }
 
-  /** @param position of the step in its transaction */
+  /** @param position of the step in its transaction; it matters only for a query */
   step(step: Step, position: number): StepOutcome {
     const { connection, executor, steps } = this.#parts;
     const { sql, values, mode } = step;

@@ -28,9 +28,19 @@ const SAVEPOINT = '"the transaction of a script"';
 const NOTHING = 'PRAGMA writable_schema = OFF';
 const OF_BELLWETHER = /^(?:CREATE TABLE (?:IF NOT EXISTS )?|INSERT INTO )"?_bellwether_/;
 
+/** A write asks for the statements of its script several times in a row. */
+let latest: WeakRef<{ script: string; statements: readonly ScriptStatement[] }> | undefined;
+
 /** @throws SqlError with a `statementIndex` */
-export function classifyScript(script: string): ScriptStatement[] {
-  const text = checkedText(script);
+export function classifyScript(script: string): readonly ScriptStatement[] {
+  const known = latest?.deref();
+  if (known !== undefined && known.script === script) return known.statements;
+  const statements = build(checkedText(script));
+  latest = new WeakRef({ script, statements });
+  return statements;
+}
+
+function build(text: string): ScriptStatement[] {
   const builder = new Builder(text);
   try {
     for (const tokens of statementsOf(text)) builder.add(tokens);

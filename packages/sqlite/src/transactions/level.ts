@@ -148,11 +148,18 @@ function callsOf(
     execute: async (statement: Statement) => (await run(() => [stepOf(statement)]))[0]!,
     batch: async (all: readonly Statement[]) => (await executeBatch(all)).map(toRunResult),
     executeBatch,
-    exec: async (script: string) => void (await run(() => batchSteps(classifyScript(script)))),
+    exec: async (script: string) => void (await run(() => scriptSteps(script))),
     transaction: async (callback: Callback) => nest(callback),
   };
   return calls satisfies Record<keyof InteractiveTransaction, unknown> as InteractiveTransaction;
 }
+
+const scriptSteps = (script: string): Step[] =>
+  classifyScript(script).map(({ sql, isQuery }) => ({
+    sql,
+    values: [],
+    mode: isQuery ? 'execute' : 'write',
+  }));
 
 function batchSteps(batch: readonly (string | Statement)[]): Step[] {
   if (!Array.isArray(batch)) throw badArgument(`the batch is ${kindOf(batch)}: pass an array`);

@@ -6,7 +6,7 @@ import type { Replica } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
 import { atStatement } from '../sql/failures.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
-import { isSavepoint, noResult } from '../sql/steps.ts';
+import { noResult } from '../sql/steps.ts';
 import type { ResultSet } from '../types.ts';
 import type { WriteOptions } from '../writes/write-queue.ts';
 import { Attempt } from './attempt.ts';
@@ -91,10 +91,19 @@ export class LocalSession implements Session {
   }
 
   async #runAtomically(steps: readonly Step[]): Promise<StepOutcome[]> {
-    const [, ...outcomes] = await this.#run([...stepsOf('SAVEPOINT'), ...steps]);
-    const hasFailed = outcomes.at(-1)?.ok === false;
+    const all = [...stepsOf('SAVEPOINT'), ...steps];
+    const outcomes: StepOutcome[] = [];
+    let hasFailed = false;
+    while (outcomes.length < all.length && !hasFailed) {
+      const slice = all.slice(
+        outcomes.length,
+        outcomes.length + TRANSACTION_LIMITS.sliceStatements,
+      );
+      outcomes.push(...(await this.#run(slice)));
+      hasFailed = !outcomes.at(-1)!.ok;
+    }
     await this.#run(hasFailed ? stepsOf('ROLLBACK TO', 'RELEASE') : stepsOf('RELEASE'));
-    return outcomes;
+    return outcomes.slice(1);
   }
 
   async #run(steps: readonly Step[]): Promise<StepOutcome[]> {
@@ -126,4 +135,4 @@ const CONFIRM_MS_MAX = TRANSACTION_LIMITS.timeoutMs;
 const NOTHING = { sql: 'SELECT NULL' };
 
 const switchesForeignKeysOff = (step: Step): boolean =>
-  step.mode === 'write' && !isSavepoint(step) && classify(step.sql).kind === 'foreignKeysOff';
+  /^pragma\b/i.test(step.sql) && classify(step.sql).kind === 'foreignKeysOff';

@@ -84,6 +84,23 @@ describe('an interactive transaction', () => {
     expect(await bodiesOf(other)).toEqual(['a', 'b', 'c']);
   });
 
+  it('keeps a long batch atomic, and its rows when a costly statement follows', async () => {
+    const dbs = await newDatabase().startAll({ migrations });
+    const inserts = Array<string>(250).fill('INSERT INTO notes (body) VALUES (hex(random()))');
+    const patient = dbs[0].with({ transactionTimeoutMs: Infinity });
+    const seen = await patient.transaction(async (tx) => {
+      const failing = tx.batch([...inserts, 'SELECT * FROM lost', ...inserts]);
+      await expect(failing).rejects.toMatchObject({ statementIndex: 250 });
+      expect(await tx.batch(inserts)).toHaveLength(250);
+      const bodies = await bodiesOf(tx);
+      await tx.run('UPDATE counter SET n = (SELECT sum(a.id > 0) FROM notes a, notes b)');
+      expect(await bodiesOf(tx)).toEqual(bodies);
+      return bodies;
+    });
+    expect(await dbs[1].get('SELECT n FROM counter')).toEqual({ n: 250 ** 2 });
+    for (const db of dbs) expect(await bodiesOf(db)).toEqual(seen);
+  });
+
   it('keeps concurrent calls out of a savepoint, and fails with a call that was not awaited', async () => {
     const [db] = await newDatabase().startAll({ migrations });
     await db.transaction(async (tx) => {
