@@ -45,7 +45,7 @@ export const APP_LOADERS = {
         parts.add(file);
         return `importChunk(${file})`;
       });
-      const obstacle = /.*(import\.meta|\bimport\().*/.exec(code)?.[0];
+      const obstacle = /^.*(import\.meta|\bimport\().*/m.exec(code)?.[0];
       if (obstacle !== undefined) this.error(`users cannot bundle ${chunk.fileName}: ${obstacle}`);
       if (code !== chunk.code)
         chunk.code = `import { importChunk } from "./import-chunk.js";\n${code}`;
