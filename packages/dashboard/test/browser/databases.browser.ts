@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { titled } from '@bellwether/testbed';
+import { findFreePorts, PlainSqlite, titled } from '@bellwether/testbed';
 import { type App, createHandler } from 'bellwether';
 import { openDatabase } from 'bellwether/sqlite';
 import { startTestApp, type TestApp } from 'bellwether/testing';
@@ -101,6 +101,36 @@ describe.skipIf(NO_CHROMIUM)(titled('the dashboard inside a program', NO_CHROMIU
     await picture(page, 'app-groups');
     await follow(page, 'Jobs');
     await page.getByText('No job is declared').waitFor();
+  });
+
+  test('names the table in which replicas differ', async () => {
+    const root = mkdtempSync(join(tmpdir(), 'bellwether-pages-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const peers = (await findFreePorts(3)).map((port, at) => ({
+      id: at + 1,
+      host: 'localhost',
+      port,
+    }));
+    const quiet = { onEvent: () => undefined, onDivergence: () => undefined };
+    const dbs = await Promise.all(
+      peers.map(({ id }) =>
+        openDatabase({ id, peers, dataDir: join(root, `${id}`), migrations, ...quiet }),
+      ),
+    );
+    for (const db of dbs) {
+      onTestFinished(() => db.close());
+      const file = new PlainSqlite(
+        join(root, `${db.cluster.id}/durable-state/default/database.sqlite`),
+      );
+      file.rows(`INSERT INTO "${MARKUP}" VALUES (?)`, [db.cluster.id]);
+      file.close();
+    }
+    await dbs[0]!.run('INSERT INTO carts VALUES (1)');
+    const page = await visit(createHandler(dbs[0]!, { dashboard }));
+    await page.getByText(`differ in table ${MARKUP}`).first().waitFor();
+    await page.getByText('bellwether keep').first().waitFor();
+    expect(await page.locator('.injected').count()).toBe(0);
+    await picture(page, 'diverged-database');
   });
 
   test('shows a standalone database on a phone, until it is closed', async () => {
