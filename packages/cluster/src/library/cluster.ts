@@ -450,7 +450,8 @@ export class Cluster<
     const { consensus, service } = this.#parts;
     const saved = this.#schedule?.stop();
     if (service.durable !== undefined) await service.durable.close();
-    await Promise.all([saved, this.#parts.guard?.stop(), consensus.stop()]);
+    this.#parts.guard?.stop();
+    await Promise.all([saved, consensus.stop()]);
     this.#discovered?.releaseDirectory();
   }
 
@@ -483,7 +484,7 @@ export class Cluster<
 
   #end(why: unknown): void {
     this.#parts.terms.stop();
-    void this.#parts.guard?.stop();
+    this.#parts.guard?.stop();
     this.#expiry?.close();
     this.#stopped.abort(why);
   }

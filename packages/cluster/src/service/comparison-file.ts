@@ -4,8 +4,15 @@
  *     comparison.json, comparison-<group>.json    { format: 1, tag, ...ComparisonRecord }
  *     <that name>.keep                            an operator asks to keep this replica's state
  */
-import { readFileSync, unlinkSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
+import {
+  close,
+  fsync,
+  openSync,
+  readFileSync,
+  renameSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import { PRIVATE_FILE, type GroupId } from '@bellwether/storage';
@@ -51,17 +58,11 @@ export class ComparisonFile {
   readonly requestPath: string;
   readonly #path: string;
   readonly #dataDir: string;
-  #saving: Promise<unknown> = Promise.resolve();
 
   constructor(dataDir: string, group: GroupId | undefined) {
     this.#dataDir = dataDir;
     this.#path = join(dataDir, `comparison${group === undefined ? '' : `-${group}`}.json`);
     this.requestPath = `${this.#path}.keep`;
-  }
-
-  /** Resolves when no write is in progress. */
-  get idle(): Promise<unknown> {
-    return this.#saving;
   }
 
   /** Undefined if it is missing, unreadable, or from another history. */
@@ -76,15 +77,18 @@ export class ComparisonFile {
     }
   }
 
-  /** A failure is ignored, because the peers have their side of the record. */
+  /** Only the flush uses libuv's pool, for which a node that stops must not wait. */
   save(record: ComparisonRecord): void {
-    const write = async (): Promise<void> => {
+    try {
       const stored = { format: FORMAT, tag: historyTag({ dataDir: this.#dataDir }), ...record };
       const unfinished = `${this.#path}.tmp`;
-      await writeFile(unfinished, `${JSON.stringify(stored)}\n`, { ...PRIVATE_FILE, flush: true });
-      await rename(unfinished, this.#path);
-    };
-    this.#saving = this.#saving.then(write).catch(() => undefined);
+      writeFileSync(unfinished, `${JSON.stringify(stored)}\n`, PRIVATE_FILE);
+      renameSync(unfinished, this.#path);
+      const descriptor = openSync(this.#path, 'r+');
+      fsync(descriptor, () => close(descriptor, () => undefined));
+    } catch {
+      // The peers have their side of the record.
+    }
   }
 
   /** Removes an operator's request. Returns false if there was none. */

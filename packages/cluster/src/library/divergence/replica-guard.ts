@@ -91,12 +91,10 @@ export class ReplicaGuard {
     this.#updateStatus();
   }
 
-  /** Resolves when the record is saved. */
-  stop(): Promise<unknown> {
+  stop(): void {
     if (this.#stopTicking !== undefined) this.#save();
     this.#stopTicking?.();
     this.#stopTicking = undefined;
-    return this.#options.file.idle;
   }
 
   /** Makes the other replicas copy the state of `keep`. @throws ClusterError; the signal's reason */
