@@ -80,11 +80,12 @@ export class Compactor {
     try {
       const { usedBytes, freeBytes } = store.space();
       store.checkRoomFor(2 * usedBytes);
-      await store.vacuum();
+      await store.vacuum().finally(() => {
+        // The tables have other root pages, also if only a step after the commit has failed.
+        if (!this.#isClosed) writer.reload('changed');
+      });
       if (this.#isClosed) return;
       this.#plan();
-      // The tables have other root pages.
-      writer.reload('changed');
       const sizes = `from ${usedBytes + freeBytes} to ${store.space().usedBytes} bytes`;
       this.#log(`compacted the database ${sizes}`, 'info');
     } catch (error) {

@@ -9,6 +9,8 @@ export const UPKEEP_LIMITS = {
   /** The free space is measured this long after a write, and rewrites are this far apart. */
   measureAfterMs: 1000,
   rewriteGapMs: 60_000,
+  /** A large file is flushed this often while SQLite writes it. */
+  flushGapMs: 50,
   /** A file that has failed its verification is read again later, for this share of the time. */
   damageKeptMsMin: 1000,
   verifyingShare: 0.1,

@@ -96,6 +96,7 @@ export const checkpointThread = /* @__PURE__ */ new SqlThread(FILE_LIMITS.thread
 export interface ThreadConnection {
   /** Closes the current file, and opens this one. */
   open(file: string, access: Access): Promise<void>;
+  close(): Promise<void>;
   exec(script: string): Promise<void>;
   /** An SqlError has the position of its script as `statementIndex`. */
   execEach(scripts: readonly string[]): Promise<void>;
@@ -136,6 +137,7 @@ export async function withThread<T>(
       isOpen = true;
       await connection.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
     },
+    close,
     exec: (script) => connection.execEach([script]),
     execEach: (scripts) => perform({ type: 'exec', scripts }),
     query: <Row>(sql: string) => ask({ type: 'query', sql }) as Promise<Row[]>,

@@ -6,7 +6,7 @@ import { quoteName } from '../sql/values.ts';
 import { checkStructure } from './integrity.ts';
 import { withThread, type ThreadConnection } from './sql-thread.ts';
 import { schemaOf, sqlErrorOf } from './stored-schema.ts';
-import { vacuum } from './vacuum.ts';
+import { vacuumPrivate } from './vacuum.ts';
 
 /** The migration history stays. */
 const DETACH = 'DROP TABLE IF EXISTS _bellwether_meta; DROP TABLE IF EXISTS _bellwether_import';
@@ -40,7 +40,7 @@ export async function purge(connection: ThreadConnection, file: string): Promise
       const table = quoteName(name);
       await sqlErrorOf(connection.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`));
     }
-    await vacuum(connection, file);
+    await vacuumPrivate(connection, file);
   } catch (error) {
     if (!isSqlError(error) && !isOutOfSpace(error)) throw error;
     // This also plays back the journal of an unfinished write.

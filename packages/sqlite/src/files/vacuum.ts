@@ -1,26 +1,48 @@
 /*
  * Rewrites a database without its free pages and the remains of deleted rows. SQLite's VACUUM
- * renumbers the rows of a table without an index, but VACUUM INTO does not. Its result is copied
- * back in one transaction, so other connections stay open, and a crash leaves either state.
+ * renumbers the rows of a table without an index, but VACUUM INTO does not.
  */
+import { rename } from 'node:fs/promises';
 import { CREATE_SEQUENCE } from '../sql/dump.ts';
 import { fold, nameOf, replaceTokens } from '../sql/tokens.ts';
 import { quoteText } from '../sql/values.ts';
 import { FileSet } from './file-set.ts';
+import { whileFlushing } from './flushing.ts';
 import { removeDatabase, scratchPathOf } from './journals.ts';
 import type { ThreadConnection } from './sql-thread.ts';
 import { doubleQuotedOf, missingCollationOf, missingFunctionOf } from './stored-schema.ts';
 import { schemaOf, sqlErrorOf, withSingleQuotes, type SchemaEntry } from './stored-schema.ts';
 
 /**
- * Nothing may write to the file meanwhile. Queries give the same results afterwards.
+ * Nothing may write to the file meanwhile. Queries give the same results afterwards. The result is
+ * copied back in one transaction, so other connections stay open, and a crash leaves either state.
  *
  * @param connection one that may write `file`. After an error, it may have another file open
- * @throws as a Connection
+ * @throws as a Connection; system errors
  */
-export async function vacuum(connection: ThreadConnection, file: string): Promise<void> {
+export function vacuum(connection: ThreadConnection, file: string): Promise<void> {
+  return rewrite(connection, file, async (compact) => {
+    await connection.open(file, 'write');
+    // The drivers do not report another program's lock during a copy.
+    await connection.exec('BEGIN IMMEDIATE; ROLLBACK');
+    await connection.open(compact, 'write');
+    await whileFlushing([`${file}-wal`], () => connection.copyTo(file));
+  });
+}
+
+/** As `vacuum`, for a file that has no other connection and no WAL. The result replaces it. */
+export function vacuumPrivate(connection: ThreadConnection, file: string): Promise<void> {
+  return rewrite(connection, file, (compact) => rename(compact, file));
+}
+
+/** @param install receives the finished file, while the connection is closed */
+async function rewrite(
+  connection: ThreadConnection,
+  file: string,
+  install: (compact: string) => Promise<void>,
+): Promise<void> {
   const [compact, editable] = [scratchPathOf(file, 'compact'), scratchPathOf(file, 'editable')];
-  try {
+  const write = async (): Promise<void> => {
     const schema = await schemaOf(connection);
     const sequence = await sequenceOf(connection, schema);
     if (await sqlErrorOf(vacuumInto(connection, compact))) {
@@ -28,14 +50,15 @@ export async function vacuum(connection: ThreadConnection, file: string): Promis
       await connection.copyTo(editable);
       await connection.open(editable, 'write');
       await vacuumWithStandIns(connection, compact);
-      await connection.open(file, 'write');
     }
-    // The drivers do not report another program's lock during a copy.
-    await connection.exec('BEGIN IMMEDIATE; ROLLBACK');
     await connection.open(compact, 'write');
     await restoreSchema(connection, schema);
     if (sequence.length > 0) await connection.execEach(['BEGIN', ...sequence, 'COMMIT']);
-    await connection.copyTo(file);
+    await connection.close();
+  };
+  try {
+    await whileFlushing([compact, editable], write);
+    await install(compact);
     await connection.open(file, 'write');
   } finally {
     for (const path of [compact, editable]) await removeDatabase(path);

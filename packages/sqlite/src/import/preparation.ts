@@ -4,11 +4,12 @@
  * backup of a database that has it must restore.
  */
 import { StateDamaged } from '@bellwether/cluster';
+import { whileFlushing } from '../files/flushing.ts';
 import { wrongIndexesOf } from '../files/integrity.ts';
 import { withThread, type ThreadConnection } from '../files/sql-thread.ts';
 import { detach } from '../files/standalone.ts';
 import { schemaOf, sqlErrorOf } from '../files/stored-schema.ts';
-import { vacuum } from '../files/vacuum.ts';
+import { vacuumPrivate } from '../files/vacuum.ts';
 import { quoteName } from '../sql/values.ts';
 import { correctDoubleQuotes } from './double-quotes.ts';
 import { loadDump } from './dump-loader.ts';
@@ -26,7 +27,7 @@ const FINDING_CHARACTERS_MAX = 1000;
 export function prepareCopy(copy: string, dump: string | undefined, reporting: Reporting) {
   const prepare = async (connection: ThreadConnection): Promise<void> => {
     if (dump !== undefined) {
-      await loadDump(connection, dump, reporting);
+      await whileFlushing([copy], () => loadDump(connection, dump, reporting));
       await connection.open(copy, 'write');
     }
     reporting.log('verifying it', 'info');
@@ -36,8 +37,8 @@ export function prepareCopy(copy: string, dump: string | undefined, reporting: R
     const [free, all] = await Promise.all(
       ['freelist_count', 'page_count'].map((it) => connection.query<[number]>(`PRAGMA ${it}`)),
     );
-    // A rewrite needs twice the data besides the file, and an import has three times the file.
-    if (10 * free![0]![0] > all![0]![0]) await sqlErrorOf(vacuum(connection, copy));
+    // A rewrite may need twice the data besides the file, and an import has three times the file.
+    if (10 * free![0]![0] > all![0]![0]) await sqlErrorOf(vacuumPrivate(connection, copy));
   };
   return withThread(copy, 'write', prepare, reporting.signal);
 }

@@ -1,0 +1,44 @@
+import { open } from 'node:fs/promises';
+import { realTime } from '@bellwether/basics';
+import { UPKEEP_LIMITS } from './limits.ts';
+
+/**
+ * Flushes files while SQLite writes them, and after `work` has succeeded. SQLite's one flush at the
+ * end would occupy the disk for long enough to delay those of the log.
+ *
+ * @param paths they need not exist. The process loses its locks on them, so never a shared database
+ * @throws the error of any flush, because the system may not report it again
+ */
+export async function whileFlushing(
+  paths: readonly string[],
+  work: () => Promise<void>,
+): Promise<void> {
+  let flushing: Promise<void> | undefined;
+  const timer = realTime.setInterval(() => {
+    if (flushing !== undefined) return;
+    flushing = flush(paths);
+    flushing.then(
+      () => (flushing = undefined),
+      () => undefined,
+    );
+  }, UPKEEP_LIMITS.flushGapMs);
+  try {
+    await work();
+  } finally {
+    realTime.clearTimeout(timer);
+    await Promise.allSettled([flushing]);
+  }
+  await flushing;
+  await flush(paths);
+}
+
+async function flush(paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    try {
+      const file = await open(path, 'r+');
+      await file.datasync().finally(() => file.close());
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+  }
+}
