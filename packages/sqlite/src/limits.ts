@@ -123,6 +123,8 @@ export const FILE_LIMITS = {
   checkpointBusyMs: 20,
   /** A larger WAL file is truncated when it restarts. */
   walKeptBytes: 64 * MIB,
+  /** One restart frees at most this much, because writes wait for the file system meanwhile. */
+  walFreedBytes: 64 * MIB,
   /** A snapshot is abandoned when the WAL exceeds both this and the size of the database. */
   pinnedWalBytesMax: 2048 * MIB,
   threadIdleMs: 30_000,

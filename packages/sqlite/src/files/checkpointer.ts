@@ -1,3 +1,4 @@
+import { fstatSync } from 'node:fs';
 import { FILE_LIMITS } from '../limits.ts';
 import type { FileSet } from './file-set.ts';
 import { Pin } from './pin.ts';
@@ -66,21 +67,25 @@ export class Checkpointer {
 
   async #restart(): Promise<void> {
     if (this.#pin === undefined) return;
+    const { walKeptBytes, walFreedBytes, checkpointAfterBytes } = FILE_LIMITS;
+    let isShrinking = false;
     try {
       this.#unpin();
       this.#files.checkIdentity();
       const pin = new Pin(this.#files.path);
       pin.release();
+      const keptBytes = Math.max(walKeptBytes, this.#walBytes() - walFreedBytes);
       await this.#run(`
-        PRAGMA journal_size_limit = ${FILE_LIMITS.walKeptBytes};
+        PRAGMA journal_size_limit = ${keptBytes};
         PRAGMA wal_checkpoint(RESTART);
         PRAGMA user_version = ${pin.userVersion}`);
+      isShrinking = keptBytes > walKeptBytes && this.#walBytes() === keptBytes;
     } catch (error) {
       this.#onFailure(error);
     }
     // If another process's reader has prevented the restart, the next attempt is not due at once.
     const { frames } = this.#files.position();
-    this.#dueAtFrames = frames + this.#framesIn(FILE_LIMITS.checkpointAfterBytes);
+    this.#dueAtFrames = isShrinking ? frames : frames + this.#framesIn(checkpointAfterBytes);
     this.#copies = 0;
   }
 
@@ -93,6 +98,10 @@ export class Checkpointer {
   #unpin(): void {
     this.#pin?.release();
     this.#pin = undefined;
+  }
+
+  #walBytes(): number {
+    return fstatSync(this.#files.wal.fd).size;
   }
 
   #framesIn(bytes: number): number {

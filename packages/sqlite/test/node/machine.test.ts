@@ -116,6 +116,22 @@ describe('the files of a database', () => {
     expect(queryFile(file, 'PRAGMA integrity_check')).toEqual([['ok']]);
   });
 
+  it('shrinks a large WAL in steps', async () => {
+    const { walKeptBytes, walFreedBytes, checkpointAfterBytes } = FILE_LIMITS;
+    const { file, write } = await openMachine();
+    const steps = [3, 2, 1, 0].map((left) => walKeptBytes + left * walFreedBytes);
+    await write(NOTES);
+    truncateSync(`${file}-wal`, steps[0]);
+    await write(fill('notes', Math.ceil(checkpointAfterBytes / 1000)));
+    const sizes = new Set<number>();
+    while (!sizes.add(statSync(`${file}-wal`).size).has(walKeptBytes)) {
+      await write(fill('notes', 1));
+      await new Promise(setImmediate);
+    }
+    expect([...sizes]).toEqual(steps);
+    expect(queryFile(file, 'PRAGMA integrity_check')).toEqual([['ok']]);
+  });
+
   it('snapshots the exact state of its commit at every stage of a checkpoint', async () => {
     const { machine, write } = await openMachine();
     await write(`${NOTES}; ${fill('notes', 2000)}`);
