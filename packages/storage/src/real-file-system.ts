@@ -38,6 +38,8 @@ type CallBack = (onDone: OnDone, error: Error | undefined) => void;
 const removedFiles = new RemovedFiles();
 /** The inode of each open RealFile, which must stay readable after its file is removed. */
 const inodesInUse = new Map<number, number>();
+/** Large removed files that a RealFile still has open. Its close must not be the last one. */
+const stillRead: { readonly descriptor: number; readonly directory: string }[] = [];
 
 /** The real file system. Paths use `/`, which node:fs accepts on all platforms. */
 export class RealFileSystem implements FileSystem {
@@ -238,6 +240,7 @@ class RealFile implements File {
     for (const other of [this.#throughDescriptor, this.#directDescriptor]) {
       if (other !== undefined && other !== this.#descriptor) close(other);
     }
+    for (const { descriptor, directory } of stillRead.splice(0)) free(descriptor, directory);
   }
 }
 
@@ -253,9 +256,9 @@ function keepOpen(path: string): number | undefined {
 
 function free(descriptor: number, directory: string): void {
   const { size, ino } = fstatSync(descriptor);
-  const mayShrink = size > FREED_BYTES && ![...inodesInUse.values()].includes(ino);
-  if (mayShrink) void removedFiles.free(descriptor, directory);
-  else close(descriptor, () => undefined);
+  if (size <= FREED_BYTES) close(descriptor, () => undefined);
+  else if ([...inodesInUse.values()].includes(ino)) stillRead.push({ descriptor, directory });
+  else void removedFiles.free(descriptor, directory);
 }
 
 function flushDirectory(path: string): void {

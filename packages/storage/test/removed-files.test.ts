@@ -18,7 +18,7 @@ import { RealFileSystem } from '../src/real-file-system.ts';
 
 const BYTES = 2 * FREED_BYTES + 1;
 
-it('shrinks a removed file, unless it has another name or is being read', async () => {
+it('shrinks a removed file once its readers have left, unless it has another name', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-removed-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = (name: string): string => join(directory, name);
@@ -27,15 +27,20 @@ it('shrinks a removed file, unless it has another name or is being read', async 
   symlinkSync(path('backup'), path('soft'));
   const files = new RealFileSystem();
   const read = files.open(path('read'), 'read');
+  const second = files.open(path('read'), 'read');
+  const watchedRead = openSync(path('read'), 'r');
   const watched = openSync(path('alone'), 'r');
 
   // They are freed in this order.
-  for (const name of ['hard', 'soft', 'read', 'alone']) files.remove(path(name));
+  for (const name of ['hard', 'soft', 'read']) files.remove(path(name));
+  second.close();
+  files.remove(path('alone'));
   expect(readdirSync(directory)).toEqual(['backup']);
   await expect.poll(() => fstatSync(watched).size).toBe(0);
 
   expect(statSync(path('backup')).size).toBe(BYTES);
   expect(read.read(new Uint8Array(BYTES), 0)).toBe(BYTES);
   read.close();
-  closeSync(watched);
+  await expect.poll(() => fstatSync(watchedRead).size).toBe(0);
+  for (const descriptor of [watched, watchedRead]) closeSync(descriptor);
 });
