@@ -1,4 +1,4 @@
-import { open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { realTime } from '@bellwether/basics';
 import { UPKEEP_LIMITS } from './limits.ts';
 
@@ -34,11 +34,14 @@ export async function whileFlushing(
 
 async function flush(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
+    let file: FileHandle | undefined;
     try {
-      const file = await open(path, 'r+');
-      await file.datasync().finally(() => file.close());
+      file = await open(path, 'r+');
+      await file.datasync();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    } finally {
+      await file?.close();
     }
   }
 }
