@@ -112,6 +112,13 @@ describe('the files of a database', () => {
     while (statSync(`${file}-wal`).size < FILE_LIMITS.walKeptBytes + MIB) await writeMore();
     operator.close();
     while (frames() > 1000) await writeMore();
+    // On a slow disk, it has grown by more than one restart frees.
+    const excessBytes = statSync(`${file}-wal`).size - FILE_LIMITS.walKeptBytes;
+    for (let freedBytes = 0; freedBytes < excessBytes; await new Promise(setImmediate)) {
+      const before = frames();
+      await write(fill('notes', 1));
+      if (frames() < before) freedBytes += FILE_LIMITS.walFreedBytes;
+    }
     expect(statSync(`${file}-wal`).size).toBeLessThanOrEqual(FILE_LIMITS.walKeptBytes);
     expect(queryFile(file, 'PRAGMA integrity_check')).toEqual([['ok']]);
   });
