@@ -10,23 +10,29 @@ async function run(plan: WitnessPlan, nodes = 2): Promise<Record<string, number>
   const application = replicasApplication({ start: 'calm', ...plan });
   const result = await simulateAny({ seed: 1, nodes, application });
   expect(describeFailure(result).join('\n')).toBe('');
-  return { tookOver: 0, replacedClusters: 0, ...result.witness };
+  return { continuedAlone: 0, replacedClusters: 0, ...result.witness };
 }
 
 describe('replicas with a witness', { timeout: 120_000 }, () => {
   it.for([{}, DISKS])('continue within a second when one of two is lost: %o', async (settings) => {
     const steps = ['lost-partner', 'lost-partner', 'lost-partner'];
-    expect(await run({ steps, settings })).toMatchObject({ tookOver: 3, replacedClusters: 0 });
+    expect(await run({ steps, settings })).toMatchObject({
+      continuedAlone: 3,
+      replacedClusters: 0,
+    });
   });
 
   it('respect a minimum of two copies', async () => {
     expect(await run({ steps: ['two-copies'], settings: { minCopies: 2 } })).toMatchObject({
-      tookOver: 0,
+      continuedAlone: 0,
     });
   });
 
   it('continue on exactly one side of a failed link', async () => {
-    expect(await run({ steps: ['cut-link'] })).toMatchObject({ tookOver: 1, replacedClusters: 0 });
+    expect(await run({ steps: ['cut-link'] })).toMatchObject({
+      continuedAlone: 1,
+      replacedClusters: 0,
+    });
   });
 
   it('ask it rarely, and need it for no write or deploy', async () => {
@@ -37,7 +43,7 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
       'rolling-deploy-in-outage',
       'failed-rollout-in-outage',
     ];
-    expect(await run({ steps })).toMatchObject({ tookOver: 0, replacedClusters: 0 });
+    expect(await run({ steps })).toMatchObject({ continuedAlone: 0, replacedClusters: 0 });
   });
 
   it('outlast bad releases of a single replica', async () => {
@@ -47,7 +53,7 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
 
   it('wait with a stale disk, and name the remedy', async () => {
     const counts = await run({ steps: ['stale-return'], settings: DISKS });
-    expect(counts).toMatchObject({ takeoverRefused: 1, replacedClusters: 0 });
+    expect(counts).toMatchObject({ witnessRefused: 1, replacedClusters: 0 });
   });
 
   it('report a restart from a stale state without disks', async () => {

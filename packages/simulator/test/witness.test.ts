@@ -10,12 +10,12 @@ const run = (create: () => Application) =>
 describe('one of two nodes with a witness', { timeout: 120_000 }, () => {
   it('continues all groups, in a run that depends on the seed alone', () => {
     const result = run(APPLICATIONS['witness-groups']);
-    expect(result.witness?.['tookOver']).toBeGreaterThanOrEqual(3);
+    expect(result.witness?.['continuedAlone']).toBeGreaterThanOrEqual(3);
     expect(run(APPLICATIONS['witness-groups'])).toEqual(result);
   });
 
   it('continues under discovery', () => {
     const result = run(() => formationApplication({ start: 'calm', steps: ['lost-partner'] }));
-    expect(result.witness?.['tookOver']).toBe(1);
+    expect(result.witness?.['continuedAlone']).toBe(1);
   });
 });

@@ -40,8 +40,8 @@ export type LogNoteEvent =
   | 'betterLeader'
   | 'waitingForLock'
   | 'waitingForName'
-  | 'tookOver'
-  | 'takeoverRefused'
+  | 'continuedAlone'
+  | 'witnessRefused'
   | 'witnessFailed'
   | 'witnessRecovered'
   | 'zoneRecorded';

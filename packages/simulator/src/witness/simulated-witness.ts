@@ -76,7 +76,7 @@ export class SimulatedWitness {
   /** Logs and counts a node's events that concern the witness. */
   eventsOf(name: string): NonNullable<DriverOptions['onEvent']> {
     return (text, note) => {
-      if (!/^(tookOver|takeoverRefused|witnessFailed)$/.test(note?.event ?? '')) return;
+      if (!/^(continuedAlone|witnessRefused|witnessFailed)$/.test(note?.event ?? '')) return;
       this.count(note.event);
       this.#world.note(`${name} ${text}`);
     };

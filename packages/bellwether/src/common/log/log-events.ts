@@ -217,8 +217,11 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
     level: 'error',
     advice: '`bellwether health` shows how to keep either history',
   },
-  tookOver: { level: 'warn', advice: 'writes may have one copy until the other node is back' },
-  takeoverRefused: { level: 'error' },
+  continuedAlone: {
+    level: 'warn',
+    advice: 'writes may have one copy until the other node is back',
+  },
+  witnessRefused: { level: 'error' },
   witnessFailed: { level: 'error', advice: 'until it works, two voters tolerate no failure' },
   witnessRecovered: STEP,
   identityStored: STEP,

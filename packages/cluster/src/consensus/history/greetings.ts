@@ -69,7 +69,7 @@ export class Greetings {
     if (acknowledged !== undefined && logs.hasLost(acknowledged)) {
       disks?.own.onOutdated(disks.own.judge(disk?.known) ?? 'rolledBack', peer);
     }
-    if (disk !== undefined) disks?.own.onWitness(peer, disk.known);
+    if (disk !== undefined) disks?.own.onKeeper(peer, disk.known);
   }
 
   /**

@@ -28,11 +28,11 @@ export interface OwnDiskOptions {
   /** Returns the id of the node's history, once it has one. */
   readonly history: () => string | undefined;
   /** The default group must forget its promises. */
-  readonly onOutdated: (how: Outdated, witness: NodeId) => void;
+  readonly onOutdated: (how: Outdated, keeper: NodeId) => void;
 }
 
 /** A connected peer that keeps the marks of disks. */
-interface Witness {
+interface Keeper {
   sent?: { readonly mark: DiskMark; readonly atMs: number };
   /** The id of this disk that it has on its own. */
   storedId?: string;
@@ -47,7 +47,7 @@ export class OwnDisk {
   forgetGroups: (how: Outdated, onDone: () => void) => void = (_how, onDone) => onDone();
   readonly #node: LocalNode;
   readonly #options: OwnDiskOptions;
-  readonly #witnesses = new Map<NodeId, Witness>();
+  readonly #keepers = new Map<NodeId, Keeper>();
   #record: DiskRecord;
   /** Peers are told only what is durable. */
   #isStored = false;
@@ -109,8 +109,8 @@ export class OwnDisk {
   }
 
   /** @param known what the peer remembers of this node's disk */
-  onWitness(peer: NodeId, known: KnownDisk | undefined): void {
-    this.#witnesses.set(peer, {});
+  onKeeper(peer: NodeId, known: KnownDisk | undefined): void {
+    this.#keepers.set(peer, {});
     if (known) this.#knownGeneration = Math.max(this.#knownGeneration ?? 0, known.generation);
     const how = this.judge(known);
     if (how !== undefined) this.onOutdated(how, peer);
@@ -118,12 +118,12 @@ export class OwnDisk {
   }
 
   onStored(peer: NodeId, id: string): void {
-    const witness = this.#witnesses.get(peer);
-    if (witness !== undefined) witness.storedId = id;
+    const keeper = this.#keepers.get(peer);
+    if (keeper !== undefined) keeper.storedId = id;
   }
 
   onDisconnected(peer: NodeId): void {
-    this.#witnesses.delete(peer);
+    this.#keepers.delete(peer);
   }
 
   /** The default group has begun to ask what it may have promised. */
@@ -131,12 +131,12 @@ export class OwnDisk {
     this.#phase = 'unproven';
   }
 
-  onOutdated(how: Outdated, witness: NodeId): void {
+  onOutdated(how: Outdated, keeper: NodeId): void {
     if (this.outdated !== undefined) return;
     this.#phase = 'unproven';
     this.#record = { ...this.#record, outdated: how };
     if (this.#mayWrite) this.store();
-    this.#options.onOutdated(how, witness);
+    this.#options.onOutdated(how, keeper);
     this.#hasForgotten(how);
   }
 
@@ -154,8 +154,8 @@ export class OwnDisk {
     if (!this.#isStored) this.store();
     this.#notify();
     const isAware = (peer: NodeId): boolean => {
-      const witness = this.#witnesses.get(peer);
-      return witness ? witness.storedId === this.#record.id : answering.includes(peer);
+      const keeper = this.#keepers.get(peer);
+      return keeper ? keeper.storedId === this.#record.id : answering.includes(peer);
     };
     const unaware = new Set(voters.filter((peer) => !isAware(peer)));
     const mustWait = isVoter && this.#options.history() !== undefined;
@@ -221,14 +221,14 @@ export class OwnDisk {
     const index = state.log.deliverableIndex;
     const mark = { id, generation, starts, run, index, records: this.#journal?.records, address };
     const reportsProgress = this.isSettled && membership.voters.includes(this.#node.id);
-    for (const [peer, witness] of this.#witnesses) {
-      const { sent } = witness;
+    for (const [peer, keeper] of this.#keepers) {
+      const { sent } = keeper;
       const isProgress = sent?.mark.id === id && sent.mark.run === run;
       if (isProgress) {
         const isDue = this.#nowMs - sent.atMs >= LIMITS.diskProgressMs;
         if (!reportsProgress || !isDue || progressOf(sent.mark) >= progressOf(mark)) continue;
       }
-      witness.sent = { mark, atMs: this.#nowMs };
+      keeper.sent = { mark, atMs: this.#nowMs };
       const isReplacement = repair !== undefined;
       sendHistory(this.#node, peer, { kind: 'disk', history, mark, isReplacement, isProgress });
     }

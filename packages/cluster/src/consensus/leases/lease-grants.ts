@@ -11,7 +11,7 @@ interface Query {
   readonly sentMs: number;
   readonly term: Term;
   readonly membership: Membership;
-  readonly witnesses: Set<NodeId>;
+  readonly confirmers: Set<NodeId>;
 }
 
 /** The latest renewal of one lease. */
@@ -90,9 +90,9 @@ export class LeaseGrants {
   onReport({ from, key, sentMs, term, silentMs }: LeaseReport): void {
     const grant = this.#grants.get(key);
     if (grant?.query?.sentMs !== sentMs || term !== grant.query.term) return;
-    // Only the silence before the question counts, so that all witnesses speak of the same time.
+    // Only the silence before the question counts, so that all answers speak of the same time.
     if (silentMs - (this.#nowMs() - sentMs) < grant.waitMs) return void (grant.query = undefined);
-    grant.query.witnesses.add(from);
+    grant.query.confirmers.add(from);
     this.#decide(key, grant, grant.query);
   }
 
@@ -152,7 +152,7 @@ export class LeaseGrants {
   #ask(key: number, grant: Grant, sentMs: number): void {
     const { id: from, core, transport } = this.#owner;
     const { term, membership } = core;
-    grant.query = { sentMs, term, membership, witnesses: new Set([from]) };
+    grant.query = { sentMs, term, membership, confirmers: new Set([from]) };
     for (const to of allVoters(membership)) {
       if (to === from || to === grant.holder) continue;
       transport.send({ type: 'LeaseQuery', from, to, key, sentMs });
@@ -160,8 +160,8 @@ export class LeaseGrants {
     this.#decide(key, grant, grant.query);
   }
 
-  #decide(key: number, grant: Grant, { term, witnesses, membership }: Query): void {
-    if (grant.expiredIn === term || shareOf(witnesses, membership) <= 0.5) return;
+  #decide(key: number, grant: Grant, { term, confirmers, membership }: Query): void {
+    if (grant.expiredIn === term || shareOf(confirmers, membership) <= 0.5) return;
     this.#expire(key, grant, term);
   }
 

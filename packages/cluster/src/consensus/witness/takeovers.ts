@@ -219,7 +219,7 @@ export class Takeovers {
     const text =
       `this node waits for ${this.#describe(awaited) || 'a node with the latest data'}: ${objection}. ` +
       'If that node is lost for good, see docs/operating/witness.md#when-a-replica-waits';
-    this.#onEvent?.(text, { event: 'takeoverRefused' });
+    this.#onEvent?.(text, { event: 'witnessRefused' });
   }
 
   #takeOver(stamp: Stamp): void {
@@ -230,7 +230,7 @@ export class Takeovers {
     if (stamp.epoch === this.#usedEpoch && core.role !== 'leader') return;
     this.#usedEpoch = stamp.epoch;
     this.#count += 1;
-    this.#onEvent?.(text, { event: 'tookOver' });
+    this.#onEvent?.(text, { event: 'continuedAlone' });
   }
 
   /** The stamp that this node, as the leader, should record. Undefined removes it. */

@@ -62,7 +62,7 @@ const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
   'diskOutdated',
   'historyConflict',
   'repairBlocked',
-  'takeoverRefused',
+  'witnessRefused',
   'witnessFailed',
 ]);
 
