@@ -121,6 +121,17 @@ describe('two hosts with a witness', { timeout: 120_000 }, () => {
     expect(await (await counterOn(accepted, 'count')).propose(1)).toBe(2);
   });
 
+  it('say so when an only voter serves without having reached it', async () => {
+    const { start, one, two, first, logged } = await pair();
+    await two.stop();
+    await first.propose(1);
+    await one.stop();
+    const refuse = () => Promise.reject(new Error('down'));
+    const alone = await start(1, { witness: { read: refuse, compareAndSet: refuse } });
+    expect(await (await counterOn(alone, 'count')).propose(1)).toBe(3);
+    await logged('cannot check that its disk has the latest writes');
+  });
+
   it('replace a record that was deleted or restored', async () => {
     const { one, two, first, second, store, logged } = await pair();
     const ids = () => [one, two, first, second].map(({ status }) => status.witness?.stamp?.id);

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
-import { parseRecord } from '../../src/service/witness/record.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { RecordClient } from '../../src/service/witness/record-client.ts';
+import { parseRecord, type WitnessRecord } from '../../src/service/witness/record.ts';
 import { portOf } from '../../src/service/witness/witness-port.ts';
 import { claimOf, noClaims, withClaim } from '../../src/shared/witness/claims.ts';
 import type { Witness } from '../../src/shared/witness/witness.ts';
@@ -55,6 +56,32 @@ describe("a user's witness", () => {
     const read = await new Promise((done) => port.read(done));
     const written = await new Promise((done) => port.compareAndSet('a', 'b', done));
     for (const result of [read, written]) expect((result as Error).message).toContain(text);
+  });
+
+  it('loses only one slow request to a claim, which is no failure', async () => {
+    const signals: AbortSignal[] = [];
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    const witness: Witness = {
+      read: () => Promise.resolve(undefined),
+      compareAndSet: () => Promise.resolve(true),
+    };
+    let nowMs = 0;
+    const client = new RecordClient({ ...portOf(witness, stop.signal), nowMs: () => nowMs });
+    while (!client.hasWritten) {
+      client.replace(() => parseRecord(FORMAT_1) as WitnessRecord);
+      await new Promise<void>((done) => (client.onAnswer = done));
+    }
+    const read: Witness['read'] = ({ signal }) => new Promise(() => signals.push(signal));
+    Object.assign(witness, { read });
+    const abortedAfter = (waitMs: number): boolean[] => {
+      client.poll(0);
+      nowMs += waitMs;
+      client.hurry();
+      return signals.map(({ aborted }) => aborted);
+    };
+    expect([200, 200, 4_000].map(abortedAfter)).toEqual([[false], [true], [true, false]]);
+    expect(client.problem).toBeUndefined();
   });
 
   it('is abandoned when the node stops', () => {

@@ -8,6 +8,7 @@ import {
   type NodePlan,
   type ProbeResult,
   type RunningNode,
+  hasBootstrapped,
 } from '@bellwether/cluster/internal';
 import type { Deployment } from './deployment.ts';
 import type { SimulatedReplica } from './simulated-replica.ts';
@@ -133,7 +134,7 @@ export class SimulatedFormation {
           node.watchStatus(() => this.#tick());
           if (volume === undefined || plan.start === 'joins') return onDone(node);
           this.when(
-            () => node.status.leadership.isServing,
+            () => hasBootstrapped(node.status),
             () => {
               if (!this.isClosed && !deployment.witness)
                 volume.record = { ...plan, start: 'joins' };

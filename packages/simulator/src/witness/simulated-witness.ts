@@ -24,7 +24,7 @@ const FATES = {
 
 export type Trouble = keyof typeof FATES;
 export const TROUBLES = Object.keys(FATES) as readonly Trouble[];
-type Fate = (typeof FATES)[Trouble][number];
+type Fate = (typeof FATES)[Trouble][number] | 'deadConnections';
 
 const { requestTimeoutMs } = WITNESS_LIMITS;
 const PROMPT_MS_MAX = 5;
@@ -54,6 +54,8 @@ export class SimulatedWitness {
   #troubles: readonly { readonly kind: Trouble; readonly names?: readonly string[] }[] = [];
   #value: string | undefined;
   #ids = 0;
+  /** The callers whose next request is never answered. */
+  readonly #deadConnections = new Set<string>();
 
   constructor(world: World) {
     this.#world = world;
@@ -91,6 +93,11 @@ export class SimulatedWitness {
       this.#world.note(`the witness is no longer ${kind}`);
       this.#troubles = this.#troubles.filter((it) => it !== trouble);
     };
+  }
+
+  killConnection(name: string): void {
+    this.#world.note(`${name} has a dead connection to the witness`);
+    this.#deadConnections.add(name);
   }
 
   heal(): void {
@@ -139,6 +146,7 @@ export class SimulatedWitness {
   }
 
   #fateOf({ name }: Caller, access: 'read' | 'write'): Fate {
+    if (this.#deadConnections.delete(name)) return 'deadConnections';
     const trouble = this.#troubles.find(
       ({ kind, names }) =>
         (names?.includes(name) ?? true) &&
@@ -152,7 +160,7 @@ export class SimulatedWitness {
     access: 'read' | 'write',
     execute: () => Result,
     onDone: (result: Result | Error) => void,
-  ): void {
+  ): () => void {
     const fate = this.#fateOf(caller, access);
     this.count('requests');
     if (fate !== 'prompt') this.count(fate);
@@ -161,9 +169,16 @@ export class SimulatedWitness {
       requestTimeoutMs / caller.clock.rate,
     );
     let result: Result;
+    let isCancelled = false;
     if (effectMs !== undefined) this.#world.after(effectMs, () => (result = execute()));
-    caller.thread.post(answerMs, () => onDone(error === undefined ? result : new Error(error)));
+    caller.thread.post(answerMs, () => {
+      if (!isCancelled) onDone(error === undefined ? result : new Error(error));
+    });
     this.calmMs = Math.max(this.calmMs, this.#world.nowMs + Math.max(effectMs ?? 0, answerMs));
+    return () => {
+      isCancelled = true;
+      this.count('cancelled');
+    };
   }
 
   #courseOf(
@@ -175,8 +190,9 @@ export class SimulatedWitness {
     const hopMs = (): number => (fate === 'slow' ? slowMs() : random.range(0.1, PROMPT_MS_MAX));
     const effectMs = hopMs();
     const answerMs = effectMs + hopMs();
+    const timeout = { answerMs: timeoutMs, error: 'no answer' };
     const loss = random.chance(0.25)
-      ? { answerMs: timeoutMs, error: 'no answer' }
+      ? timeout
       : { answerMs: answerMs + slowMs(), error: 'connection reset' };
     switch (fate) {
       case 'prompt':
@@ -185,6 +201,8 @@ export class SimulatedWitness {
       case 'refused':
       case 'forbidden':
         return { answerMs, error: fate };
+      case 'deadConnections':
+        return timeout;
       case 'lostRequests':
         return loss;
       case 'lostReplies':

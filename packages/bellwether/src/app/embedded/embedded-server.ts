@@ -127,6 +127,8 @@ export class EmbeddedServer {
    * @param predecessor the stopped server whose tree to continue from
    */
   async seed(predecessor: EmbeddedServer | undefined, tokenFloor?: number): Promise<void> {
+    // A founder that restarts with a stamp has its first state, and cannot lead without the witness.
+    if (this.consensus.status.witness?.stamp !== undefined) return;
     const { replica } = this;
     const { coordinator } = replica.service;
     const until = async (isDone: () => boolean): Promise<void> => {

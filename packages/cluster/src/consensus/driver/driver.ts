@@ -189,12 +189,12 @@ export class ConsensusDriver implements TransportHandler {
   /** Restores the newest snapshot and starts working. */
   start(): Recovered {
     const lastIndex = this.log.lastIndex();
-    const { isOnlyVoter } = this.membership;
-    const replayIndex = isOnlyVoter ? lastIndex : this.delivery.recoveredIndex;
+    const leadsAtOnce = this.membership.isOnlyVoter && !this.witness.isBarred;
+    const replayIndex = leadsAtOnce ? lastIndex : this.delivery.recoveredIndex;
     this.#isStarted = true;
     if (this.log.snapshot().index > 0) this.#restore();
     else this.restorer.beginEmpty();
-    if (isOnlyVoter) campaign(this.core);
+    if (leadsAtOnce) campaign(this.core);
     this.#schedule();
     return { replayIndex, lastIndex, lastTerm: this.log.term(lastIndex) };
   }

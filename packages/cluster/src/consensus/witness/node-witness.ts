@@ -76,11 +76,12 @@ export class NodeWitness {
     return !this.#isVerified && this.isBehind;
   }
 
-  /** Empty voters may only have failed to mount their volumes. */
+  /** A cluster that starts may have older copies of its disks, or have failed to mount them. */
   get #awaitsFirstAnswer(): boolean {
     if (!this.isConfigured || this.view?.isAwaited === false) return false;
     const { lastIndex, membership } = this.#owner.core;
-    return lastIndex === 0 && membership.voters.length > 1;
+    if (lastIndex === 0) return membership.voters.length > 1;
+    return stampOf(membership) !== undefined && this.#followed.leaderId === NO_NODE;
   }
 
   get report(): PeerWitness | undefined {

@@ -1,4 +1,5 @@
 import {
+  campaign,
   canTakeOver,
   type LogIndex,
   type Membership,
@@ -26,7 +27,11 @@ interface Owner extends LocalNode {
   readonly health: { readonly nowMs: number; readonly vitals: Vitals };
   readonly history: { readonly repair: RepairStatus | undefined };
   readonly repairs: { readonly outage: string | undefined };
-  readonly membership: { readonly peers: readonly PeerAddress[]; onTakeover(): void };
+  readonly membership: {
+    readonly peers: readonly PeerAddress[];
+    readonly isOnlyVoter: boolean;
+    onTakeover(): void;
+  };
 }
 
 const LATER_WRITES = 'the witness knows of later writes than this node has';
@@ -96,7 +101,7 @@ export class Takeovers {
   /** Called after all pending input has been read, and before the core's work is done. */
   poll(): void {
     const { core, witness } = this.#owner;
-    if (witness.isConfigured) setBarred(core, witness.isBarred);
+    if (witness.isConfigured) this.#updateBar();
     if (!this.#isCheckDue && core.leaderId !== NO_NODE) return;
     this.#isCheckDue = false;
     if (this.#kind === 'default') witness.check();
@@ -110,6 +115,13 @@ export class Takeovers {
     if (stamp === 'none') return;
     const { voters, learners } = core.membership;
     core.changeMembership({ voters, learners, context: this.#contextWith(stamp) });
+  }
+
+  #updateBar(): void {
+    const { core, witness, membership } = this.#owner;
+    const wasBarred = core.state.isBarred;
+    setBarred(core, witness.isBarred);
+    if (wasBarred && !core.state.isBarred && membership.isOnlyVoter) campaign(core);
   }
 
   /** Empty unless both this node and the membership have a witness. */

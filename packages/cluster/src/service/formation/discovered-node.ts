@@ -27,6 +27,7 @@ import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories
 import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
 import type { ScriptHost } from './scripts.ts';
 import { type GroupVoters, groupVotersOf } from './copies.ts';
+import { hasBootstrapped } from './standing.ts';
 import { witnessOf } from '../witness/witness-option.ts';
 import { portOf } from '../witness/witness-port.ts';
 import type { Witness } from '../../shared/witness/witness.ts';
@@ -376,7 +377,7 @@ export class DiscoveredNode {
       if (problem !== undefined) void this.#onDirectoryProblem(problem, address);
     });
     if (dataDir === undefined || start === 'joins') return node;
-    await this.#until(() => node.status.raft.commitIndex > 0 && node.status.leadership.isServing);
+    await this.#until(() => hasBootstrapped(node.status));
     this.#founded = { dataDir, plan };
     if (this.#witness === undefined) await this.#storeAsJoined();
     return node;

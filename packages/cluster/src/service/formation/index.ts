@@ -9,6 +9,7 @@ export {
 export { isOneOfSeveral } from './discovery.ts';
 export type * from './environment.ts';
 export { Formation } from './formation.ts';
+export { hasBootstrapped } from './standing.ts';
 export { FORMATION_LIMITS } from './limits.ts';
 export { failuresTolerated } from './redundancy.ts';
 export { lookUpSharedName } from './shadowed-name.ts';

@@ -85,6 +85,10 @@ export function unreachedText({ port }: Address): string {
   );
 }
 
+/** A founder that restarts with a stamp has led, and leads again only after asking its witness. */
+export const hasBootstrapped = ({ raft, leadership, witness }: NodeStatus): boolean =>
+  witness?.stamp !== undefined || (raft.commitIndex > 0 && leadership.isServing);
+
 /** Explains why a member that has a leader is not ready yet. */
 export function unplacedText({ members }: NodeStatus, votersMin: number): string {
   const voters = members?.members.filter(({ role }) => role === 'voter').length ?? 0;

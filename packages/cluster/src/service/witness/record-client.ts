@@ -8,13 +8,16 @@ export interface WitnessPort {
   nowMs(): number;
   /** Returns a text that no node has ever had. */
   newId(): string;
-  /** Both call back once, never synchronously, and within `WITNESS_LIMITS.requestTimeoutMs`. */
-  read(done: (result: string | undefined | Error) => void): void;
+  /**
+   * Both call back once, never synchronously, and within `WITNESS_LIMITS.requestTimeoutMs`, unless
+   * the returned function cancels that. A cancelled write may still take effect.
+   */
+  read(done: (result: string | undefined | Error) => void): () => void;
   compareAndSet(
     expected: string | undefined,
     next: string,
     done: (result: boolean | Error) => void,
-  ): void;
+  ): () => void;
 }
 
 /** One process's requests to the witness, one at a time, and what their answers have shown. */
@@ -46,6 +49,9 @@ export class RecordClient {
   /** Until when a compare-and-set is likely to succeed without a read before it. */
   #freshUntilMs = -Infinity;
   #conflicts = 0;
+  /** How long `hurry` lets a request run. */
+  #patienceMs = Infinity;
+  #cancel: (() => void) | undefined;
 
   constructor(port: WitnessPort) {
     this.port = port;
@@ -95,7 +101,7 @@ export class RecordClient {
   /** Reads the record, unless a request was sent in the last `intervalMs`. */
   poll(intervalMs: number): void {
     if (!this.#begin(intervalMs)) return;
-    this.port.read((result) => {
+    this.#cancel = this.port.read((result) => {
       if (typeof result === 'object') return this.#fail('read', result);
       const hasChanged = result !== this.#value;
       // Another node's write does not show that this one has the permission.
@@ -115,15 +121,28 @@ export class RecordClient {
     if (!this.#begin(0)) return;
     const value = encodeRecord(next(), this.port.newId());
     this.#freshUntilMs = -Infinity;
-    this.port.compareAndSet(this.#value, value, (result) => {
+    this.#cancel = this.port.compareAndSet(this.#value, value, (result) => {
       if (typeof result === 'object') return this.#fail('write', result);
       this.#conflicts = result ? 0 : this.#conflicts + 1;
       if (!result) return this.#onConflict();
       this.#failure = undefined;
       this.writtenMs = this.askedMs;
       this.hasWritten = true;
+      const { msMin, factor } = WITNESS_LIMITS.hurry;
+      this.#patienceMs = Math.max(msMin, factor * (this.port.nowMs() - this.askedMs));
       this.#see(value, this.port.nowMs() + 2 * WITNESS_LIMITS.renewMs);
     });
+  }
+
+  /**
+   * Cancels an unusually slow request, whose connection may lead to a lost machine. It does so once
+   * after each successful write, so that a witness that has become slow still gets to answer.
+   */
+  hurry(): void {
+    if (!this.isBusy || this.port.nowMs() - this.askedMs < this.#patienceMs) return;
+    this.#cancel?.();
+    this.#patienceMs = Infinity;
+    this.isBusy = false;
   }
 
   /** A store that refuses every write must not be asked in a tight loop. */

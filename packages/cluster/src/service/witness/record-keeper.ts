@@ -113,6 +113,7 @@ export class RecordKeeper {
   tick(): void {
     const client = this.#client;
     if (!this.isReplaced && client.answers !== this.#judged) this.#judge();
+    if (this.record !== undefined && this.#hasClaimOn(this.record)) client.hurry();
     if (!client.isBusy) {
       this.#reached = [this.#seen, this.#node.status.witness?.stamp];
       this.#request();
@@ -284,8 +285,15 @@ export class RecordKeeper {
   #reportOnce(problem: string): void {
     // The errors of one outage may all differ, in a port or a request's id.
     const kind = this.#client.isFailing && !this.isReplaced ? 'failing' : problem;
-    if (kind !== this.#reported) this.#options.onProblem(problem);
+    if (kind !== this.#reported) this.#options.onProblem(problem + this.#caveat);
     this.#reported = kind;
+  }
+
+  /** An only voter serves without its witness, and has no peer that would notice an old disk. */
+  get #caveat(): string {
+    const { raft, witness } = this.#node.status;
+    const isAlone = witness?.stamp !== undefined && raft.membership.voters.join() === `${raft.id}`;
+    return isAlone && !this.#client.hasAnswered ? UNCHECKED_DISK : '';
   }
 
   #publish(): void {
@@ -308,6 +316,8 @@ export class RecordKeeper {
   }
 }
 
+const UNCHECKED_DISK =
+  '. This node serves alone, and cannot check that its disk has the latest writes';
 const SHARED_RECORD =
   'knows of later writes than the cluster has: a copy of the cluster uses the same record';
 

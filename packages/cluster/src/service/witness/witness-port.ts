@@ -28,31 +28,34 @@ export function portOf(witness: Witness, stopped: AbortSignal): WitnessPort {
   };
 }
 
-/** Does not call back once `stopped` has aborted. */
+/** Returns the function that cancels the call, as `stopped` does. It then does not call back. */
 function call<Result>(
   stopped: AbortSignal,
   onDone: (result: Result | Error) => void,
   request: (signal: AbortSignal) => Promise<Result>,
-): void {
-  if (stopped.aborted) return;
+): () => void {
+  if (stopped.aborted) return () => {};
   const { requestTimeoutMs } = WITNESS_LIMITS;
   const controller = new AbortController();
   let isSettled = false;
-  const settle = (result: Result | Error): void => {
+  const settle = (then: () => void): void => {
     if (isSettled) return;
     isSettled = true;
     realTime.clearTimeout(timer);
-    stopped.removeEventListener('abort', abandon);
-    if (!stopped.aborted) onDone(result);
+    stopped.removeEventListener('abort', cancel);
+    then();
   };
-  const abandon = (): void => {
+  const answer = (result: Result | Error): void => settle(() => onDone(result));
+  const cancel = (): void => settle(() => controller.abort());
+  const expire = (): void => {
     const error = new Error(`no answer within ${requestTimeoutMs} ms`);
     controller.abort(error);
-    settle(error);
+    answer(error);
   };
-  const timer = realTime.setTimeout(abandon, requestTimeoutMs);
-  stopped.addEventListener('abort', abandon);
-  request(controller.signal).then(settle, (cause) => settle(new Error(textOf(cause))));
+  const timer = realTime.setTimeout(expire, requestTimeoutMs);
+  stopped.addEventListener('abort', cancel);
+  request(controller.signal).then(answer, (cause) => answer(new Error(textOf(cause))));
+  return cancel;
 }
 
 /** A refused connection to a name with several addresses has a code, but no message. */
