@@ -22,6 +22,19 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
     });
   });
 
+  it('keep their queues through that, and a dead connection to the witness', async () => {
+    const steps = ['lost-partner', 'dead-connection'];
+    expect(await run({ steps, settings: { hasQueues: true } })).toMatchObject({
+      continuedAlone: 2,
+      cancelled: 1,
+    });
+  });
+
+  it.for([1, 2, 3])('do not serve from %i restored volumes', async (nodes) => {
+    const counts = await run({ steps: ['old-disks'], settings: DISKS }, nodes);
+    expect(counts['witnessRefused']).toBeGreaterThan(0);
+  });
+
   it('respect a minimum of two copies', async () => {
     expect(await run({ steps: ['two-copies'], settings: { minCopies: 2 } })).toMatchObject({
       continuedAlone: 0,
@@ -58,6 +71,12 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
 
   it('report a restart from a stale state without disks', async () => {
     expect(await run({ steps: ['stale-return'] })).toMatchObject({ replacedClusters: 1 });
+  });
+
+  it('finish a first start with disks whose founder has crashed', async () => {
+    expect(await run({ start: 'interrupted', steps: [], settings: DISKS })).toMatchObject({
+      replacedClusters: 0,
+    });
   });
 
   it('start one cluster, whatever DNS says', async () => {

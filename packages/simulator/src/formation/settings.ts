@@ -17,6 +17,10 @@ export interface DeploymentSettings extends Omit<FormationSettings, 'address'> {
   readonly dnsLagMsMax: number;
   readonly hasWrongClocks: boolean;
   readonly probationMs: number;
+  /** Whether `joinCluster` runs queues, which take most of a run's time. Default: true. */
+  readonly hasQueues?: boolean;
+  /** Of `joinCluster`. Default: 5 s. */
+  readonly sessionTimeoutMs?: number;
 }
 
 export function drawSettings(random: RandomSource, replicas: number): DeploymentSettings {
@@ -43,7 +47,8 @@ export function drawSettings(random: RandomSource, replicas: number): Deployment
 export function drawWitnessSettings(random: RandomSource, replicas: number): DeploymentSettings {
   const settings = drawSettings(random, replicas);
   const minCopies = replicas > 1 && random.chance(0.12) ? 2 : undefined;
-  return { ...settings, hasWitness: true, recoverAfterMs: undefined, minCopies };
+  const hasQueues = random.chance(0.15);
+  return { ...settings, hasWitness: true, recoverAfterMs: undefined, minCopies, hasQueues };
 }
 
 export const PLAIN_PODS: Partial<DeploymentSettings> = {
@@ -56,4 +61,5 @@ export const PLAIN_PODS: Partial<DeploymentSettings> = {
   minCopies: undefined,
   dnsLagMsMax: 500,
   hasWrongClocks: true,
+  hasQueues: false,
 };

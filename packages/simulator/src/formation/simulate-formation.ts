@@ -114,10 +114,9 @@ class Scenario {
         names ? this.#named(names[number - 1]!, random) : this.#step(random),
       );
     }
-    if (this.#plan !== undefined) return;
     const random = deployment.world.random.fork('bad job');
     const badJobs = BAD_JOB_STEPS.filter((it) => it.isPossible(deployment));
-    if (badJobs.length > 0 && random.chance(BAD_JOB_CHANCE)) {
+    if (this.#plan === undefined && badJobs.length > 0 && random.chance(BAD_JOB_CHANCE)) {
       yield* this.#strike(STEPS_PER_RUN + 1, this.#perform(random.pick(badJobs), random));
     }
     yield* deployment.workload.finish?.() ?? [];

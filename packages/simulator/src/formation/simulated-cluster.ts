@@ -40,6 +40,7 @@ export class SimulatedCluster {
   readonly #world: World;
   readonly #running = new Map<NodeId, RaftNode>();
   readonly #stopped = new Map<NodeId, LogEnd>();
+  readonly #exchanged = new Set<NodeId>();
 
   constructor(world: World) {
     this.#world = world;
@@ -51,6 +52,7 @@ export class SimulatedCluster {
       },
       nodeDisturbedMs: () => Infinity,
       linkDisturbedMs: () => Infinity,
+      isExchanged: (id) => this.#exchanged.has(id),
     });
   }
 
@@ -87,6 +89,7 @@ export class SimulatedCluster {
       experiments: {},
       application: { createService: () => service },
     });
+    if (node.disk.isExchanged) this.#exchanged.add(plan.id);
     node.start();
     this.#running.set(plan.id, node.process!.driver.core);
     return node;

@@ -99,6 +99,28 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     seedsMax: 30,
   },
   {
+    name: 'dead-connection-awaited',
+    what: 'a claim waits for a request that will never be answered',
+    ...FORMED,
+    plan: { start: 'calm', steps: ['dead-connection'] },
+    patches: [patch(KEEPER, 'client.hurry();', 'void client;')],
+    seedsMax: 40,
+  },
+  {
+    name: 'old-disk-leads-at-once',
+    what: 'a restarted node leads before the witness has answered',
+    ...FORMED,
+    plan: { start: 'calm', steps: ['old-disks'], settings: { isDurable: true } },
+    patches: [
+      patch(
+        'cluster/src/consensus/witness/node-witness.ts',
+        'this.#followed.leaderId === NO_NODE',
+        'lastIndex < 0',
+      ),
+    ],
+    seedsMax: 40,
+  },
+  {
     name: 'min-copies-ignored',
     what: 'one of two voters continues although two copies are required',
     ...FORMED,
@@ -172,7 +194,9 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     name: 'no-wait-for-holds',
     what: 'a replica waits for the lease of a cluster, but not for its sessions',
     ...REPLICAS,
-    plan: { start: 'calm', steps: ['stranded-majority'] },
+    // An only voter's holds last as long as its session. A short one ends while newcomers take turns.
+    nodes: 1,
+    plan: { start: 'calm', steps: ['zombie-cluster'], settings: { sessionTimeoutMs: 15_000 } },
     patches: [
       patch(
         `${FORMATION}/witness/formation-witness.ts`,

@@ -1,4 +1,5 @@
 import { type App, EmbeddedBackend, loggerFor, openApp } from 'bellwether/internal';
+import type { DeploymentSettings } from '../settings.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
 import type { Program } from '../workload.ts';
 import { pause } from './pause.ts';
@@ -12,12 +13,12 @@ const WRITE_INTERVAL_MS = 1_000;
 const RETRY_MS = 200;
 /** Longer than a replica takes to restart and get its vote back. */
 export const RESTART_TIMEOUT_MS = 25_000;
-const LIGHT_RESTART_TIMEOUT_MS = 1_000;
+/** The steps with a witness expect all jobs to run on the survivor. */
+const WITNESS_RESTART_TIMEOUT_MS = 1_000;
 
 export interface AppProgramParts extends QueueProgramParts {
   readonly promises: Promises;
-  /** Leaves out the queues, which take most of a run's time, and holds no job back for long. */
-  readonly isLight: boolean;
+  readonly settings: Pick<DeploymentSettings, 'hasQueues' | 'hasWitness' | 'sessionTimeoutMs'>;
   /** False once the queues are to run empty. */
   readonly isProducing: () => boolean;
 }
@@ -61,10 +62,15 @@ export class AppProgram implements Program {
 
   async #join(): Promise<App> {
     const { replica, badJobs } = this.#parts;
+    const {
+      hasQueues = true,
+      hasWitness = false,
+      sessionTimeoutMs = SESSION_TIMEOUT_MS,
+    } = this.#parts.settings;
     const note = (line: string): void => replica.note(line.split(' {')[0]!);
     const log = loggerFor({ info: () => undefined, warn: note, error: note });
     const { signal } = this.#stopping;
-    const settings = { name: NAME, sessionTimeoutMs: SESSION_TIMEOUT_MS, signal };
+    const settings = { name: NAME, sessionTimeoutMs, signal };
     const identity = { id: this.#id, name: replica.name };
     const backend = await EmbeddedBackend.start(
       settings,
@@ -76,7 +82,7 @@ export class AppProgram implements Program {
       name: NAME,
       log,
       signal,
-      restartTimeoutMs: this.#parts.isLight ? LIGHT_RESTART_TIMEOUT_MS : RESTART_TIMEOUT_MS,
+      restartTimeoutMs: hasWitness ? WITNESS_RESTART_TIMEOUT_MS : RESTART_TIMEOUT_MS,
     });
     this.#backend = backend;
     replica.note('is ready');
@@ -92,7 +98,7 @@ export class AppProgram implements Program {
     });
     void this.#repeat(() => this.#useLock(app));
     void this.#repeat(() => this.#write(app));
-    if (this.#parts.isLight) return app;
+    if (!hasQueues) return app;
     const queues = (this.queues = new QueueProgram(app, this.#parts));
     void this.#repeat(() => (this.#parts.isProducing() ? queues.produce() : pause(Infinity)));
     void this.#repeat(() => queues.consume(signal));

@@ -35,9 +35,10 @@ export class AppWorkload implements Workload {
       replica,
       id: `r${this.#programs.size}`,
       promises: this.#promises,
+
       ledger: this.#ledger,
       badJobs: this.#badJobs,
-      isLight: this.#deployment.witness !== undefined,
+      settings: this.#deployment.settings,
       isProducing: () => this.#isProducing,
     });
     this.#programs.set(replica, program);
@@ -85,6 +86,7 @@ export class AppWorkload implements Workload {
   }
 
   *finish(): Script {
+    if (this.#deployment.settings.hasQueues === false) return;
     this.#isProducing = false;
     // Lets the last puts arrive.
     yield ASK_INTERVAL_MS;

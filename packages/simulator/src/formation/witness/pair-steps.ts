@@ -38,6 +38,19 @@ const lostPartner: Step = {
   },
 };
 
+/** The lost machine also ran the server of the witness to which the survivor was connected. */
+const deadConnection: Step = {
+  name: 'dead-connection',
+  isPossible: isPair,
+  *run(deployment) {
+    const [victim, survivor] = pairOf(deployment);
+    deployment.witness!.killConnection(survivor.replica.name);
+    victim.stop('power');
+    yield* untilOneContinues(deployment);
+    deployment.addSuccessor(victim);
+  },
+};
+
 const cutLink: Step = {
   name: 'cut-link',
   isPossible: isPair,
@@ -100,4 +113,10 @@ const twoCopies: Step = {
   },
 };
 
-export const PAIR_STEPS: readonly Step[] = [lostPartner, cutLink, staleReturn, twoCopies];
+export const PAIR_STEPS: readonly Step[] = [
+  lostPartner,
+  deadConnection,
+  cutLink,
+  staleReturn,
+  twoCopies,
+];

@@ -5,6 +5,7 @@ import { COMMON_STEPS, type Step } from '../steps.ts';
 import { until, untilServing } from '../waits.ts';
 import { namesOf } from './checks.ts';
 import { FOUNDING_STEPS } from './founding-steps.ts';
+import { OLD_DISKS } from './old-disks.ts';
 import { PAIR_STEPS } from './pair-steps.ts';
 import { RECORD_STEPS } from './record-steps.ts';
 
@@ -55,7 +56,7 @@ const COMMON = [...new Set(COMMON_STEPS)].map((step): Step => ({
   ...step,
   isPossible: (it) => step.isPossible(it) && !losesMajority(step, it),
 }));
-const DECISIVE = [...PAIR_STEPS, ...FOUNDING_STEPS, doubleFault];
+const DECISIVE = [...PAIR_STEPS, ...FOUNDING_STEPS, OLD_DISKS, doubleFault];
 
 /** The steps of a deployment with a witness. Those in which it decides occur more often. */
 export const WITNESS_STEPS: readonly Step[] = [
