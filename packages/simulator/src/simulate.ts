@@ -248,8 +248,10 @@ class Simulation {
   #convergeWith(witnessed: WitnessedNodes): void {
     const [world, nodes, clients] = [this.#world, this.#nodes, this.#clients];
     const { witness } = witnessed;
-    // A repair needs the witness, so its bounds begin when the lost requests have timed out.
-    if (nodes.some(({ disk }) => disk.isSpoiled)) world.run(witness.calmMs);
+    // A repair and a start need the witness, so their bounds begin when lost requests have timed out.
+    const needsAnswer = ({ disk, process }: SimulatedNode): boolean =>
+      disk.isSpoiled || process?.driver.witness.view?.isAwaited === true;
+    if (nodes.some(needsAnswer)) world.run(witness.calmMs);
     try {
       this.#recovery = awaitConvergence(world, nodes, clients);
     } catch (error) {

@@ -68,8 +68,11 @@ export function checkLostPartner({ network, nodes, clients, settings, witness }:
   for (const node of nodes) clients.press(node, 1);
   const slowMs = Math.ceil(TAKEOVER_COMMITS * commitMsOf(world.conditions));
   const survivor = () => nodes.find(({ process }) => process && leadsAlone(process.driver));
-  // A fault of the safety phase may still heal the link.
-  const isHealed = (): boolean => how === 'cut' && [...network.links()].some((it) => !it.isCut);
+  // A fault of the safety phase may still heal the link, or start the victim.
+  const isHealed = (): boolean =>
+    how === 'cut'
+      ? [...network.links()].some((it) => !it.isCut)
+      : how !== 'pause' && victim.process !== undefined;
   within(
     world,
     TAKEOVER_MS.default + slowMs,

@@ -50,7 +50,8 @@ export class AppWorkload implements Workload {
     const starts = (): number =>
       [...this.#programs.values()].reduce((sum, { counts }) => sum + counts.singleton, 0);
     const before = starts();
-    if (this.#promises.isHeldAmong(spared, 'singleton')) return;
+    if (this.#promises.isHeldAmong(spared, 'singleton') || this.#promises.isSingletonOnTrial)
+      return;
     world.after(TAKEOVER_MS + TAKEOVER_ROUND_TRIPS * world.conditions.roundTripMs, () => {
       if (starts() === before)
         this.#promises.fail('progress', 'the singleton has not moved in time');

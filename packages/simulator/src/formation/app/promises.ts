@@ -15,10 +15,13 @@ export interface Held {
 interface Holder extends Held {
   readonly object: ObjectName;
   readonly replica: SimulatedReplica;
+  readonly sinceMs: number;
 }
 
 /** An event loop that has just resumed may not have run its timers yet. */
 const RESUME_MS = 10;
+/** A second crash within this time holds a job back, with any `restartTimeoutMs` of the simulator. */
+const TRIAL_MS = 1_000;
 
 /** Checks the promises of docs/concepts/guarantees.md against what the programs report. */
 export class Promises {
@@ -49,7 +52,7 @@ export class Promises {
       this.fail('risingTokens', `the ${object} has token ${fencingToken} after ${highest}`);
     }
     this.#tokens.set(object, Math.max(highest, fencingToken));
-    const holder = { ...held, object, replica };
+    const holder = { ...held, object, replica, sinceMs: this.#deployment.world.nowMs };
     this.#holders.add(holder);
     return () => this.#holders.delete(holder);
   }
@@ -72,6 +75,13 @@ export class Promises {
     return [...this.#holders].some(
       (it) => it.object === object && replicas.includes(it.replica) && it.fencingToken >= tokenMin,
     );
+  }
+
+  /** True if the singleton has crashed, and has only just started again. */
+  get isSingletonOnTrial(): boolean {
+    const holders = [...this.#holders].filter(({ object }) => object === 'singleton');
+    const ageMs = this.#deployment.world.nowMs - (holders.at(-1)?.sinceMs ?? 0);
+    return holders.at(-2)?.replica.thread.isDead === true && ageMs < TRIAL_MS;
   }
 
   /** The keys that the replica's cluster has acknowledged. */
