@@ -130,6 +130,20 @@ describe.skipIf(whyNoPostgres())(titled('a row of a real PostgreSQL', whyNoPostg
     expect(await read(witness)).toBeUndefined();
   });
 
+  it('opens a new connection after a silent one, and leaves the idle ones to the program', async () => {
+    const pool = newPool({ max: 4, idleTimeoutMillis: 0 });
+    const witness = postgresWitness(pool, newRow());
+    await set(witness, undefined, 'a');
+    const caller = new AbortController();
+    const query = () => new Promise(() => caller.abort(new Error('silent')));
+    const clients = await Promise.all([1, 2, 3, 4].map(() => pool.connect()));
+    for (const client of clients) Object.assign(client, { query }).release();
+    await expect(read(witness, caller.signal)).rejects.toThrow('silent');
+    expect(await read(witness)).toBe('a');
+    expect(await set(witness, 'a', 'b')).toBe(true);
+    expect(pool.idleCount).toBe(4);
+  });
+
   it('gives up behind a lock, and survives the end of its connection', async () => {
     const [pool, row] = [newPool(), newRow()];
     const witness = postgresWitness(pool, row);

@@ -1,6 +1,8 @@
 /** The part of a `Pool` of the package `pg` that the witness uses. */
 export interface PostgresPool {
   connect(): Promise<PostgresClient>;
+  readonly idleCount?: number;
+  readonly waitingCount?: number;
 }
 
 /** A connection that was taken from a `PostgresPool`. */
@@ -26,6 +28,8 @@ export class AbortablePool {
   readonly #waiters = new Set<Waiter>();
   /** At most one request waits in the pool's queue, however many callers have given up. */
   #isConnecting = false;
+  /** True after a query without an answer. The idle connections may lead to the same lost machine. */
+  #needsNewConnection = false;
 
   constructor(pool: PostgresPool) {
     this.#pool = pool;
@@ -49,6 +53,7 @@ export class AbortablePool {
       signal.removeEventListener('abort', abort);
       // As in `pool.query`, a failure closes the connection. It may lead to a former primary.
       client.release(!isUsable);
+      this.#needsNewConnection = !isUsable && signal.aborted;
       client.removeListener('error', ignore);
     }
   }
@@ -71,13 +76,24 @@ export class AbortablePool {
     this.#isConnecting = true;
     while (this.#waiters.size > 0) {
       try {
-        this.#handOver(await this.#pool.connect());
+        this.#handOver(await this.#connect());
       } catch (error) {
         for (const waiter of this.#waiters) waiter.reject(error);
         this.#waiters.clear();
       }
     }
     this.#isConnecting = false;
+  }
+
+  /** A pool opens a connection only while none is idle, so those are taken out for a moment. */
+  async #connect(): Promise<PostgresClient> {
+    const pool = this.#pool;
+    if (!this.#needsNewConnection) return pool.connect();
+    const length = (pool.idleCount ?? 0) - (pool.waitingCount ?? 0);
+    const idle = await Promise.allSettled(Array.from({ length }, () => pool.connect()));
+    const connecting = pool.connect();
+    for (const it of idle) if (it.status === 'fulfilled') it.value.release();
+    return connecting;
   }
 
   #handOver(client: PostgresClient): void {
