@@ -74,12 +74,21 @@ describe('two voters with a witness', () => {
 
   it('say first why the stale one waits', async () => {
     const health = await healthOf([silence(1), one(2, STALE, { mode: null, leader: null })]);
-    const what = `node 2 may not continue alone: ${STALE.refusal}`;
+    const what = `node 2 may not lead: ${STALE.refusal}`;
     expect(health).toMatchObject({ status: 'down', groups: [{ refusal: what }] });
     expect(health.problems[0]).toEqual({
       what,
       advice: expect.stringContaining('#when-a-replica'),
     });
+  });
+
+  it('do not blame the network when both have old disks', async () => {
+    const old = [1, 2].map((id) =>
+      one(id, { ...STALE, refusal: 'later writes' }, { mode: null, leader: null }),
+    );
+    const text = JSON.stringify((await healthOf(old)).problems);
+    expect(text).toContain('node 1 may not lead: later writes');
+    expect(text).not.toContain('peer connections');
   });
 
   it.each([

@@ -43,7 +43,7 @@ export class LeaderlessWatch {
     this.#emit(status, Math.round(lastedMs / 1000));
   }
 
-  #emit({ isMember, raft, peers }: NodeStatus, seconds: number): void {
+  #emit({ isMember, raft, peers, witness }: NodeStatus, seconds: number): void {
     const { voters } = raft.membership;
     // A node that has yet to join has no peers to report.
     if (!isMember || voters.length === 0) return;
@@ -57,8 +57,18 @@ export class LeaderlessWatch {
       ? `no leader, although ${reach}`
       : `no majority: ${reach}, and nothing can be written`;
     const advice = isMajority
-      ? 'check the logs of the other nodes for why no leader is elected'
+      ? (witnessAdvice(witness) ?? 'check the logs of the other nodes for why no leader is elected')
       : undefined;
     this.#log.event('noLeader', text, { away: away.join(', ') || undefined, seconds, advice });
   }
+}
+
+function witnessAdvice(witness: NodeStatus['witness']): string | undefined {
+  if (witness === undefined) return undefined;
+  const isAwaited = witness.requests === 1 && !witness.isVerified;
+  return (
+    witness.refusal ??
+    witness.problem ??
+    (isAwaited ? 'check the witness: it has not answered' : undefined)
+  );
 }

@@ -41,7 +41,9 @@ export function problemsOf(
   if (nodes.every(({ health }) => health.state === 'silent')) return nodes.flatMap(silence);
   const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
   const histories = twoHistories(views, quorum);
-  const isExplained = quorum.tolerance >= 0 && views.some(hasDataProblem);
+  const isExplained =
+    quorum.tolerance >= 0 &&
+    views.some((it) => hasDataProblem(it) || it.witness?.refusal !== undefined);
   return [
     ...histories,
     ...witnessProblems(nodes, quorum),

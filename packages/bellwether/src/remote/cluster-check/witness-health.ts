@@ -27,8 +27,8 @@ export function witnessHealth(nodes: readonly ExaminedNode[]): WitnessHealth | u
 export const isMeantToVote = ({ role, phase }: NodeHealth): boolean =>
   role === 'voter' || phase === 'joins';
 
-/** The remedy for a voter that may not continue without the other. */
-export const REFUSAL_ADVICE = `start or reconnect the other voter; if its data is lost for good, see ${PAGE}#when-a-replica-waits`;
+/** The remedy for a voter that the witness does not allow to lead. */
+export const REFUSAL_ADVICE = `start or reconnect the node with the latest data; if that is lost for good, see ${PAGE}#when-a-replica-waits`;
 
 export const WITNESS_ADVICE = `until this is fixed, two voters tolerate no failure: see ${PAGE}`;
 
@@ -75,7 +75,7 @@ function refusal({ node, witness }: NodeView): readonly Problem[] {
 }
 
 export const refusalText = (node: number, reason: string): string =>
-  `node ${node} may not continue alone: ${reason}`;
+  `node ${node} may not lead: ${reason}`;
 
 function unconfigured({ node, voters, witness }: NodeView): readonly Problem[] {
   if (witness !== undefined || !voters.includes(node)) return [];

@@ -34,7 +34,8 @@ interface Owner extends LocalNode {
   };
 }
 
-const LATER_WRITES = 'the witness knows of later writes than this node has';
+const LATER_WRITES =
+  'the witness knows of later writes than this node has: its disk may be an older copy, or not mounted';
 const continuedText = (node: NodeId): string =>
   `node ${node} has continued alone, and may have later writes`;
 
@@ -228,9 +229,11 @@ export class Takeovers {
   #refuse(objection: string, awaited = this.#partners): void {
     if (!this.#isOverdue || objection === this.#refusal) return;
     this.#refusal = objection;
-    const text =
-      `this node waits for ${this.#describe(awaited) || 'a node with the latest data'}: ${objection}. ` +
-      'If that node is lost for good, see docs/operating/witness.md#when-a-replica-waits';
+    const [whom, remedy] =
+      objection === LATER_WRITES
+        ? ['a node with the latest data', 'If none has it, deleting the record accepts that loss:']
+        : [this.#describe(awaited), 'If that node is lost for good,'];
+    const text = `this node waits for ${whom}: ${objection}. ${remedy} see docs/operating/witness.md#when-a-replica-waits`;
     this.#onEvent?.(text, { event: 'witnessRefused' });
   }
 
