@@ -250,7 +250,7 @@ class Simulation {
     const { witness } = witnessed;
     // A repair and a start need the witness, so their bounds begin when lost requests have timed out.
     const needsAnswer = ({ disk, process }: SimulatedNode): boolean =>
-      disk.isSpoiled || process?.driver.witness.view?.isAwaited === true;
+      disk.isSpoiled || process?.driver.witness.isUnchecked === true;
     if (nodes.some(needsAnswer)) world.run(witness.calmMs);
     try {
       this.#recovery = awaitConvergence(world, nodes, clients);

@@ -35,6 +35,12 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
     expect(counts['witnessRefused']).toBeGreaterThan(0);
   });
 
+  it('repair an old copy of an only voter during an outage of the witness', async () => {
+    expect(await run({ steps: ['old-survivor'], settings: DISKS })).toMatchObject({
+      continuedAlone: 2,
+    });
+  });
+
   it('respect a minimum of two copies', async () => {
     expect(await run({ steps: ['two-copies'], settings: { minCopies: 2 } })).toMatchObject({
       continuedAlone: 0,

@@ -121,15 +121,26 @@ describe('two hosts with a witness', { timeout: 120_000 }, () => {
     expect(await (await counterOn(accepted, 'count')).propose(1)).toBe(2);
   });
 
-  it('say so when an only voter serves without having reached it', async () => {
-    const { start, one, two, first, logged } = await pair();
+  it('start without it only together, and not empty', async () => {
+    const { start, one, two, first, logged, dataOf } = await pair();
     await two.stop();
     await first.propose(1);
     await one.stop();
     const refuse = () => Promise.reject(new Error('down'));
-    const alone = await start(1, { witness: { read: refuse, compareAndSet: refuse } });
-    expect(await (await counterOn(alone, 'count')).propose(1)).toBe(3);
+    const down = { witness: { read: refuse, compareAndSet: refuse } };
+    const empty = await Promise.all(
+      [1, 2].map((id) => start(id, { ...down, dataDir: dataOf(`empty${id}`) })),
+    );
+    await logged('waits for its witness');
+    expect(empty.map(({ status }) => status.raft.lastIndex)).toEqual([0, 0]);
+    await Promise.all(empty.map((host) => host.stop()));
+
+    const alone = await start(1, down);
+    await logged('or its witness');
     await logged('cannot check that its disk has the latest writes');
+    expect(alone.status.leadership.leaderId).toBe(0);
+    await start(2, down);
+    expect(await (await counterOn(alone, 'count')).propose(1)).toBe(3);
   });
 
   it('replace a record that was deleted or restored', async () => {

@@ -1,6 +1,7 @@
 import { type Mutant, patch } from './mutant.ts';
 
 const TAKEOVERS = 'cluster/src/consensus/witness/takeovers.ts';
+const NODE = 'cluster/src/consensus/witness/node-witness.ts';
 const KEEPER = 'cluster/src/service/witness/record-keeper.ts';
 const FORMATION = 'cluster/src/service/formation';
 const FENCE = `${FORMATION}/witness/cluster-fence.ts`;
@@ -111,13 +112,15 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     what: 'a restarted node leads before the witness has answered',
     ...FORMED,
     plan: { start: 'calm', steps: ['old-disks'], settings: { isDurable: true } },
-    patches: [
-      patch(
-        'cluster/src/consensus/witness/node-witness.ts',
-        'this.#followed.leaderId === NO_NODE',
-        'lastIndex < 0',
-      ),
-    ],
+    patches: [patch(NODE, 'if (this.view?.problem === undefined) return true;', '')],
+    seedsMax: 40,
+  },
+  {
+    name: 'only-voter-unchecked',
+    what: 'an only voter restarts and leads, although it hears neither the witness nor its partner',
+    ...FORMED,
+    plan: { start: 'calm', steps: ['old-survivor'], settings: { isDurable: true } },
+    patches: [patch(NODE, 'others.length > 0 &&', 'others.length > 9 &&')],
     seedsMax: 40,
   },
   {

@@ -63,6 +63,8 @@ const ROUTINE_EVENTS: ReadonlySet<string> = new Set([
 /** Replaces advice that names a server's commands or settings. */
 const ADVICE: Readonly<Partial<Record<LogEvent, string>>> = {
   diskFull: 'free up space in dataDir; after EMFILE, close files and sockets or raise ulimit -n',
+  historyConflict:
+    'each side has writes that the other lacks: stop one, and see docs/operating/recovery.md#conflicting-histories',
   leaderOutOfReach: 'check the other replicas, and the network between them',
   slowFlush: 'give the process more CPU time, or put dataDir on a faster disk',
 };

@@ -63,6 +63,10 @@ export function survivorsText(report: SurvivorReport): string {
   const lost = report.lostGroups.map((name) => [name, '-', '0', 'ALL LOST', 'no copy']);
   const head = ['group', 'last write', 'voters read', 'acknowledged writes', 'from'];
   const notes = [...survivorNotes(report), ...report.groups.flatMap(undecidedNote)];
+  if (report.groups.some((it) => it.isComplete))
+    notes.push(
+      'the table cannot show writes that are missing because a directory is an older copy',
+    );
   return [...textTable([head, ...rows, ...lost]), ...notes.map((note) => `- ${note}`), ''].join(
     '\n',
   );

@@ -38,6 +38,8 @@ export class NodeWitness {
   /** Changes whenever a quiescent group may have something to do. */
   #situation = '';
   #isVerified = false;
+  /** True once this node has led or followed. */
+  #isChecked = false;
   /** The leader that this node has followed last, and until when. */
   #followed = { leaderId: NO_NODE, atMs: -Infinity };
   #request: { readonly epoch: number; readonly atMs: number } | undefined;
@@ -53,7 +55,7 @@ export class NodeWitness {
   }
 
   get isBarred(): boolean {
-    if (this.isOutdated || this.#awaitsFirstAnswer) return true;
+    if (this.isOutdated || this.isUnchecked) return true;
     const untilMs = this.view?.leadUntilMs ?? Infinity;
     return untilMs < Infinity && (this.#options.processNowMs ?? processNowMs)() >= untilMs;
   }
@@ -76,12 +78,22 @@ export class NodeWitness {
     return !this.#isVerified && this.isBehind;
   }
 
-  /** A cluster that starts may have older copies of its disks, or have failed to mount them. */
-  get #awaitsFirstAnswer(): boolean {
-    if (!this.isConfigured || this.view?.isAwaited === false) return false;
-    const { lastIndex, membership } = this.#owner.core;
+  /**
+   * A node may have started on an older copy of its disk, or on one that is not mounted. True until
+   * the witness or a leader has had the chance to notice that or, if the witness fails, any member.
+   */
+  get isUnchecked(): boolean {
+    if (!this.isConfigured || this.#isChecked || this.view?.hasAnswered === true) return false;
+    const { id, core, transport } = this.#owner;
+    const { lastIndex, membership, leaderId } = core;
+    if (leaderId !== NO_NODE) return false;
     if (lastIndex === 0) return membership.voters.length > 1;
-    return stampOf(membership) !== undefined && this.#followed.leaderId === NO_NODE;
+    if (stampOf(membership) === undefined) return false;
+    if (this.view?.problem === undefined) return true;
+    const others = [...participants(membership)].filter((it) => it !== id);
+    const isWaiting = (peer: NodeId): boolean =>
+      transport.isConnected(peer) && this.peers.has(peer) && !this.peers.get(peer)?.hasLeader;
+    return others.length > 0 && !others.some(isWaiting);
   }
 
   get report(): PeerWitness | undefined {
@@ -151,6 +163,7 @@ export class NodeWitness {
       health,
     } = this.#owner;
     if (leaderId !== NO_NODE && leaderId !== own) this.#followed = { leaderId, atMs: health.nowMs };
+    this.#isChecked ||= leaderId !== NO_NODE;
     this.#isVerified ||= view?.committed !== undefined && !this.isBehind;
     const peers = [...this.peers].map(([id, it]) => [this.isLost(id), it?.isReady]);
     const facts = [groupStamp, view?.claims, view?.problem, this.isBarred, this.isBehind, peers];

@@ -108,7 +108,9 @@ export class Takeovers {
     if (this.#kind === 'default') witness.check();
     this.#watchProgress();
     if (this.#isWanted) return this.#tryTakeover();
-    if (this.#isOutdatedVoter) return this.#refuse(LATER_WRITES);
+    const doubt = this.#doubt;
+    if (doubt !== undefined)
+      return this.#refuse(doubt, core.lastIndex > 0 ? core.membership.learners : []);
     const survivor = this.#lostSurvivor;
     if (survivor !== undefined) return this.#refuse(continuedText(survivor), [survivor]);
     this.#refusal = undefined;
@@ -140,10 +142,13 @@ export class Takeovers {
     return this.#partners.some((peer) => this.#owner.witness.isLost(peer));
   }
 
-  get #isOutdatedVoter(): boolean {
+  /** Why this voter may not lead with the disk on which it has started. */
+  get #doubt(): string | undefined {
     const { id, core, witness } = this.#owner;
-    if (this.#kind === 'named' || core.leaderId !== NO_NODE) return false;
-    return witness.isOutdated && core.membership.voters.includes(id);
+    if (this.#kind === 'named' || core.leaderId !== NO_NODE) return undefined;
+    if (!core.membership.voters.includes(id)) return undefined;
+    if (witness.isOutdated) return LATER_WRITES;
+    return witness.isUnchecked ? witness.view?.problem : undefined;
   }
 
   /** The only voter, if this node knows that it has continued alone, and has lost it since. */
@@ -162,7 +167,7 @@ export class Takeovers {
     const { commitIndex: index, persistedIndex } = core.state.log;
     const isWaiting = core.role === 'leader' ? persistedIndex > index : core.leaderId === NO_NODE;
     const isConcerned =
-      this.#partners.length > 0 || this.#lostSurvivor !== undefined || this.#isOutdatedVoter;
+      this.#partners.length > 0 || this.#lostSurvivor !== undefined || this.#doubt !== undefined;
     if (!isWaiting || !isConcerned) this.#stuck = undefined;
     else if (this.#stuck?.index !== index) this.#stuck = { index, sinceMs: health.nowMs };
   }
@@ -229,12 +234,17 @@ export class Takeovers {
   #refuse(objection: string, awaited = this.#partners): void {
     if (!this.#isOverdue || objection === this.#refusal) return;
     this.#refusal = objection;
-    const [whom, remedy] =
-      objection === LATER_WRITES
-        ? ['a node with the latest data', 'If none has it, deleting the record accepts that loss:']
-        : [this.#describe(awaited), 'If that node is lost for good,'];
-    const text = `this node waits for ${whom}: ${objection}. ${remedy} see docs/operating/witness.md#when-a-replica-waits`;
+    const text = `this node waits for ${this.#explain(objection, awaited)} docs/operating/witness.md#when-a-replica-waits`;
     this.#onEvent?.(text, { event: 'witnessRefused' });
+  }
+
+  #explain(objection: string, awaited: readonly NodeId[]): string {
+    const nodes = this.#describe(awaited);
+    if (objection === LATER_WRITES)
+      return `a node with the latest data: ${objection}. If none has it, see`;
+    if (this.#owner.witness.isUnchecked)
+      return `${nodes && `${nodes} or `}its witness: ${objection}. See`;
+    return `${nodes}: ${objection}. If that node is lost for good, see`;
   }
 
   #takeOver(stamp: Stamp): void {

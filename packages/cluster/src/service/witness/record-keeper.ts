@@ -49,6 +49,12 @@ const RESTORED: Finding = {
   fault: 'has gone back in time: it was restored from a backup, or has lost writes',
 };
 
+const OTHER: Finding = {
+  kind: 'other',
+  fault:
+    'has the record of another cluster. After a recovery or restore, that ends within seconds. Otherwise, give each its own',
+};
+
 const { renewMs, pollMs, followMs, retryMsMax, claimRetryMs, reportAfterMs } = WITNESS_LIMITS;
 
 /**
@@ -149,13 +155,13 @@ export class RecordKeeper {
       !isSame && record.index > 0 && cluster.replaces.some((id) => record.replaces.includes(id));
     if (isSibling || record.replaces.includes(isSame ? (history ?? '') : cluster.id)) {
       const remedy = this.#options.fence
-        ? 'This replica joins it once it can reach it'
+        ? 'This replica continues in the new one as soon as it can'
         : 'Start this replica empty to join it';
       const fault = `says that another cluster has replaced this one. ${remedy}`;
       return { kind: 'replaced', fault };
     }
     if (!isSame || (record.history ?? history) !== (history ?? record.history)) {
-      return { kind: 'other', fault: 'has the record of another cluster. Give each its own' };
+      return OTHER;
     }
     const isRestored = this.#reached.some(
       (it) => it?.id === record.claims.id && it.epoch > record.claims.epoch,
@@ -289,11 +295,9 @@ export class RecordKeeper {
     this.#reported = kind;
   }
 
-  /** An only voter serves without its witness, and has no peer that would notice an old disk. */
   get #caveat(): string {
-    const { raft, witness } = this.#node.status;
-    const isAlone = witness?.stamp !== undefined && raft.membership.voters.join() === `${raft.id}`;
-    return isAlone && !this.#client.hasAnswered ? UNCHECKED_DISK : '';
+    const isAtRisk = !this.#client.hasAnswered && this.#options.succession().isDurable;
+    return isAtRisk && this.#node.status.witness?.stamp ? UNCHECKED_DISK : '';
   }
 
   #publish(): void {
@@ -306,7 +310,7 @@ export class RecordKeeper {
       failedRequests,
       claims: this.record?.claims,
       committed: this.record && { index: this.record.index, term: this.record.term },
-      isAwaited: this.#client.isAwaited,
+      hasAnswered: this.#client.hasAnswered,
       allowsOneCopy,
       leadUntilMs: this.isReplaced ? 0 : (fence?.leadUntilMs ?? Infinity),
     };
@@ -316,8 +320,7 @@ export class RecordKeeper {
   }
 }
 
-const UNCHECKED_DISK =
-  '. This node serves alone, and cannot check that its disk has the latest writes';
+const UNCHECKED_DISK = '. Meanwhile, this node cannot check that its disk has the latest writes';
 const SHARED_RECORD =
   'knows of later writes than the cluster has: a copy of the cluster uses the same record';
 

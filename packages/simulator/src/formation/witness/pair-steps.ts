@@ -4,7 +4,7 @@ import type { Deployment } from '../deployment.ts';
 import type { Pod } from '../pod.ts';
 import { SILENT_LINK_MS } from '../site.ts';
 import type { Step } from '../steps.ts';
-import { type Script, until, untilServing } from '../waits.ts';
+import { type Script, until, untilServing, untilSettled } from '../waits.ts';
 import { cutOff, isServingLeader, throughout, untilReported } from './checks.ts';
 
 const TAKEOVER_MS = 1_000;
@@ -100,6 +100,34 @@ const staleReturn: Step = {
   },
 };
 
+/** A replica starts on a copy from its time alone, and reaches neither its partner nor the witness. */
+const oldSurvivor: Step = {
+  name: 'old-survivor',
+  isPossible: (it) => isPair(it) && it.settings.isDurable && it.settings.layout !== 'workers',
+  *run(deployment) {
+    const { site, witness } = deployment;
+    const [restored, partner] = pairOf(deployment);
+    const disk = restored.volume!.disk!;
+    const thaw = partner.replica.pause('process');
+    yield* untilOneContinues(deployment);
+    const image = disk.image();
+    thaw();
+    yield* untilSettled(deployment);
+    const end = witness!.disturb('down', [restored.replica.name]);
+    restored.replica.exit();
+    disk.mount(image);
+    cutOff(deployment, [restored]);
+    yield* untilOneContinues(deployment);
+    yield* untilReported(deployment, [restored], /cannot check that its disk/);
+    yield* throughout(3_000, () =>
+      isServingLeader(restored) ? new Violation('oneCluster', 'an old disk serves') : undefined,
+    );
+    site.setFirewall(undefined);
+    yield* untilServing(deployment);
+    end();
+  },
+};
+
 const twoCopies: Step = {
   name: 'two-copies',
   isPossible: ({ pods, settings }) => pods.length === 2 && settings.minCopies === 2,
@@ -109,6 +137,7 @@ const twoCopies: Step = {
     yield* throughout(4_000, () =>
       pods.some(leadsAlone) ? new Violation('writesKept', 'writes have one copy') : undefined,
     );
+    yield* untilReported(deployment, pods, /minCopies/);
     site.setFirewall(undefined);
   },
 };
@@ -118,5 +147,6 @@ export const PAIR_STEPS: readonly Step[] = [
   deadConnection,
   cutLink,
   staleReturn,
+  oldSurvivor,
   twoCopies,
 ];

@@ -33,6 +33,9 @@ interface Member {
 /** The last replica of a cluster waits this long for the witness to record that it has stopped. */
 const CLOSE_MS_MAX = 1_000;
 
+const NO_STAMP =
+  'one of them may continue alone only after both have run with the witness and `minCopies: 1`';
+
 /** A replica's use of the witness: before it has a cluster, and with each node that it runs. */
 export class FormationWitness {
   readonly founding: Founding;
@@ -84,7 +87,9 @@ export class FormationWitness {
   /** Why the witness does not help this replica to a leader. */
   get obstacle(): string | undefined {
     const { keeper, node, fence } = this.#member ?? {};
-    const reason = keeper?.problem ?? node?.status.witness?.refusal;
+    const isPair = node?.status.raft.membership.voters.length === 2;
+    const unstamped = isPair && node.status.witness?.stamp === undefined ? NO_STAMP : undefined;
+    const reason = keeper?.problem ?? node?.status.witness?.refusal ?? unstamped;
     if (fence?.hasLapsed !== true || !this.#client.isFailing) return reason;
     const others = fence.rivals.map(addressText).join(', ') || 'none';
     return `${reason}. Without it, a replica that has no dataDir continues only while discovery lists it and the others (${others}) answer`;
