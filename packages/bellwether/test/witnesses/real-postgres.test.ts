@@ -135,11 +135,14 @@ describe.skipIf(whyNoPostgres())(titled('a row of a real PostgreSQL', whyNoPostg
     const witness = postgresWitness(pool, newRow());
     await set(witness, undefined, 'a');
     const caller = new AbortController();
-    const query = () => new Promise(() => caller.abort(new Error('silent')));
+    let queries = 0;
+    const query = () => new Promise(() => (queries += 1));
     const clients = await Promise.all([1, 2, 3, 4].map(() => pool.connect()));
     for (const client of clients) Object.assign(client, { query }).release();
-    await expect(read(witness, caller.signal)).rejects.toThrow('silent');
-    expect(await read(witness)).toBe('a');
+    const silent = read(witness, caller.signal).catch(() => 'aborted');
+    await expect.poll(() => queries).toBe(1);
+    caller.abort();
+    expect(await Promise.all([silent, read(witness)])).toEqual(['aborted', 'a']);
     expect(await set(witness, 'a', 'b')).toBe(true);
     expect(pool.idleCount).toBe(4);
   });

@@ -38,23 +38,32 @@ export class AbortablePool {
   async query(text: string, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted();
     const client = await this.#take(signal);
-    let isUsable = false;
+    let isReleased = false;
     let abort = ignore;
+    const release = (outcome: 'answered' | 'failed' | 'silent'): void => {
+      if (isReleased) return;
+      isReleased = true;
+      signal.removeEventListener('abort', abort);
+      // As in `pool.query`, a failure closes the connection. It may lead to a former primary.
+      client.release(outcome !== 'answered');
+      client.removeListener('error', ignore);
+      this.#needsNewConnection = outcome === 'silent';
+    };
     try {
       signal.throwIfAborted();
       const result = await new Promise((resolve, reject) => {
-        abort = () => reject(signal.reason as Error);
+        // At once, because the caller may send its next query in the same turn.
+        abort = () => {
+          release('silent');
+          reject(signal.reason as Error);
+        };
         signal.addEventListener('abort', abort);
         client.query(text).then(resolve, reject);
       });
-      isUsable = true;
+      release('answered');
       return result;
     } finally {
-      signal.removeEventListener('abort', abort);
-      // As in `pool.query`, a failure closes the connection. It may lead to a former primary.
-      client.release(!isUsable);
-      this.#needsNewConnection = !isUsable && signal.aborted;
-      client.removeListener('error', ignore);
+      release('failed');
     }
   }
 
