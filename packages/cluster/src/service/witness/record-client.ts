@@ -50,7 +50,7 @@ export class RecordClient {
   #freshUntilMs = -Infinity;
   #conflicts = 0;
   /** How long `hurry` lets a request run. */
-  #patienceMs = Infinity;
+  #patienceMs: number = WITNESS_LIMITS.hurry.msMin;
   #cancel: (() => void) | undefined;
 
   constructor(port: WitnessPort) {
@@ -136,7 +136,7 @@ export class RecordClient {
 
   /**
    * Cancels an unusually slow request, whose connection may lead to a lost machine. It does so once
-   * after each successful write, so that a witness that has become slow still gets to answer.
+   * between successful writes, so that a witness that has become slow still gets to answer.
    */
   hurry(): void {
     if (!this.isBusy || this.port.nowMs() - this.askedMs < this.#patienceMs) return;
