@@ -64,9 +64,7 @@ export function survivorsText(report: SurvivorReport): string {
   const head = ['group', 'last write', 'voters read', 'acknowledged writes', 'from'];
   const notes = [...survivorNotes(report), ...report.groups.flatMap(undecidedNote)];
   if (report.groups.some((it) => it.isComplete))
-    notes.push(
-      'the table cannot show writes that are missing because a directory is an older copy',
-    );
+    notes.push('"all kept" assumes that no directory is an older copy');
   return [...textTable([head, ...rows, ...lost]), ...notes.map((note) => `- ${note}`), ''].join(
     '\n',
   );
