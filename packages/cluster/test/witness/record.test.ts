@@ -58,7 +58,7 @@ describe("a user's witness", () => {
     for (const result of [read, written]) expect((result as Error).message).toContain(text);
   });
 
-  it('loses only one slow request to a claim, which is no failure', async () => {
+  it('has a slow request cancelled for a claim, which is no failure', async () => {
     const signals: AbortSignal[] = [];
     const stop = new AbortController();
     onTestFinished(() => stop.abort());
@@ -80,7 +80,7 @@ describe("a user's witness", () => {
       client.hurry();
       return signals.map(({ aborted }) => aborted);
     };
-    expect([200, 200, 4_000].map(abortedAfter)).toEqual([[false], [true], [true, false]]);
+    expect([200, 200, 200].map(abortedAfter)).toEqual([[false], [true], [true, false]]);
     expect(client.problem).toBeUndefined();
   });
 

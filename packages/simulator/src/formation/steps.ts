@@ -100,7 +100,7 @@ const scale: Step = {
     const { random, pods, settings } = deployment;
     // Going below a declared size takes a change of the settings.
     const countMin = Math.max(
-      settings.isDurable ? settings.expectedReplicas : 1,
+      settings.isDurable || settings.minCopies !== undefined ? settings.expectedReplicas : 1,
       settings.minCopies ?? 1,
     );
     const count = Math.max(countMin, random.pick([1, 1, 2, 2, 3, 3, 4, 5, 7]));

@@ -104,7 +104,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     what: 'a claim waits for a request that will never be answered',
     ...FORMED,
     plan: { start: 'calm', steps: ['dead-connection'] },
-    patches: [patch(KEEPER, 'client.hurry();', 'void client;')],
+    patches: [patch(KEEPER, 'client.hurry();', 'true;')],
     seedsMax: 40,
   },
   {
@@ -168,6 +168,14 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     plan: { start: 'calm', steps: ['stranded-majority'] },
     patches: [patch(FENCE, '...agesMs);', '...agesMs.slice(0, 0));')],
     seedsMax: 40,
+  },
+  {
+    name: 'fence-forgets-unlisted',
+    what: 'a former member stops counting for good when one DNS answer omits it',
+    ...FORMED,
+    plan: { start: 'calm', steps: ['stranded-majority'] },
+    patches: [patch(FENCE, 'UNLISTED_MS = 60_000', 'UNLISTED_MS = 0')],
+    seedsMax: 100,
   },
   {
     name: 'fence-ignores-discovery',

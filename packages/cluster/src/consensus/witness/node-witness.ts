@@ -1,7 +1,12 @@
 import { NO_NODE, type NodeId, partnersOf } from '@bellwether/raft';
 import { type DetectionTiming, DETECTOR_LIMITS } from '../../shared/detection/limits.ts';
 import { processNowMs } from '../../shared/leader-hold.ts';
-import { allVoters, participants } from '../../shared/membership/members.ts';
+import {
+  allVoters,
+  LEAVING_NOTE,
+  type Members,
+  participants,
+} from '../../shared/membership/members.ts';
 import type { VitalsMessage } from '../../shared/wire/peer-message.ts';
 import { type Stamp, stampOf } from '../../shared/witness/claims.ts';
 import { WITNESS_LIMITS } from '../../shared/witness/limits.ts';
@@ -10,6 +15,7 @@ import type { LocalNode } from '../driver/local-node.ts';
 import type { ServicePort } from '../driver/service-port.ts';
 
 interface DefaultGroup extends LocalNode {
+  readonly membership: { readonly members: Members | undefined };
   readonly leadership: { readonly isServing: boolean };
   readonly health: {
     readonly nowMs: number;
@@ -90,7 +96,11 @@ export class NodeWitness {
     if (lastIndex === 0) return membership.voters.length > 1;
     if (stampOf(membership) === undefined) return false;
     if (this.view?.problem === undefined) return true;
-    const others = [...participants(membership)].filter((it) => it !== id);
+    // After a scale-down, a single replica must not depend on its witness.
+    const { members = [] } = this.#owner.membership.members ?? {};
+    const others = members
+      .filter((it) => it.id !== id && it.note !== LEAVING_NOTE)
+      .map((it) => it.id);
     const isWaiting = (peer: NodeId): boolean =>
       transport.isConnected(peer) && this.peers.has(peer) && !this.peers.get(peer)?.hasLeader;
     return others.length > 0 && !others.some(isWaiting);

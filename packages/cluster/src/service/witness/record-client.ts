@@ -49,8 +49,7 @@ export class RecordClient {
   /** Until when a compare-and-set is likely to succeed without a read before it. */
   #freshUntilMs = -Infinity;
   #conflicts = 0;
-  /** How long `hurry` lets a request run. */
-  #patienceMs: number = WITNESS_LIMITS.hurry.msMin;
+  #fastestMs = Infinity;
   #cancel: (() => void) | undefined;
 
   constructor(port: WitnessPort) {
@@ -128,21 +127,18 @@ export class RecordClient {
       this.#failure = undefined;
       this.writtenMs = this.askedMs;
       this.hasWritten = true;
-      const { msMin, factor } = WITNESS_LIMITS.hurry;
-      this.#patienceMs = Math.max(msMin, factor * (this.port.nowMs() - this.askedMs));
       this.#see(value, this.port.nowMs() + 2 * WITNESS_LIMITS.renewMs);
     });
   }
 
-  /**
-   * Cancels an unusually slow request, whose connection may lead to a lost machine. It does so once
-   * between successful writes, so that a witness that has become slow still gets to answer.
-   */
-  hurry(): void {
-    if (!this.isBusy || this.port.nowMs() - this.askedMs < this.#patienceMs) return;
+  /** Cancels an unusually slow request, whose connection may lead to a lost machine. True if it has. */
+  hurry(): boolean {
+    const { msMin, factor } = WITNESS_LIMITS.hurry;
+    const patienceMs = Math.max(msMin, factor * this.#fastestMs);
+    if (!this.isBusy || this.port.nowMs() - this.askedMs < patienceMs) return false;
     this.#cancel?.();
-    this.#patienceMs = Infinity;
     this.isBusy = false;
+    return true;
   }
 
   /** A store that refuses every write must not be asked in a tight loop. */
@@ -171,6 +167,7 @@ export class RecordClient {
     this.#sinceMs = Math.min(this.#sinceMs, this.port.nowMs());
     this.confirmedMs = this.askedMs;
     this.answers += 1;
+    this.#fastestMs = Math.min(this.#fastestMs, this.port.nowMs() - this.askedMs);
     this.#freshUntilMs = freshUntilMs;
     this.#end();
   }

@@ -75,6 +75,8 @@ export class RecordKeeper {
   #claim: (ClaimRequest & { readonly atMs: number }) | undefined;
   /** The value of `#news` when the latest request was sent. */
   #knownNews = '';
+  /** Once in each failover, so that a witness that has become slow still gets to answer. */
+  #hasHurried = false;
   #isLeaving = false;
   #problemSinceMs: number | undefined;
   #reported: string | undefined;
@@ -85,7 +87,9 @@ export class RecordKeeper {
     this.#node = node;
     this.#options = options;
     node.watchClaims((claim) => {
-      this.#claim = { ...claim, atMs: client.port.nowMs() };
+      const atMs = client.port.nowMs();
+      this.#hasHurried &&= atMs - this.#claim!.atMs < WITNESS_LIMITS.patienceMs;
+      this.#claim = { ...claim, atMs };
       this.tick();
     });
   }
@@ -119,7 +123,8 @@ export class RecordKeeper {
   tick(): void {
     const client = this.#client;
     if (!this.isReplaced && client.answers !== this.#judged) this.#judge();
-    if (this.record !== undefined && this.#hasClaimOn(this.record)) client.hurry();
+    if (this.record !== undefined && this.#hasClaimOn(this.record))
+      this.#hasHurried ||= client.hurry();
     if (!client.isBusy) {
       this.#reached = [this.#seen, this.#node.status.witness?.stamp];
       this.#request();

@@ -189,6 +189,13 @@ const strandedMajority: Step = {
     deployment.allowLoss('cutOff');
     const end = witness!.disturb('down', namesOf([outsider]));
     cutOff(deployment, [outsider]);
+    // DNS may omit the outsider just when the others remove it from their members.
+    if (hasDns(deployment) && random.chance(0.3)) {
+      site.isListedFor = (_asker, pod) => pod !== outsider;
+      yield 10_000;
+      site.isListedFor = undefined;
+      yield 5_000;
+    }
     yield random.pick([2_000, 10_000]);
     end();
     witness!.disturb(random.pick(['down', 'silent', 'readOnly'] as const), namesOf(others));

@@ -21,6 +21,8 @@ import { reachesMajority } from '../standing.ts';
 const USUAL_AGE_MS = WITNESS_LIMITS.renewMs + WITNESS_LIMITS.pollMs;
 /** After a longer gap between updates, what this process has heard may be old. */
 const PAUSE_MS = 1_000;
+/** Longer than DNS caches keep an answer that lacks a running replica. */
+const UNLISTED_MS = 60_000;
 
 /** The event loop, which renews it, may be blocked for a part of the time that a hold lasts. */
 export const leaseMsOf = ({ holdMs }: FormationSettings): number =>
@@ -46,6 +48,8 @@ export class ClusterFence implements Fence {
   readonly #parts: Parts;
   /** The other members, and the former ones that may still run, by address. */
   readonly #rivals = new Map<string, Located>();
+  /** Former rivals that discovery has stopped listing, in case that answer was stale. */
+  readonly #unlisted = new Map<string, { readonly rival: Located; readonly atMs: number }>();
   /** The recorded replicas that have been ruled out. */
   #dismissed = new Set<number>();
   /** When the lease last began, on the port's clock. */
@@ -120,7 +124,11 @@ export class ClusterFence implements Fence {
     const current = members?.members ?? [];
     this.#dismissed = new Set(recorded.map(({ id }) => id).filter((id) => this.#dismissed.has(id)));
     const inherited = recorded.filter(({ id }) => !this.#dismissed.has(id));
-    for (const it of [...inherited, ...current.map(discoveryAddress)]) {
+    for (const it of [
+      ...this.#takeRelisted(current),
+      ...inherited,
+      ...current.map(discoveryAddress),
+    ]) {
       if (it.id !== raft.id && !isSameAddress(it, settings.address))
         this.#rivals.set(addressText(it), it);
     }
@@ -129,9 +137,21 @@ export class ClusterFence implements Fence {
 
       const hasLeft = !hasFixedAddresses(settings) && member?.note === LEAVING_NOTE;
       if (hasLeft) this.#dismissed.add(rival.id);
-      if (hasLeft || (member === undefined && !this.#mayContend(rival, current)))
-        this.#rivals.delete(key);
+      const isUnlisted = member === undefined && !this.#mayContend(rival, current);
+      if (isUnlisted) this.#unlisted.set(key, { rival, atMs: this.#updatedMs });
+      if (hasLeft || isUnlisted) this.#rivals.delete(key);
     }
+  }
+
+  #takeRelisted(members: readonly Address[]): readonly Located[] {
+    const relisted: Located[] = [];
+    for (const [key, { rival, atMs }] of this.#unlisted) {
+      const isListed =
+        this.#parts.table.lookupProblem === undefined && this.#mayContend(rival, members);
+      if (isListed) relisted.push(rival);
+      if (isListed || this.#updatedMs - atMs > UNLISTED_MS) this.#unlisted.delete(key);
+    }
+    return relisted;
   }
 
   #mayContend(former: Address, members: readonly Address[]): boolean {
