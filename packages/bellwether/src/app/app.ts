@@ -148,7 +148,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');
     this.#crons = new Roles(context, 'cron');
-    if (context.crashGate.signs) context.onClose(context.crashGate.signs.watchErrors());
+    context.onClose(() => context.crashGate.signs?.close());
     watchFormat(context, (refusal) => {
       context.reportError(refusal, 'cluster');
       this.close().catch((cause: unknown) => context.reportError(cause, 'close'));

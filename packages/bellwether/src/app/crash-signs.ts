@@ -45,6 +45,7 @@ export class CrashSigns {
   readonly #exchange: SignExchange | undefined;
   readonly #memoryBytes = memoryLimits().memoryBytes;
   #errorMs = -Infinity;
+  #stopWatching: (() => void) | undefined;
   #isClosingAfterError = false;
 
   constructor(client: Client, exchange?: SignExchange) {
@@ -57,9 +58,15 @@ export class CrashSigns {
     return this.#isClosingAfterError;
   }
 
-  /** Returns the function that stops it. */
-  watchErrors(): () => void {
-    return monitorUncaughtErrors(() => (this.#errorMs = realTime.nowMs()));
+  /** Begins with the first job, so that a program without any gets no process listeners. */
+  watchErrors(): void {
+    this.#stopWatching ??= monitorUncaughtErrors(() => (this.#errorMs = realTime.nowMs()));
+  }
+
+  /** Stops watching for good. */
+  close(): void {
+    this.#stopWatching?.();
+    this.#stopWatching = () => {};
   }
 
   onClosing(): void {
@@ -89,6 +96,7 @@ export class CrashSigns {
    * @param write makes the requests that record it, for a process without an exchange
    */
   reportExit(write?: (code: number) => void): () => void {
+    this.watchErrors();
     const hook = (code: number): void => {
       if (this.#exchange !== undefined) return this.#exchange.sendExit();
       write?.(code);

@@ -59,6 +59,7 @@ export class Claims {
 
   constructor(parts: ClaimsParts) {
     this.#parts = parts;
+    parts.scope.context.crashGate.signs?.watchErrors();
   }
 
   /** Claims all of the entries, or none if another consumer was faster with one. */
