@@ -123,8 +123,8 @@ export class RecordKeeper {
   tick(): void {
     const client = this.#client;
     if (!this.isReplaced && client.answers !== this.#judged) this.#judge();
-    if (this.record !== undefined && this.#hasClaimOn(this.record))
-      this.#hasHurried ||= client.hurry();
+    if (!this.#hasHurried && this.record !== undefined && this.#hasClaimOn(this.record))
+      this.#hasHurried = client.hurry();
     if (!client.isBusy) {
       this.#reached = [this.#seen, this.#node.status.witness?.stamp];
       this.#request();
