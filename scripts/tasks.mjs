@@ -45,9 +45,9 @@ const GROUPS = {
     size: task('memory, restarts and pauses of a large tree', [BUNDLE], 'bench/dist/size/run.js'),
     repair: task('time until a wiped node votes again', [BUNDLE], 'bench/dist/repair/run.js'),
     'warm-up': task('writes just after startup', [BUNDLE], 'bench/dist/warm-up/run.js'),
-    app: task('replicas that use joinCluster', [BUILD], 'bench/dist/app/run.js'),
+    app: task('replicas that use joinCluster', [BUNDLE], 'bench/dist/app/run.js'),
     library: task('writes to an embedded cluster', [BUILD], 'bench/dist/library/run.js'),
-    queues: task('background jobs, compared with BullMQ', [BUILD], 'bench/dist/queues/run.js'),
+    queues: task('background jobs, compared with BullMQ', [BUNDLE], 'bench/dist/queues/run.js'),
     sqlite: task(
       'replicated SQLite, compared with PostgreSQL',
       [BUILD, [...SQLITE_DRIVER, '--optimized']],

@@ -8,6 +8,7 @@ import { serveTasks } from '@bellwether/testbed/tasks';
 import type * as Library from 'bellwether';
 import { queueTasks } from '../queues/tasks.ts';
 import { LOAD, machineMs, runWrites } from './load.ts';
+import { type OperationName, OPERATIONS } from './operations.ts';
 
 const { joinCluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
 
@@ -80,9 +81,28 @@ const TASKS = {
     return { bad: count - map.size, longestMs };
   },
 
-  async write(ms: number) {
-    const map = app.map<string>('load');
-    return runWrites((key, value) => map.set(key, value), ms);
+  async write(ms: number, operation: OperationName) {
+    const { onApp } = OPERATIONS[operation];
+    return runWrites((key, value) => onApp(app, key, value), ms);
+  },
+
+  /** Writes small objects under `count` keys. */
+  async fill(count: number): Promise<void> {
+    const map = app.map('filled');
+    let next = 0;
+    const write = async (): Promise<void> => {
+      for (let id = next++; id < count; id = next++) {
+        await map.set(`user:${id}`, { id, plan: 'standard', seats: id % 50 });
+      }
+    };
+    await Promise.all(Array.from({ length: LOAD.inFlight }, write));
+  },
+
+  async readFilled(count: number): Promise<void> {
+    const map = app.map<{ readonly id: number }>('filled');
+    for (let id = 0; id < count; id++) {
+      if (map.get(`user:${id}`)?.id !== id) throw new Error(`the map lacks user:${id}`);
+    }
   },
 
   /** A hash of the local copy. */

@@ -1,4 +1,4 @@
-// The systems that the map's writes are compared with.
+// The systems that an application's objects are compared with.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { findFreePorts, poll, ServerProcess } from '@bellwether/testbed';
@@ -6,59 +6,76 @@ import { Redis } from 'ioredis';
 import { NODES, READY_TIMEOUT_MS } from '../limits.ts';
 import { findRedis } from '../locks/redis.ts';
 import { say } from '../program.ts';
+import { whole } from '../table.ts';
 import { LOAD, runWrites, type WriteResult } from './load.ts';
+import {
+  type OperationName,
+  OPERATIONS,
+  REDIS_FUNCTIONS,
+  type RedisSender,
+  type Send,
+} from './operations.ts';
 
-/** A system that starts three processes, measures writes for `ms` after a warm-up, and stops. */
+/** A caller on a running system. */
 export interface Writer {
   readonly name: string;
-  measure(ms: number): Promise<WriteResult>;
+  measure(operation: OperationName, ms: number): Promise<WriteResult>;
 }
 
 const PYTHON_NODE = fileURLToPath(new URL('../../src/app/pysyncobj_node.py', import.meta.url));
 
-export function redisWriters(): Writer[] {
-  const redis = findRedis();
-  if ('missing' in redis) {
-    say(`Redis is skipped: ${redis.missing}`);
-    return [];
+/** Runs `body` with two writers on one Redis, or with none if it is not installed. */
+export function withRedisWriters<Result>(
+  body: (writers: readonly Writer[]) => Promise<Result>,
+): Promise<Result> {
+  const found = findRedis();
+  if ('missing' in found) {
+    say(`Redis is skipped: ${found.missing}`);
+    return body([]);
   }
-  return [
-    {
-      name: `Redis ${redis.version}, waiting for a replica`,
-      measure: (ms) => onRedis(waitingSet, ms),
-    },
-    { name: `Redis ${redis.version}, not waiting`, measure: (ms) => onRedis(plainSet, ms) },
-  ];
+  return withRedis(async (redis) => {
+    await redis.function('LOAD', REDIS_FUNCTIONS);
+    const read = pipelined(redis, 0);
+    return body([
+      writerOf(`Redis ${found.version}, waiting for a replica`, {
+        read,
+        write: pipelined(redis, 1),
+      }),
+      writerOf('Redis, not waiting', { read, write: read }),
+    ]);
+  });
 }
 
-type SetFunction = Parameters<typeof runWrites>[0];
-
-function plainSet(redis: Redis): SetFunction {
-  return (key, value) => redis.set(key, value);
+function writerOf(name: string, redis: RedisSender): Writer {
+  return {
+    name,
+    measure: (operation, ms) =>
+      runWrites((key, value) => OPERATIONS[operation].onRedis(redis, key, value), ms),
+  };
 }
 
-/** The writes of one turn share a pipeline that ends in `WAIT 1`: two of three copies, as in Raft. */
-function waitingSet(redis: Redis): SetFunction {
-  let turn: { pipeline: ReturnType<Redis['pipeline']>; done: Promise<void> } | undefined;
-  const send = async (): Promise<void> => {
+/**
+ * The commands of one turn share a pipeline.
+ *
+ * @param replicas the number to wait for at its end; 1 makes two of three copies, as in Raft
+ */
+function pipelined(redis: Redis, replicas: number): Send {
+  let turn:
+    { pipeline: ReturnType<Redis['pipeline']>; replies: ReturnType<typeof send> } | undefined;
+  const send = async (): Promise<[Error | null, unknown][]> => {
     await new Promise(setImmediate);
     const { pipeline } = turn!;
     turn = undefined;
-    for (const [error] of (await pipeline.wait(1, 0).exec()) ?? []) if (error) throw error;
+    if (replicas > 0) pipeline.wait(replicas, 0);
+    return (await pipeline.exec())!;
   };
-  return (key, value) => {
-    turn ??= { pipeline: redis.pipeline(), done: send() };
-    turn.pipeline.set(key, value);
-    return turn.done;
+  return async (command, ...args) => {
+    turn ??= { pipeline: redis.pipeline(), replies: send() };
+    const at = turn.pipeline.call(command, ...args).length - 1;
+    const [error, result] = (await turn.replies)[at]!;
+    if (error) throw error;
+    return result;
   };
-}
-
-function onRedis(setOf: (redis: Redis) => SetFunction, ms: number): Promise<WriteResult> {
-  return withRedis(async (redis) => {
-    const set = setOf(redis);
-    await runWrites(set, LOAD.warmUpMs);
-    return runWrites(set, ms);
-  });
 }
 
 /** Runs `body` with a connection to a new master that has two replicas and no disk. */
@@ -83,17 +100,19 @@ export async function withRedis<Result>(body: (redis: Redis) => Promise<Result>)
   }
 }
 
-export function pySyncObjWriters(python: string): Writer[] {
+/** Returns a sentence, or none if it is not installed. */
+export async function measurePySyncObj(python: string, ms: number): Promise<string[]> {
   const script = 'from pysyncobj.version import VERSION; print(VERSION)';
   const asked = spawnSync(python, ['-c', script], { encoding: 'utf8' });
   if (asked.status !== 0) {
     say(`PySyncObj is skipped: ${python} cannot import pysyncobj`);
     return [];
   }
-  return (['tuned', 'defaults'] as const).map((settings) => ({
-    name: `PySyncObj ${asked.stdout.trim()}, ${settings}`,
-    measure: (ms) => onPySyncObj(python, settings, ms),
-  }));
+  const tuned = whole((await onPySyncObj(python, 'tuned', ms)).rate);
+  const plain = whole((await onPySyncObj(python, 'defaults', ms)).rate);
+  return [
+    `PySyncObj ${asked.stdout.trim()} sets ${tuned} keys per second if tuned, and else ${plain}.`,
+  ];
 }
 
 async function onPySyncObj(python: string, settings: string, ms: number): Promise<WriteResult> {

@@ -9,7 +9,6 @@ import { onExit } from './leftovers.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
 import type { TaskTable } from './tasks.ts';
 
-const IDS = [1, 2, 3];
 const PORTS_EACH = 3;
 
 /** The argument of a member's task `open`. The two ports after each peer's are free too. */
@@ -38,7 +37,7 @@ export class Member<Tasks extends MemberTasks<Tasks>> extends Replica<Tasks> {
 }
 
 export interface ReplicaSet<Tasks extends MemberTasks<Tasks>> {
-  /** In the order of their ids, 1 to 3. */
+  /** In the order of their ids, from 1. */
   readonly all: readonly Member<Tasks>[];
   /** The temporary directory that contains their data directories. */
   readonly directory: string;
@@ -47,27 +46,30 @@ export interface ReplicaSet<Tasks extends MemberTasks<Tasks>> {
 export interface ReplicaSetOptions {
   readonly program: URL;
   readonly args?: readonly string[];
+  /** Default: 3. */
+  readonly count?: number;
   /** Variables in addition to NODE_ENV=production. */
   readonly environment?: NodeJS.ProcessEnv;
   /** Where the temporary directory is made. */
   readonly parentDirectory?: string;
 }
 
-/** Runs `work` on three open replicas, then removes them. Rejects if one exits by itself. */
+/** Runs `work` on open replicas, then removes them. Rejects if one exits by itself. */
 export async function withReplicas<Tasks extends MemberTasks<Tasks>, Result>(
   options: ReplicaSetOptions,
   work: (replicas: ReplicaSet<Tasks>) => Promise<Result>,
 ): Promise<Result> {
-  const { program, args = [], parentDirectory = tmpdir() } = options;
+  const { program, args = [], count = 3, parentDirectory = tmpdir() } = options;
   const command = [process.execPath, ...process.execArgv, fileURLToPath(program), ...args] as const;
   const environment = { NODE_ENV: 'production', ...options.environment };
-  const ports = await findPortsInARow(IDS.length * PORTS_EACH);
-  const peers = IDS.map((id, at) => ({ id, host: '127.0.0.1', port: ports[at * PORTS_EACH]! }));
+  const ports = await findPortsInARow(count * PORTS_EACH);
+  const ids = Array.from({ length: count }, (_, at) => at + 1);
+  const peers = ids.map((id, at) => ({ id, host: '127.0.0.1', port: ports[at * PORTS_EACH]! }));
   const directory = mkdtempSync(join(parentDirectory, 'bellwether-replica-set-'));
   const cleanUp = onExit(() => removeDirectory(directory));
   let onProblem: (text: string) => void;
   const failure = new Promise<never>((_, reject) => (onProblem = (it) => reject(new Error(it))));
-  const all = IDS.map((id) => {
+  const all = ids.map((id) => {
     const place = { id, peers, dataDir: join(directory, String(id)) };
     return new Member<Tasks>(place, command, { name: `replica ${id}`, environment, onProblem });
   });

@@ -1,0 +1,84 @@
+// The calls whose rates are measured, each with its usual counterpart on Redis.
+import type { App } from 'bellwether';
+
+/** Sends one command to Redis. */
+export type Send = (command: string, ...args: (string | number)[]) => Promise<unknown>;
+
+export interface RedisSender {
+  readonly read: Send;
+  readonly write: Send;
+}
+
+interface Operation {
+  readonly title: string;
+  onApp(app: App, key: string, value: string): Promise<unknown>;
+  onRedis(redis: RedisSender, key: string, value: string): Promise<unknown>;
+}
+
+/** Longer than a run, so that every key is counted in one window. */
+const WINDOW_MS = 3_600_000;
+const RATE_LIMIT = { limit: 1e9, windowMs: WINDOW_MS };
+const LOCK_MS = 10_000;
+
+/** Loaded once, and called by name. */
+export const REDIS_FUNCTIONS = `#!lua name=bench
+redis.register_function('swap', function(keys, args)
+  if (redis.call('GET', keys[1]) or '') ~= args[1] then return redis.error_reply('conflict') end
+  return redis.call('SET', keys[1], args[2])
+end)
+redis.register_function('hit', function(keys, args)
+  local hits = redis.call('INCR', keys[1])
+  if hits == 1 then redis.call('PEXPIRE', keys[1], args[1]) end
+  return hits
+end)
+redis.register_function('unlock', function(keys, args)
+  if redis.call('GET', keys[1]) ~= args[1] then return redis.error_reply('not held') end
+  return redis.call('DEL', keys[1])
+end)`;
+
+const limits = new WeakMap<App, ReturnType<App['rateLimit']>>();
+
+export const OPERATIONS = {
+  set: {
+    title: '`map.set`',
+    onApp: (app, key, value) => app.map('load').set(key, value),
+    onRedis: ({ write }, key, value) => write('set', key, value),
+  },
+  update: {
+    title: '`map.update`',
+    onApp: (app, key, value) => app.map('load').update(key, () => value),
+    async onRedis({ read, write }, key, value) {
+      const before = (await read('get', key)) as string | null;
+      return write('fcall', 'swap', 1, key, before ?? '', value);
+    },
+  },
+  consume: {
+    title: '`rateLimit.consume`',
+    onApp(app, key) {
+      if (!limits.has(app)) limits.set(app, app.rateLimit('load', RATE_LIMIT));
+      return limits.get(app)!.consume(key);
+    },
+    onRedis: ({ write }, key) => write('fcall', 'hit', 1, `hits:${key}`, WINDOW_MS),
+  },
+  counter: {
+    title: '`counter.add`, one counter',
+    onApp: (app) => app.counter('load').add(),
+    onRedis: ({ write }) => write('incr', 'counter'),
+  },
+  // The last two digits of a key are the number of its caller.
+  counters: {
+    title: '`counter.add`, one per caller',
+    onApp: (app, key) => app.counter(key.slice(-2)).add(),
+    onRedis: ({ write }, key) => write('incr', `counter:${key.slice(-2)}`),
+  },
+  lock: {
+    title: '`lock.use`, uncontended',
+    onApp: (app, key) => app.lock(key).use(() => undefined),
+    async onRedis({ write }, key, value) {
+      await write('set', `lock:${key}`, value, 'NX', 'PX', LOCK_MS);
+      return write('fcall', 'unlock', 1, `lock:${key}`, value);
+    },
+  },
+} as const satisfies Record<string, Operation>;
+
+export type OperationName = keyof typeof OPERATIONS;
