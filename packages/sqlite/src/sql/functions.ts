@@ -5,6 +5,7 @@ import { SQL_LIMITS } from '../limits.ts';
 import type { SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { type Connection, openConnection } from './connection.ts';
+import { shortcutOf } from './dates/shortcuts.ts';
 import type { NativeStatement } from './driver.ts';
 import { translate } from './failures.ts';
 import {
@@ -26,6 +27,11 @@ export interface Inputs {
 const VOLATILE = { deterministic: false, varargs: false };
 /** SQLite allows only such functions in indexes and generated columns. */
 const PURE = { deterministic: true, varargs: true };
+
+/** A call of the cipher costs as much as this many of its bytes. */
+const KEY_STREAM_BYTES = 2048;
+const FIRST_LETTER = 'A'.charCodeAt(0);
+const NO_BYTES = Buffer.alloc(0);
 
 const AGGREGATES = /^(?:median|percentile)/;
 
@@ -57,7 +63,13 @@ interface Clock {
 
 /** Makes the date and time functions read `clock`. */
 export function defineClock(connection: Connection, clock: Clock): void {
-  const now = (): string => new Date(clock.timeMs).toISOString().replace('T', ' ');
+  let last = { timeMs: NaN, text: '' };
+  const now = (): string => {
+    const { timeMs } = clock;
+    if (timeMs !== last.timeMs)
+      last = { timeMs, text: new Date(timeMs).toISOString().replace('T', ' ') };
+    return last.text;
+  };
   connection.define('current_date', VOLATILE, () => now().slice(0, 10));
   connection.define('current_time', VOLATILE, () => now().slice(11, 19));
   connection.define('current_timestamp', VOLATILE, () => now().slice(0, 19));
@@ -66,9 +78,12 @@ export function defineClock(connection: Connection, clock: Clock): void {
       if (clock.isClockRefused === true) throw clockRefused(name);
       return now();
     };
-    connection.define(name, PURE, (...args) =>
-      call(name, (clock.isLocal ? replaceNow : withTime)(name, args, allowedNow)),
-    );
+    const shortcut = shortcutOf(name);
+    connection.define(name, PURE, (...args) => {
+      const result = shortcut(args, clock.isClockRefused === true ? NaN : Math.trunc(clock.timeMs));
+      if (result !== undefined) return result;
+      return call(name, (clock.isLocal ? replaceNow : withTime)(name, args, allowedNow));
+    });
   }
 }
 
@@ -77,6 +92,9 @@ export class DeterministicFunctions implements Clock {
   isLocal = false;
   #inputs: Inputs = { index: 0, timeMs: 0, seed: new Uint8Array(0) };
   #generator: Cipher | undefined;
+  /** The generator's latest output, and how much of it has been used. */
+  #stream: Buffer = NO_BYTES;
+  #usedBytes = 0;
 
   constructor(connection: Connection) {
     connection.define('random', VOLATILE, () => this.#random());
@@ -96,6 +114,8 @@ export class DeterministicFunctions implements Clock {
   startCommand(inputs: Inputs): void {
     this.#inputs = inputs;
     this.#generator = undefined;
+    this.#stream = NO_BYTES;
+    this.#usedBytes = 0;
   }
 
   /** A transaction's queries are not logged, so each step has random numbers of its own. */
@@ -109,22 +129,36 @@ export class DeterministicFunctions implements Clock {
 
   /** Like SQLite's, it never returns the one integer on which abs() fails. */
   #random(): bigint {
-    const value = this.#randomBytes(8).readBigInt64LE();
+    const start = this.#take(8);
+    const value = this.#stream.readBigInt64LE(start);
     return value < -INTEGER_MAX ? 0n : value;
   }
 
   #randomBlob(length: SqlValue): Buffer {
     const integer = typeof length === 'bigint' ? length : evaluate('CAST(? AS INTEGER)', [length]);
     const bytes = Math.max(1, Number(integer));
-    if (bytes <= SQL_LIMITS.randomBlobBytesMax) return this.#randomBytes(bytes);
+    if (bytes <= SQL_LIMITS.randomBlobBytesMax) {
+      const start = this.#take(bytes);
+      return this.#stream.subarray(start, start + bytes);
+    }
     throw new SqlError(
       'SQL_TOO_LARGE',
       `randomblob(${bytes}) exceeds the limit of ${SQL_LIMITS.randomBlobBytesMax} bytes`,
     );
   }
 
+  /** Returns the position of the next `length` random bytes in `#stream`, which it may replace. */
+  #take(length: number): number {
+    if (this.#usedBytes + length > this.#stream.length) {
+      const more = this.#generate(Math.max(length, KEY_STREAM_BYTES));
+      this.#stream = Buffer.concat([this.#stream.subarray(this.#usedBytes), more]);
+      this.#usedBytes = 0;
+    }
+    return (this.#usedBytes += length) - length;
+  }
+
   /** The key stream of AES-256-CTR, because programs make session tokens with these functions. */
-  #randomBytes(length: number): Buffer {
+  #generate(length: number): Buffer {
     if (this.#generator === undefined) {
       const { seed, index } = this.#inputs;
       const key = createHash('sha256').update(seed).update(String(index)).digest();
@@ -154,8 +188,9 @@ function replaceNow(name: string, args: readonly SqlValue[], now: () => string):
 const readsClock = (word: string): boolean =>
   word === 'now' || word === 'subsec' || word === 'subsecond';
 
-/** SQLite reads a blob argument as text. */
+/** SQLite reads a blob argument as text. Dates and numbers are not words. */
 function wordOf(value: SqlValue): string {
+  if (typeof value === 'string' && value.charCodeAt(0) < FIRST_LETTER) return '';
   const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
   return typeof text === 'string' ? fold(fromNative(text) as string) : '';
 }

@@ -31,6 +31,18 @@ describe('random numbers', () => {
     expect(outcome).toMatchObject({ value: [{ rows: [['70FC59B92B1AEC5A']] }] });
   });
 
+  it('form one stream, however the calls divide it', () => {
+    const draw = (lengths: number[]) => {
+      const sql = `SELECT ${lengths.map((it) => `hex(randomblob(${it}))`).join(' || ')}, random()`;
+      const outcome = new Replica().apply({
+        ...statementCommand({ sql }),
+        seed: new Uint8Array(16),
+      });
+      return (outcome as { value: { rows: unknown }[] }).value[0]!.rows;
+    };
+    expect(draw([3, 2040, 9, 5000, 2040])).toEqual(draw([9092]));
+  });
+
   it("have SQLite's types and lengths", () => {
     const lengths = ['0', '-1', 'NULL', "'3x'", '2.9'].map((n) => `length(randomblob(${n}))`);
     const { rows } = new Replica().run(`SELECT typeof(random()), ${lengths.join()}`);
