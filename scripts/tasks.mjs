@@ -50,7 +50,7 @@ const GROUPS = {
     queues: task('background jobs, compared with BullMQ', [BUNDLE], 'bench/dist/queues/run.js'),
     sqlite: task(
       'replicated SQLite, compared with PostgreSQL',
-      [BUILD, [...SQLITE_DRIVER, '--optimized']],
+      [BUNDLE, [...SQLITE_DRIVER, '--optimized']],
       'bench/dist/sqlite/run.js',
     ),
     witness: task(

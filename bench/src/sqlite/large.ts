@@ -40,7 +40,7 @@ async function measure(
     all.map(({ pid }) => peakResidentMb(pid!)),
   ].map((values) => whole(Math.max(...values)));
   const load = inserts === undefined ? ['', ''] : [inserts.rate, inserts.pauseMs].map(whole);
-  const row = [title, seconds.toFixed(1), ...load, ...worst];
+  const row = [title, seconds.toFixed(2), ...load, ...worst];
   say(row.join('  '));
   return row;
 }
@@ -62,8 +62,11 @@ async function restart(replica: Replica): Promise<void> {
 /** Memory, pauses, restarts and catching up with a large database. */
 export async function measureLarge(replicas: Replicas, bytes: number): Promise<string> {
   takeOwnBlocks = watchBlocks();
-  const [first] = await leaderFirst(replicas);
-  const rows = [await measure(replicas, 'load', undefined, () => fill(first, bytes))];
+  const [first, second] = await leaderFirst(replicas);
+  const rows = [
+    await measure(replicas, 'restart while it is empty', undefined, () => restart(second)),
+    await measure(replicas, 'load', undefined, () => fill(first, bytes)),
+  ];
   const [leader, follower, other] = await leaderFirst(replicas);
   const file = join(replicas.directory, 'backup.db');
   const steps: Readonly<Record<string, () => Promise<unknown>>> = {

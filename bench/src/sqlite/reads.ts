@@ -16,7 +16,7 @@ interface PlainDatabase {
 type Opener = new (file: string) => PlainDatabase;
 
 /** Opens the file with the driver that `openDatabase` prefers, in WAL mode like a replica. */
-function openPlain(file: string): PlainDatabase {
+export function openPlain(file: string): PlainDatabase {
   const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: Opener } | undefined;
   const require = createRequire(import.meta.url);
   const plain = new (builtin?.DatabaseSync ?? (require('better-sqlite3') as Opener))(file);

@@ -1,7 +1,10 @@
-// One replica of the SQLite benchmark. It runs the tasks that its parent sends. Its argument is a
-// Placement, and it loads only the code that this needs.
+// One replica of the SQLite benchmark. It runs the tasks that its parent sends. Its arguments are
+// a Placement and the published package's `bundle/`, of which it loads only what it needs.
 import { randomBytes } from 'node:crypto';
-import type { Database } from '@bellwether/sqlite';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type * as Sqlite from '@bellwether/sqlite';
+import type * as App from 'bellwether';
 import type { MemberPlace } from '@bellwether/testbed';
 import { serveTasks } from '@bellwether/testbed/tasks';
 import { LatencyHistogram } from '../histogram.ts';
@@ -15,14 +18,17 @@ const INSERT = 'INSERT INTO orders (customer, item) VALUES (?, ?)';
 const DOCUMENT_BYTES = 2_000;
 const DOCUMENTS_PER_BATCH = 250;
 
-let db: Database;
+const importBundled = <Module>(file: string): Promise<Module> =>
+  import(pathToFileURL(join(process.argv[3]!, file)).href);
+
+let db: Sqlite.Database;
 const writing = { endMs: 0 };
 let takeBlocks: (() => Blocks) | undefined;
 
 async function nodeOf(place: MemberPlace, placement: Placement) {
   if (placement === 'standalone') return place;
   const { id, peers, dataDir } = place;
-  const { joinCluster } = await import('bellwether');
+  const { joinCluster } = await importBundled<typeof App>('app-on-demand.js');
   const discovery = peers.map(({ host, port }) => `${host}:${port}`);
   const app = await joinCluster({ discovery, port: peers[id - 1]!.port, dataDir, log: 'error' });
   return { app, name: 'shop' };
@@ -33,8 +39,8 @@ const TASKS = {
     const placement = process.argv[2] as Placement;
     const node = await nodeOf(place, placement);
     if (placement === 'no database') return;
-    const { openDatabase } = await import('@bellwether/sqlite');
-    db = await openDatabase({ ...node, migrations: [SCHEMA] });
+    const { openDatabase } = await importBundled<typeof Sqlite>('sqlite.js');
+    db = await openDatabase({ ...node, migrations: [SCHEMA], slowStatementMs: 60_000 });
   },
 
   /** Resolves once this replica has every acknowledged write. */
@@ -127,6 +133,9 @@ const TASKS = {
   backup: async (file: string): Promise<number> => (await db.backup(file)).bytes,
 
   reads: async (directory: string) => (await import('./reads.ts')).compareReads(db, directory),
+
+  functions: async (directory: string, rounds: number) =>
+    (await import('./functions.ts')).compareFunctions(db, directory, rounds),
 
   /** The longest blocks since the previous call. The first call starts the measurement. */
   blocks: (): Promise<Blocks> => Promise.resolve((takeBlocks ??= watchBlocks())()),

@@ -1,4 +1,5 @@
 import { type Member, type ReplicaSet, withReplicas } from '@bellwether/testbed';
+import { builtFile, type Checkout, checkoutsWith } from '../checkout.ts';
 import type { Tasks } from './replica-process.ts';
 
 export type Replica = Member<Tasks>;
@@ -12,11 +13,13 @@ export function withDatabase<T>(
   parentDirectory: string,
   work: (replicas: Replicas) => Promise<T>,
   placement: Placement = 'standalone',
+  checkout: Checkout = checkoutsWith(undefined)[0]!,
 ): Promise<T> {
   const program = new URL('replica-process.js', import.meta.url);
+  const args = [placement, builtFile(checkout, 'packages/bellwether/bundle')];
   // Node.js would parse the extra certificates at every start.
   return withReplicas(
-    { program, args: [placement], parentDirectory, environment: { NODE_EXTRA_CA_CERTS: '' } },
+    { program, args, parentDirectory, environment: { NODE_EXTRA_CA_CERTS: '' } },
     work,
   );
 }

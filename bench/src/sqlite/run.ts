@@ -2,6 +2,9 @@
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { withReplicas } from '@bellwether/testbed';
+import { builtFile, type Checkout, checkoutsWith } from '../checkout.ts';
+import type { Tasks as LibraryTasks } from '../library/node-process.ts';
 import { checkDirectory, parseNumber, select } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
@@ -16,12 +19,14 @@ const PARTS = [
   'inserts',
   'transactions',
   'reads',
+  'functions',
   'failover',
   'large',
   'app-idle',
   'app-inserts',
 ] as const;
 const IN_FLIGHT = [100, 1];
+const INSERT_BYTES = 130;
 const CALLERS = 30;
 const FAILOVERS_PER_ROUND = 4;
 const USAGE = `Measures replicated SQLite on three processes, and PostgreSQL with one synchronous standby
@@ -32,6 +37,7 @@ usage: npm run bench -- sqlite [options]
   --seconds N       of each write load (default 3)
   --rounds N        by turns, after a warm-up round; the tables have medians (default 5)
   --megabytes N     size of the large database; it needs eight times that on disk (default 5000)
+  --against DIR     another checkout too, in inserts, functions and large
   --data DIR        where the temporary directories are made (default ${tmpdir()})
   --write PART      write the tables into that section of docs/performance.md
   --help            this text`;
@@ -41,26 +47,53 @@ interface Settings {
   readonly rounds: number;
   readonly megabytes: number;
   readonly data: string;
+  /** This one, and that of `--against`. */
+  readonly checkouts: readonly Checkout[];
 }
 
-async function measureInserts(replicas: Replicas, settings: Settings): Promise<string> {
-  const { seconds } = settings;
-  const through = (at: 0 | 1) => async (writers: number) => {
+type RateOf = (writers: number) => Promise<number>;
+
+/** Runs `work` beside a cluster that replicates commands of an insert's size, and executes none. */
+function withBareLog(
+  { checkouts, data, seconds }: Settings,
+  work: (rateOf: RateOf) => Promise<string>,
+): Promise<string> {
+  const program = new URL('../library/node-process.js', import.meta.url);
+  const args = [builtFile(checkouts[0]!, 'packages/bellwether/bundle/cluster.js')];
+  return withReplicas<LibraryTasks, string>({ program, args, parentDirectory: data }, ({ all }) =>
+    work(async (writers) => {
+      const leader = all[(await all[0]!.ask('leaderId')) - 1]!;
+      return (await leader.ask('write', { writers, bytes: INSERT_BYTES, ms: seconds * 1000 })).rate;
+    }),
+  );
+}
+
+function measureInserts(own: Replicas, settings: Settings): Promise<string> {
+  const { seconds, data, checkouts } = settings;
+  const through = (replicas: Replicas, at: 0 | 1) => async (writers: number) => {
     const replica = (await leaderFirst(replicas))[at];
     const { rate, failures } = await replica.ask('insert', { writers, ms: seconds * 1000 });
     if (failures > 0) throw new Error(`${failures} inserts failed`);
     await leaderFirst(replicas);
     return rate;
   };
-  return compareRates(settings, {
-    unit: 'inserts',
-    loads: IN_FLIGHT.map((writers) => [`${writers} in flight`, writers]),
-    ours: [
-      ['Bellwether, at the leader', through(0)],
-      ['Bellwether, at a follower', through(1)],
-    ],
-    onPostgres: (postgres, writers) => postgres.insert(writers, seconds),
-  });
+  const compareWith = (name: string, rateOf: RateOf) =>
+    compareRates(settings, {
+      unit: 'inserts',
+      loads: IN_FLIGHT.map((writers) => [`${writers} in flight`, writers]),
+      ours: [
+        ['Bellwether, at the leader', through(own, 0)],
+        ['Bellwether, at a follower', through(own, 1)],
+        [name, rateOf],
+      ],
+      onPostgres: (postgres, writers) => postgres.insert(writers, seconds),
+    });
+  const [, other] = checkouts;
+  if (other === undefined)
+    return withBareLog(settings, (rateOf) => compareWith('the log alone, without SQLite', rateOf));
+  const compare = (theirs: Replicas) =>
+    compareWith(`${other.name}, at the leader`, through(theirs, 0));
+  return withDatabase(data, compare, 'standalone', other);
 }
 
 async function measureTransactions(replicas: Replicas, settings: Settings): Promise<string> {
@@ -107,6 +140,21 @@ async function measureReads(replicas: Replicas): Promise<string> {
   return formatTable([['point read on a follower', 'µs', 'ratio'], ...rows]);
 }
 
+async function measureFunctions(replicas: Replicas, { rounds }: Settings): Promise<string> {
+  const [leader] = await leaderFirst(replicas);
+  const results = await leader.ask('functions', replicas.directory, rounds);
+  const rows = results.map(({ name, plainMs, replicaMs }) => [
+    name,
+    whole(plainMs),
+    whole(replicaMs),
+    (replicaMs / plainMs).toFixed(1),
+  ]);
+  return formatTable([
+    ['update of 200,000 rows, CPU ms', 'plain SQLite', 'a replica', 'ratio'],
+    ...rows,
+  ]);
+}
+
 /** Kills the leader again and again, while a follower inserts. */
 async function measureFailovers(replicas: Replicas, { rounds }: Settings): Promise<string> {
   const rows: string[][] = [];
@@ -135,16 +183,29 @@ async function measureFailovers(replicas: Replicas, { rounds }: Settings): Promi
   return formatTable([['leader killed', ...headings], ...rows]);
 }
 
-const onNewDatabase =
-  (measure: (replicas: Replicas, settings: Settings) => Promise<string>) => (settings: Settings) =>
-    withDatabase(settings.data, (replicas) => measure(replicas, settings));
+type Measure = (replicas: Replicas, settings: Settings) => Promise<string>;
+
+const onNewDatabase = (measure: Measure) => (settings: Settings) =>
+  withDatabase(settings.data, (replicas) => measure(replicas, settings));
+
+const onEachCheckout = (measure: Measure) => async (settings: Settings) => {
+  const tables: string[] = [];
+  for (const checkout of settings.checkouts) {
+    if (tables.length > 0) tables.push(`${checkout.name}:`);
+    tables.push(
+      await withDatabase(settings.data, (it) => measure(it, settings), 'standalone', checkout),
+    );
+  }
+  return tables.join('\n\n');
+};
 
 const MEASURE = {
   inserts: onNewDatabase(measureInserts),
   transactions: onNewDatabase(measureTransactions),
   reads: onNewDatabase(measureReads),
+  functions: onEachCheckout(measureFunctions),
   failover: onNewDatabase(measureFailovers),
-  large: onNewDatabase((replicas, { megabytes }) => measureLarge(replicas, megabytes * 1e6)),
+  large: onEachCheckout((replicas, { megabytes }) => measureLarge(replicas, megabytes * 1e6)),
   'app-idle': measureIdleApp,
   'app-inserts': measureAppInserts,
 };
@@ -157,6 +218,7 @@ await runProgram(async () => {
       rounds: { type: 'string', default: '5' },
       megabytes: { type: 'string', default: '5000' },
       data: { type: 'string', default: tmpdir() },
+      against: { type: 'string' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -167,6 +229,7 @@ await runProgram(async () => {
     rounds: parseNumber('--rounds', values.rounds, 1, 100),
     megabytes: parseNumber('--megabytes', values.megabytes, 200, 1_000_000),
     data: checkDirectory('--data', values.data),
+    checkouts: checkoutsWith(values.against),
   };
   if (values.write !== undefined) checkPart(values.write);
   const tables: string[] = [];
