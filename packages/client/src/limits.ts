@@ -156,3 +156,6 @@ export const PATIENCE_MAX = 8;
 if (REPLY_SHARE + PING_SHARE + Math.max(IDLE_SHARE, PROBE_SHARE) > 0.9) {
   violated('a failover must leave time to find another server and connect to it');
 }
+
+/** A hold that is released within this time saves the request and the event of a watch. */
+export const HOLD_WATCH_DELAY_MS = 1;

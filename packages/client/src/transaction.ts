@@ -68,7 +68,8 @@ export class Transaction<Results extends readonly unknown[] = []> {
     data: Uint8Array | string | null,
     options: VersionOption = NO_OPTIONS,
   ): Transaction<[...Results, Stat]> {
-    const request = { ...this.#versioned(path, options), data: toBytes(data) };
+    const { path: outside, version } = this.#versioned(path, options);
+    const request = { path: outside, data: toBytes(data), version };
     return this.#add(path, { opCode: OpCode.setData, request });
   }
 

@@ -363,6 +363,7 @@ export async function openApp<Metadata = unknown>(
   logSessionEvents(client, log);
   const local = openContext({
     client,
+    localReads: backend.localReads,
     root,
     replica,
     reportError,

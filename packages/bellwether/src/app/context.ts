@@ -1,4 +1,5 @@
 import type { Client } from '@bellwether/client';
+import type { GetData } from '../zookeeper/zookeeper-server.ts';
 import type { CrashGate } from './crash-gate.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 
@@ -12,6 +13,9 @@ export interface ReplicaIdentity {
   readonly isScript?: true;
 }
 
+/** Reads an embedded server's tree without a request. Undefined while the client is disconnected. */
+export type LocalReads = (client: Client) => GetData | undefined;
+
 /** What singletons, maps and the other objects of an application are built on. */
 export interface AppContext {
   /**
@@ -19,6 +23,8 @@ export interface AppContext {
    * expires, and when an embedded cluster restarts from its survivors.
    */
   readonly client: Client;
+  /** Absent if the server is in another process. */
+  readonly localReads?: LocalReads | undefined;
   /** The znode that holds all of this application's data, such as `/apps/shop`. It exists. */
   readonly root: string;
   readonly replica: ReplicaIdentity;

@@ -7,10 +7,12 @@ export const APPS_PATH = '/apps';
 export const ZXIDS_PER_MS = 1_000;
 
 /** Everything except the characters that are readable and valid in every znode name. */
-const ESCAPED = /[^\w:@+=,~-]/g;
+const NEEDS_ESCAPING = /[^\w:@+=,~-]/;
+const ESCAPED = new RegExp(NEEDS_ESCAPING, 'g');
 
 /** Converts any string to a znode name, reversibly. */
 export function encodeName(name: string): string {
+  if (!NEEDS_ESCAPING.test(name)) return name;
   return name.replace(ESCAPED, (character) => {
     const hex = character.charCodeAt(0).toString(16).toUpperCase();
     return hex.length <= 2 ? `%${hex.padStart(2, '0')}` : `%u${hex.padStart(4, '0')}`;

@@ -42,6 +42,9 @@ import { ReadOnlyMode } from './sessions/read-only-mode.ts';
 import { SessionHandshake } from './sessions/session-handshake.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
 
+/** Returns a znode, which is valid until the next entry is applied, or an error code. */
+export type GetData = (path: string) => ReturnType<Coordinator['getData']>;
+
 /** A replica that serves ZooKeeper's protocol without the rest of a node, for tests. */
 export function zookeeperReplica(options: ZookeeperServerOptions): Replica<ZookeeperServer> {
   return new Replica(options, (replica) => new ZookeeperServer(options, replica));
@@ -141,6 +144,14 @@ export class ZookeeperServer implements ProtocolService {
   /** Accepts a client that did not come through a port. @param proved its known identities */
   accept(socket: ClientSocket, proved?: readonly Identity[]): void {
     this.#listener.accept(socket, proved);
+  }
+
+  /** Reads with the permissions of a session, in this turn. Undefined unless it is connected. */
+  readerFor(sessionId: number): GetData | undefined {
+    const connection = this.#sessions.get(sessionId);
+    if (connection?.isOpen !== true) return undefined;
+    const { identities } = connection;
+    return (path) => this.coordinator.getData(path, identities, undefined);
   }
 
   /** Moves this percentage of the clients to other servers, and returns their number. */

@@ -42,7 +42,15 @@ export function useReplicas(): Replicas {
       const client = await server.connect({ sessionTimeoutMs: 5_000 });
       const replica = { id: randomUUID(), name };
       const close = (): Promise<void> => client.close();
-      const backend = { client, replica, problem: undefined, onError: undefined, close };
+      const { localReads } = server;
+      const backend = {
+        client,
+        localReads,
+        replica,
+        problem: undefined,
+        onError: undefined,
+        close,
+      };
       const log = createLogger({ level: 'info', format: 'text' }, 'app', sink);
       const app = await openApp<Metadata>(backend, { name: appName, metadata, log });
       apps.push(app);

@@ -141,9 +141,9 @@ export class WatchRegistry {
   }
 
   #notify(kind: PersistentKind, path: string, event: WatchEvent | WatchEndEvent): void {
-    for (const watch of this.#watches[kind].get(path)?.keys() ?? []) {
-      (watch as PersistentWatch)(event);
-    }
+    const watches = this.#watches[kind].get(path);
+    if (watches === undefined) return;
+    for (const watch of watches.keys()) (watch as PersistentWatch)(event);
   }
 
   /** Removes the watches of one kind on a path, and gives them their last event. */

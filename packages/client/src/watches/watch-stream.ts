@@ -67,6 +67,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent> {
    */
   async forward(listener: (event: WatchEvent) => void): Promise<void> {
     this.#listener = listener;
+    for (const event of this.#events.splice(0)) listener(event);
     await this.next();
   }
 

@@ -26,7 +26,7 @@ async function expectNoWatches(): Promise<void> {
 describe('no watch is left behind by', () => {
   it('repeated failed attempts to acquire a lock', async () => {
     const hold = await new Lock(client, '/lock').acquire();
-    await settle();
+    await world.advance(1);
     const before = client.watchCount;
     for (let i = 0; i < 5; i++) {
       const waiting = new Lock(client, '/lock').acquire({ timeoutMs: 20 });

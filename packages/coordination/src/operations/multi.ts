@@ -1,5 +1,6 @@
 import { ErrorCode, OpCode, type MultiOperation, type MultiResult } from '@bellwether/protocol';
 import type { ApplyContext } from '../apply-context.ts';
+import type { OutcomeWanted } from '../outcome.ts';
 import type { Znode } from '../znode.ts';
 import { applyCheck } from './check.ts';
 import { applyCreate } from './create.ts';
@@ -8,20 +9,22 @@ import { applySetData } from './set-data.ts';
 
 /**
  * Applies the operations atomically, each seeing the effects of the earlier ones. If one fails, all
- * are rolled back and no watch fires.
+ * are rolled back and no watch fires. A success has results only if they are wanted.
  */
 export function applyMulti(
   context: ApplyContext,
   operations: readonly MultiOperation[],
+  wanted: OutcomeWanted,
 ): readonly MultiResult[] {
   context.tree.begin();
   let isDone = false;
   try {
     const results: MultiResult[] = [];
-    for (const operation of operations) {
+    for (let at = 0; at < operations.length; at++) {
+      const operation = operations[at]!;
       const error = applyOperation(context, operation);
-      if (error !== ErrorCode.ok) return failedResults(operations.length, results.length, error);
-      results.push(resultOf(operation, context));
+      if (error !== ErrorCode.ok) return failedResults(operations.length, at, error);
+      if (wanted === 'outcome') results.push(resultOf(operation, context));
     }
     context.tree.commit();
     isDone = true;

@@ -41,8 +41,8 @@ export function applyRequest(
   context.sessionId = sessionId;
   context.identities.take(reader, payload);
   if (opCode === OpCode.multi) {
-    const results = applyMulti(context, plannedMulti(readMultiRequest(reader)));
-    return { kind: 'multi', code: ErrorCode.ok, results };
+    const results = applyMulti(context, plannedMulti(readMultiRequest(reader)), wanted);
+    return wanted === 'none' ? undefined : { kind: 'multi', code: ErrorCode.ok, results };
   }
   const code = applyOperation(context, opCode, reader);
   if (wanted === 'none') return undefined;

@@ -4,6 +4,7 @@ import {
   clearTimer,
   onceAborted,
   type OptionRule,
+  realTime,
   setTimer,
 } from '@bellwether/basics';
 import { type Client, isClientError } from '@bellwether/client';
@@ -82,6 +83,10 @@ export async function inAnySession<Result>(attempt: () => Promise<Result>): Prom
       if (!missedSession(error)) throw error;
     }
   }
+}
+
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => void realTime.setImmediate(resolve));
 }
 
 /** A znode that does not exist has no children. */

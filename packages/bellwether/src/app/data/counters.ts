@@ -5,8 +5,8 @@
  * regularly replaced by one child `=<sum>`, in a transaction. The child `reset_<sequence>` cancels
  * all that precede it.
  */
-import { kindOf, NO_OPTIONS, realTime } from '@bellwether/basics';
-import { type Client, isClientError, nameOf, type Transaction } from '@bellwether/client';
+import { kindOf, NO_OPTIONS } from '@bellwether/basics';
+import { type Client, isClientError, type Transaction } from '@bellwether/client';
 import { isTransient } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { unknownData } from '../../common/app-format.ts';
@@ -14,7 +14,7 @@ import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { settlesWithin } from '../within.ts';
-import { call, inAnySession, listChildren } from './calls.ts';
+import { call, inAnySession, listChildren, nextTurn } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
 
 /** An integer that all replicas share. It starts at 0, and is exact within ±2^53. */
@@ -35,7 +35,8 @@ export interface SharedCounter {
 /** A child of a counter's znode. */
 interface Term {
   readonly name: string;
-  readonly amount: bigint | 'reset';
+  /** An integer in decimal, or `reset`. */
+  readonly amount: string;
   /** -1 for the sum of older additions. */
   readonly sequence: number;
 }
@@ -47,7 +48,8 @@ interface Turn {
   readonly before: Promise<bigint>;
 }
 
-const TERM = /^(?:=(-?\d+)|(-?\d+|reset)_(\d{10}))$/;
+const TERM = /^(?:=-?\d+|(?:-?\d+|reset)_\d{10})$/;
+const SEQUENCE_DIGITS = 10;
 
 /** All counters of an application. It keeps nothing for a counter that is not in use. */
 export class Counters {
@@ -58,6 +60,7 @@ export class Counters {
   readonly #unfinished = new Set<Promise<unknown>>();
   /** Counters whose znode is being replaced. Additions wait, so that the replacement can win. */
   readonly #renewals = new Map<string, Promise<void>>();
+  #turnEnd: Promise<void> | undefined;
 
   constructor(context: AppContext, sequenceMax: number = DATA_LIMITS.sequenceMax) {
     this.#context = context;
@@ -94,7 +97,7 @@ export class Counters {
 
   #startTurn(path: string): Turn {
     const send = async (): Promise<bigint> => {
-      await new Promise<void>((resolve) => void realTime.setImmediate(resolve));
+      await (this.#turnEnd ??= nextTurn().then(() => (this.#turnEnd = undefined)));
       if (this.#renewals.has(path)) await this.#renewals.get(path);
       this.#turns.delete(path);
       return inAnySession(() => this.#append(path, turn.total));
@@ -108,7 +111,7 @@ export class Counters {
   }
 
   /** Returns the value before the addition. */
-  async #append(path: string, amount: Term['amount']): Promise<bigint> {
+  async #append(path: string, amount: bigint | 'reset'): Promise<bigint> {
     const [created, listed] = await Promise.allSettled([
       this.#client.create(`${path}/${amount}_`, '', { sequential: true }),
       this.#client.getChildren(path),
@@ -122,7 +125,8 @@ export class Counters {
     const isUsable =
       listed.status === 'fulfilled' && listed.value.stat.czxid < created.value.stat.czxid;
     const terms = isUsable ? parseTerms(listed.value.children) : [];
-    const own = terms.findIndex(({ name }) => name === nameOf(created.value.path));
+    const ownName = created.value.path.slice(path.length + 1);
+    const own = terms.findLastIndex(({ name }) => name === ownName);
     if (own === -1) {
       const message = `the counter ${path} was changed, but its new value could not be read`;
       const cause: unknown = listed.status === 'rejected' ? listed.reason : undefined;
@@ -219,16 +223,29 @@ function checkAmount(amount: unknown): void {
 function parseTerms(names: readonly string[]): readonly Term[] {
   const terms: Term[] = [];
   for (const name of names) {
-    const [, sum, amount = sum, sequence = -1] = TERM.exec(name) ?? [];
-    if (amount === undefined) continue;
-    const parsed = amount === 'reset' ? amount : BigInt(amount);
-    terms.push({ name, amount: parsed, sequence: Number(sequence) });
+    if (!TERM.test(name)) continue;
+    if (name.startsWith('=')) terms.push({ name, amount: name.slice(1), sequence: -1 });
+    else
+      terms.push({ name, amount: name.slice(0, -SEQUENCE_DIGITS - 1), sequence: sequenceOf(name) });
   }
   return terms.toSorted((one, other) => one.sequence - other.sequence);
 }
 
+/** Several times faster than `Number`, which is slow for leading zeros. */
+function sequenceOf(name: string): number {
+  let sequence = 0;
+  for (let at = name.length - SEQUENCE_DIGITS; at < name.length; at++)
+    sequence = sequence * 10 + name.charCodeAt(at) - 0x30;
+  return sequence;
+}
+
 function sumOf(terms: readonly Term[]): bigint {
-  return terms.reduce((sum, { amount }) => (amount === 'reset' ? 0n : sum + amount), 0n);
+  let sum = 0n;
+  for (const { amount } of terms) {
+    if (amount === 'reset') sum = 0n;
+    else sum += amount === '1' ? 1n : BigInt(amount);
+  }
+  return sum;
 }
 
 function isConflict(error: unknown): boolean {

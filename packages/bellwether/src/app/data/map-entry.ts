@@ -6,35 +6,54 @@ import { kindOf } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { DATA_LIMITS } from './limits.ts';
 
-/** The contents of an entry's znode. */
-export interface Entry {
+/** The contents of an entry's znode. Most replicas read few entries, so it is parsed on demand. */
+export class Entry {
   readonly text: string;
+  /** In ms since 1970. Undefined if it never expires. */
+  readonly expiresAtMs: number | undefined;
+  #value: unknown;
+
+  constructor(text: string, expiresAtMs: number | undefined) {
+    this.text = text;
+    this.expiresAtMs = expiresAtMs;
+  }
+
   /** Deeply frozen. Undefined if the text is not JSON. */
-  readonly value: unknown;
-  /** In ms since 1970, or Infinity. */
-  readonly expiresAtMs: number;
+  get value(): unknown {
+    return (this.#value ??= freeze(valueOf(this)));
+  }
 }
+
+/** Stands for any znode that does not hold JSON. */
+export const NOT_JSON = new Entry('', undefined);
+
+/** For each UTF-16 code unit. It saves counting the bytes of most texts. */
+const UTF8_BYTES_MAX = 3;
 
 export const EXPIRY = /^@(\d+) /;
 
 export function parseEntry(text: string): Entry {
   const expiry = text.startsWith('@') ? EXPIRY.exec(text) : null;
+  const entry = new Entry(text, expiry === null ? undefined : Number(expiry[1]));
+  return valueOf(entry) === undefined ? NOT_JSON : entry;
+}
+
+function valueOf({ text, expiresAtMs }: Entry): unknown {
   try {
-    const value = freeze(JSON.parse(expiry === null ? text : text.slice(expiry[0].length)));
-    return { text, value, expiresAtMs: expiry === null ? Infinity : Number(expiry[1]) };
+    return JSON.parse(expiresAtMs === undefined ? text : text.slice(text.indexOf(' ')));
   } catch {
-    return { text, value: undefined, expiresAtMs: Infinity };
+    return undefined;
   }
 }
 
 /** @param json the result of `toJson` */
-export function makeEntry(json: string, expiresAtMs: number): Entry {
-  return parseEntry(expiresAtMs === Infinity ? json : `@${expiresAtMs} ${json}`);
+export function makeEntry(json: string, expiresAtMs: number | undefined): Entry {
+  return new Entry(expiresAtMs === undefined ? json : `@${expiresAtMs} ${json}`, expiresAtMs);
 }
 
 /** Returns the entry unless it has expired. */
 export function unexpired(entry: Entry | undefined, wallMs: () => number): Entry | undefined {
-  if (entry === undefined || entry.expiresAtMs === Infinity) return entry;
+  if (entry?.expiresAtMs === undefined) return entry;
   return entry.expiresAtMs > wallMs() ? entry : undefined;
 }
 
@@ -50,6 +69,7 @@ export function toJson(value: unknown, describe: () => string): string {
     throw new ClusterError('BAD_OPTIONS', `${describe()}: value${problem}; ${remedy}`);
   }
   const json = JSON.stringify(value);
+  if (json.length * UTF8_BYTES_MAX <= DATA_LIMITS.valueBytesMax) return json;
   const bytes = Buffer.byteLength(json);
   if (bytes <= DATA_LIMITS.valueBytesMax) return json;
   throw new ClusterError(
@@ -84,8 +104,12 @@ function isPlain(value: object): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
+/** Not recursive, because an edited znode may be nested deeper than the stack. */
 function freeze(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  for (const part of Object.values(value)) freeze(part);
-  return Object.freeze(value);
+  for (const open = [value]; open.length > 0;) {
+    const next = open.pop();
+    if (typeof next !== 'object' || next === null) continue;
+    for (const part of Object.values(Object.freeze(next))) open.push(part);
+  }
+  return value;
 }

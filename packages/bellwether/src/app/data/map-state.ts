@@ -41,10 +41,7 @@ export class MapState {
 
   /** Reads one entry linearizably. */
   async read(key: string): Promise<Entry | undefined> {
-    const { client } = this.#context;
-    const [, [found]] = await inAnySession(() =>
-      Promise.all([client.sync(this.copy.path), this.copy.read([key])]),
-    );
+    const [found] = await inAnySession(() => this.copy.read([key], 'latest'));
     if (found?.error !== undefined) throw found.error;
     return unexpired(found?.entry, this.wallMs);
   }
@@ -64,7 +61,7 @@ export class MapState {
   }
 
   #onChange(key: string, after: Entry | undefined, before: Entry | undefined): void {
-    if (after === undefined || after.expiresAtMs === Infinity) {
+    if (after?.expiresAtMs === undefined) {
       this.#expiring.delete(key);
     } else {
       this.#expiring.add(key);
@@ -83,7 +80,7 @@ export class MapState {
     const nowMs = this.wallMs();
     const expired = new Set<string>();
     for (const key of this.#expiring) {
-      const { expiresAtMs } = this.copy.entries.get(key)!;
+      const expiresAtMs = this.copy.entries.get(key)!.expiresAtMs!;
       if (expiresAtMs <= nowMs) expired.add(key);
       else this.sweeper.schedule(expiresAtMs);
     }

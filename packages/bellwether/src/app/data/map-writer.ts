@@ -5,8 +5,9 @@ import { ClusterError } from '@bellwether/cluster';
 import type { AppContext } from '../context.ts';
 import { missedSession } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
-import { type MapCopy, readZnodes, take } from './map-copy.ts';
+import { type MapCopy, take } from './map-copy.ts';
 import type { Entry } from './map-entry.ts';
+import type { Freshness } from './map-reader.ts';
 import {
   ANY_VERSION,
   buildTransaction,
@@ -24,8 +25,11 @@ import {
 interface Batch {
   /** Those that are unfinished. */
   jobs: readonly KeyWrites[];
-  /** `copy`: assume that the keys exist where the local copy has them. `read`: ask the cluster. */
-  readonly basis: 'copy' | 'read';
+  /**
+   * `copy` assumes that the keys exist where the local copy has them; the others read them. The
+   * transaction fails if its basis was outdated.
+   */
+  readonly basis: 'copy' | Freshness;
   readonly startedMs: number;
   readonly conflicts: number;
 }
@@ -95,14 +99,14 @@ export class MapWriter {
     const startedMs = realTime.nowMs();
     const batches: Batch[] = [];
     while (this.#ready.size > 0) {
-      const jobs = { copy: [] as KeyWrites[], read: [] as KeyWrites[] };
+      const jobs = { copy: [] as KeyWrites[], server: [] as KeyWrites[] };
       for (const key of take(this.#ready, DATA_LIMITS.batchKeysMax)) {
         const job = { key, path: this.#copy.pathOf(key), writes: this.#queued.get(key)! };
         this.#queued.delete(key);
         this.#busy.add(key);
-        jobs[isConditional(job) ? 'read' : 'copy'].push(job);
+        jobs[isConditional(job) ? 'server' : 'copy'].push(job);
       }
-      for (const basis of ['copy', 'read'] as const) {
+      for (const basis of ['copy', 'server'] as const) {
         batches.push({ jobs: jobs[basis], basis, startedMs, conflicts: 0 });
       }
     }
@@ -122,13 +126,16 @@ export class MapWriter {
     const client = this.#client;
     if (!this.#hasParents) await this.#createParents();
     const { sessionNumber } = client;
-    const plan = batch.basis === 'copy' ? this.#planFromCopy(batch) : await this.#planByRead(batch);
+    const plan =
+      batch.basis === 'copy'
+        ? this.#planFromCopy(batch)
+        : await this.#planByRead(batch.jobs, batch.basis);
     // A new session may be on a cluster with another history, where versions mean something else.
     if (client.sessionNumber !== sessionNumber) return void this.#run(batch);
     const changes = plan.changes.filter(({ before, after }) => before !== after);
     const unchanged = plan.changes.filter(({ before, after }) => before === after);
-    // Without a write to confirm it, only a read can prove that the key to delete is absent.
-    if (batch.basis === 'copy') void this.#run({ ...batch, jobs: unchanged, basis: 'read' });
+    // Without a write to confirm it, only the latest state proves that nothing is to change.
+    if (batch.basis !== 'latest') void this.#run({ ...batch, jobs: unchanged, basis: 'latest' });
     else for (const change of unchanged) this.#succeed(change);
     batch.jobs = changes;
     if (changes.length === 0) return;
@@ -154,19 +161,19 @@ export class MapWriter {
     return { changes, guards: new Map() };
   }
 
-  async #planByRead({ jobs }: Batch): Promise<Plan> {
+  async #planByRead(jobs: readonly KeyWrites[], freshness: Freshness): Promise<Plan> {
     const numbers = [...new Set(jobs.map(({ key }) => guardOf(key)))];
     const paths = numbers.map((guard) => `${this.#guardsPath}/${guard}`);
-    const [, answers, found] = await Promise.all([
-      this.#client.sync(this.#copy.path),
-      readZnodes(this.#client, paths),
-      this.#copy.read(jobs.map(({ key }) => key)),
-    ]);
+    for (const { path } of jobs) paths.push(path);
     const guards = new Map<number, number | undefined>();
-    for (const [i, answer] of answers.entries()) {
-      if (answer.read === 'error' && answer.error.code !== 'noNode') throw answer.error;
-      guards.set(numbers[i]!, answer.read === 'data' ? answer.stat.version : undefined);
-    }
+    const found = await this.#copy.reader.read(paths, freshness, (znodes) => {
+      for (const [i, guard] of numbers.entries()) {
+        const znode = znodes[i];
+        if (znode?.error !== undefined) throw znode.error;
+        guards.set(guard, znode?.version);
+      }
+      return jobs.map(({ key }, i) => this.#copy.onRead(key, znodes[numbers.length + i]));
+    });
     const changes = jobs.map((job, i) => {
       const znode = found[i];
       if (znode?.error !== undefined) throw znode.error;
@@ -179,7 +186,7 @@ export class MapWriter {
     if (missedSession(error)) return void this.#run(batch);
     const isConflict = isClientError(error, 'noNode', 'nodeExists', 'badVersion');
     if (isClientError(error, 'noNode')) this.#hasParents = false;
-    if (isConflict && batch.basis === 'copy') return void this.#run({ ...batch, basis: 'read' });
+    if (isConflict && batch.basis === 'copy') return void this.#run({ ...batch, basis: 'server' });
     const mayBeOneKey =
       error instanceof TransactionError ||
       (isClientError(error, 'tooLarge', 'noAuth') && !error.indeterminate);

@@ -1,5 +1,5 @@
 import { NO_OPTIONS } from '@bellwether/basics';
-import { isClientError, type WatchStream } from '@bellwether/client';
+import { isClientError, type WatchEvent, type WatchStream } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import { decodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
@@ -56,7 +56,9 @@ class FollowedMaps implements Maps {
 
   async load(): Promise<void> {
     await this.#stream.ready;
-    this.#follow().catch((error: unknown) => this.#report(error));
+    this.#stream
+      .forward((event) => this.#onEvent(event))
+      .catch((error: unknown) => this.#report(error));
     await this.reload();
   }
 
@@ -85,16 +87,15 @@ class FollowedMaps implements Maps {
     return name.length > NAME_LENGTH_MAX ? undefined : this.#open(name).state;
   }
 
-  async #follow(): Promise<void> {
-    for await (const { type, path } of this.#stream) {
-      if (type === 'gap') {
-        if (this.#reloadsDue++ === 0) void this.#reloadAfterGaps();
-        continue;
-      }
-      const [map, key, deeper] = path.slice(this.#path.length + 1).split('/');
-      if (key === undefined || deeper !== undefined) continue;
-      this.#stateAt(map!)?.copy.markStale(decodeName(key));
+  #onEvent({ type, path }: WatchEvent): void {
+    if (type === 'gap') {
+      if (this.#reloadsDue++ === 0) void this.#reloadAfterGaps();
+      return;
     }
+    const start = this.#path.length + 1;
+    const slash = path.indexOf('/', start);
+    if (slash === -1 || path.includes('/', slash + 1)) return;
+    this.#stateAt(path.slice(start, slash))?.copy.markStale(decodeName(path.slice(slash + 1)));
   }
 
   async #reloadAfterGaps(): Promise<void> {

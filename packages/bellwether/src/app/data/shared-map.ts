@@ -6,7 +6,7 @@ import { checkName } from '../object-path.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { call } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
-import { type Entry, makeEntry, parseEntry, toJson, unexpired } from './map-entry.ts';
+import { type Entry, makeEntry, NOT_JSON, parseEntry, toJson, unexpired } from './map-entry.ts';
 import type { MapState } from './map-state.ts';
 import type { Write } from './map-transaction.ts';
 import { unknownData } from '../../common/app-format.ts';
@@ -216,7 +216,7 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   ): Promise<Entry | undefined> {
     checkName(key, 'map key');
     const checked: Write['apply'] = (current) => {
-      if (current === undefined || current.value !== undefined) return apply(current);
+      if (current !== NOT_JSON) return apply(current);
       throw unknownData(this.#state.copy.pathOf(key), 'set or delete that key');
     };
     return call(
@@ -243,9 +243,9 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   /** @param kept the entry whose expiry applies unless the call gives one */
   #entryOf(json: string, options: MapWriteOptions, kept?: Entry): Entry {
     const ttlMs = options.ttlMs ?? (kept === undefined ? this.#ttlMs : undefined);
-    if (typeof ttlMs !== 'number') return makeEntry(json, kept?.expiresAtMs ?? Infinity);
+    if (typeof ttlMs !== 'number') return makeEntry(json, kept?.expiresAtMs);
     const isNever = ttlMs > DATA_LIMITS.durationMsMax;
-    return makeEntry(json, isNever ? Infinity : Math.ceil(this.#state.wallMs() + ttlMs));
+    return makeEntry(json, isNever ? undefined : Math.ceil(this.#state.wallMs() + ttlMs));
   }
 }
 

@@ -1,14 +1,14 @@
 import { kindOf, NO_OPTIONS, type CallOptions } from '@bellwether/basics';
 import { ClientError } from '@bellwether/client';
-import { workWith } from '@bellwether/client/internal';
-import { Lock, Semaphore, type Hold } from '@bellwether/client/recipes';
+import { Hold, workWith } from '@bellwether/client/internal';
+import { Lock, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { checkFunction } from '../arguments.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
-import { untilReleased, type Activity } from './activity.ts';
+import type { Activity } from './activity.ts';
 
 /**
  * A fair lock or semaphore that all replicas share. It is not reentrant: calls in one process wait
@@ -109,13 +109,17 @@ class TransientLock implements AppLock {
       return hold;
     } finally {
       if (hold === undefined) this.#deleteParents();
-      else void this.#activity.track(untilReleased(client, hold).then(() => this.#deleteParents()));
+      else void this.#activity.track(untilReleased(hold).then(() => this.#deleteParents()));
     }
   }
 
   #deleteParents(): void {
     for (const path of this.#parents.toReversed()) this.#context.client.delete(path).catch(ignore);
   }
+}
+
+function untilReleased(hold: Hold): Promise<void> {
+  return new Promise((resolve) => Hold.onReleased(hold, resolve));
 }
 
 function ignore(): void {}

@@ -1,7 +1,7 @@
 import { NO_OPTIONS, onceAborted } from '@bellwether/basics';
 import type { Client } from '../../client.ts';
 import { ClientError } from '../../errors.ts';
-import { LEASE_NOTICE_MS, NOTICE_SHARE } from '../../limits.ts';
+import { HOLD_WATCH_DELAY_MS, LEASE_NOTICE_MS, NOTICE_SHARE } from '../../limits.ts';
 import type { LeasePeriod } from '../../runtime.ts';
 import type { ConnectionState } from '../../session/session.ts';
 import type { Alarm } from './alarm.ts';
@@ -57,6 +57,7 @@ export class Hold {
   #znode: 'there' | 'gone' = 'there';
   #released: Promise<Deletion> | undefined;
   #whyLost: string | undefined;
+  #onReleased: (() => void) | undefined;
 
   /** @param guard rings when the znode may be gone; closed with the hold */
   constructor(client: Client, token: Token, guard: Alarm, whenSuspended: WhenSuspended) {
@@ -75,8 +76,17 @@ export class Hold {
     const { lease } = client.runtime;
     this.#stopWatchingLease =
       lease && onceAborted(lease.failed, () => this.lose('its server has failed'));
-    this.#watchClock();
-    void this.#watchZnode();
+    const watch = (): void => {
+      void this.#watchZnode();
+      this.#checkClock();
+    };
+    this.#timer = client.runtime.setTimer(watch, HOLD_WATCH_DELAY_MS);
+  }
+
+  /** @internal Calls back when the hold has ended and its znode is gone. For one caller. */
+  static onReleased(hold: Hold, callback: () => void): void {
+    if (hold.#released === undefined) hold.#onReleased = callback;
+    else hold.#released.then(callback, callback);
   }
 
   /** Returns true if the hold's signal has aborted, without creating the signal. */
@@ -149,7 +159,10 @@ export class Hold {
       this.#isOver = true;
       this.#abortSignal(why);
     }
-    return (this.#released ??= this.#giveBack());
+    if (this.#released !== undefined) return this.#released;
+    this.#released = this.#giveBack();
+    if (this.#onReleased !== undefined) Hold.onReleased(this, this.#onReleased);
+    return this.#released;
   }
 
   #abortSignal(why: string): void {
@@ -208,16 +221,18 @@ export class Hold {
   }
 
   /** Uses a timer, because the session can expire before a dead connection is noticed. */
-  #watchClock(): void {
-    const check = (): void => {
-      if (this.#untilNoticeMs > 0) return this.#watchClock();
-      // Even after a reconnect, keep the znode for the notice period so the holder can stop.
-      const end = (): void => this.lose('the session may have expired');
-      this.#timer = this.#client.runtime.setTimer(end, Math.max(0, this.#safeMs));
-      const isLease = this.#lease.leftMs() <= LEASE_NOTICE_MS;
-      this.#abortSignal(isLease ? 'its lease was not renewed' : 'the session may expire soon');
-    };
-    this.#timer = this.#client.runtime.setTimer(check, Math.max(1, this.#untilNoticeMs));
+  #checkClock(): void {
+    const { runtime } = this.#client;
+    const untilNoticeMs = this.#untilNoticeMs;
+    if (untilNoticeMs > 0) {
+      this.#timer = runtime.setTimer(() => this.#checkClock(), Math.max(1, untilNoticeMs));
+      return;
+    }
+    // Even after a reconnect, keep the znode for the notice period so the holder can stop.
+    const end = (): void => this.lose('the session may have expired');
+    this.#timer = runtime.setTimer(end, Math.max(0, this.#safeMs));
+    const isLease = this.#lease.leftMs() <= LEASE_NOTICE_MS;
+    this.#abortSignal(isLease ? 'its lease was not renewed' : 'the session may expire soon');
   }
 
   /** Loses the hold if another client deletes its znode. */

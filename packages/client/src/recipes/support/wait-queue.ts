@@ -1,3 +1,4 @@
+import { NO_OPTIONS } from '@bellwether/basics';
 import type { Client } from '../../client.ts';
 import { isClientError } from '../../errors.ts';
 import { joinPath, nameOf } from '../../paths.ts';
@@ -83,7 +84,7 @@ class Place {
   }
 
   /** Waits for our turn. On abort, removes our znode and rejects with the signal's reason. */
-  async wait(signal: AbortSignal): Promise<Hold> {
+  async wait(signal?: AbortSignal): Promise<Hold> {
     try {
       for (;;) {
         this.#token ??= await this.#create(signal);
@@ -102,7 +103,7 @@ class Place {
   }
 
   /** Acquires without waiting. If it is not our turn, removes our znode and returns undefined. */
-  async tryTake(signal: AbortSignal): Promise<Hold | undefined> {
+  async tryTake(signal?: AbortSignal): Promise<Hold | undefined> {
     try {
       const token = await this.#create(signal);
       this.#token = token;
@@ -125,7 +126,7 @@ class Place {
     if (this.#isDoubtful) await this.#deleteOthers(undefined);
   }
 
-  async #create(signal: AbortSignal): Promise<Token> {
+  async #create(signal?: AbortSignal): Promise<Token> {
     const { path, data } = this.#options;
     for (;;) {
       throwIfAborted(signal);
@@ -152,7 +153,7 @@ class Place {
   }
 
   /** Finds a znode of ours whose create reply was lost. */
-  #find(signal: AbortSignal): Promise<Token | undefined> {
+  #find(signal?: AbortSignal): Promise<Token | undefined> {
     return retry(
       this.#client,
       async () => {
@@ -184,7 +185,7 @@ class Place {
   }
 
   /** Returns undefined if our znode is gone, because it expired or was deleted. */
-  async #waitAt(token: Token, signal: AbortSignal): Promise<Hold | undefined> {
+  async #waitAt(token: Token, signal?: AbortSignal): Promise<Hold | undefined> {
     for (;;) {
       const seen = await this.#see(token, {}, signal);
       if (!seen.isThere) return undefined;
@@ -195,14 +196,14 @@ class Place {
   }
 
   /** Watches the blocker. Returns false if it is already gone. */
-  async #isToWait(token: Token, blocker: Contender, signal: AbortSignal): Promise<boolean> {
+  async #isToWait(token: Token, blocker: Contender, signal?: AbortSignal): Promise<boolean> {
     if (this.#options.wokenBy !== 'anyone') return this.#watch(blocker, signal);
     const seen = await this.#see(token, this.#turn.watch, signal);
     return seen.isThere && seen.blocker !== undefined;
   }
 
   /** Uses getData: on a missing znode, exists would set a watch that never fires. */
-  #watch(blocker: Contender, signal: AbortSignal): Promise<boolean> {
+  #watch(blocker: Contender, signal?: AbortSignal): Promise<boolean> {
     const path = joinPath(this.#options.path, blocker.name);
     return retry(
       this.#client,
@@ -220,7 +221,7 @@ class Place {
   }
 
   /** Checks the contenders ahead of us, and watches our own znode in case it is deleted. */
-  async #see(token: Token, watch: WatchOptions, signal: AbortSignal): Promise<Seen> {
+  async #see(token: Token, watch: WatchOptions, signal?: AbortSignal): Promise<Seen> {
     const listed = await this.#takeListing(token);
     if (
       listed !== undefined &&
@@ -316,6 +317,8 @@ export function acquire(
   queue: WaitQueueOptions,
   options: WaitOptions,
 ): Promise<Hold> {
+  // A signal costs more CPU time than the requests for a free lock.
+  if (options === NO_OPTIONS) return new Place(client, queue).wait();
   return waitFor(client, options, (signal) => new Place(client, queue).wait(signal), {
     ...blockedByHolder(client, queue.path),
     discard: (hold) => hold.lose('acquired after the deadline'),
@@ -328,6 +331,7 @@ export function tryAcquire(
   queue: WaitQueueOptions,
   options: WaitOptions,
 ): Promise<Hold | undefined> {
+  if (options === NO_OPTIONS) return new Place(client, queue).tryTake();
   return waitFor(client, options, (signal) => new Place(client, queue).tryTake(signal), {
     path: queue.path,
     discard: (hold) => hold?.lose('acquired after the deadline'),

@@ -16,7 +16,12 @@ export async function workWith<T, Thing extends Held>(
   held: Thing,
   work: (held: Thing) => Promise<T> | T,
 ): Promise<T> {
-  const [outcome] = await Promise.allSettled([(async () => work(held))()]);
+  let outcome: PromiseSettledResult<T>;
+  try {
+    outcome = { status: 'fulfilled', value: await work(held) };
+  } catch (reason) {
+    outcome = { status: 'rejected', reason };
+  }
   const { loss } = held;
   const released = held.release();
   if (loss !== undefined) {
