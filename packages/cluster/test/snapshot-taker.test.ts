@@ -75,3 +75,39 @@ it.each([
   taker.onChunk(undefined);
   expect(truncatePrefix).toHaveBeenCalledExactlyOnceWith(index - kept);
 });
+
+it('a snapshot is written only when its last entry has been flushed', () => {
+  const membership = { voters: [1], votersOutgoing: [], learners: [] };
+  const beginSnapshot = vi.fn<() => object>(() => ({ write: () => undefined }));
+  const snapshot = () => ({ index: 0, term: 0, membership });
+  const log = {
+    persistedIndex: 5,
+    upkeep: {},
+    firstIndex: () => 1,
+    term: () => 1,
+    snapshot,
+    beginSnapshot,
+  };
+  const taker = new SnapshotTaker(
+    {
+      core: { membershipAt: () => membership } as unknown as RaftNode,
+      log: log as unknown as LogStore,
+      transport: {} as Transport,
+      restorer: { isRestoring: false },
+      work: { onSnapshotBegin: () => undefined, onSnapshotEnd: () => undefined },
+    },
+    DEFAULT_RETENTION,
+    { deliver: () => undefined, post: () => undefined },
+    (error) => {
+      throw error;
+    },
+  );
+  taker.begin();
+  taker.onBegan(1, 7, 0);
+  const begun = [6, 7, 8].map((index) => {
+    log.persistedIndex = index;
+    taker.onPersisted();
+    return beginSnapshot.mock.calls.length;
+  });
+  expect(begun).toEqual([0, 1, 1]);
+});

@@ -19,6 +19,7 @@ export { AssertionFailure } from './assert.ts';
 export { checkNodeInvariants } from './invariants.ts';
 export type { InvariantSnapshot } from './invariants.ts';
 export { recallCommit, skipRecovered } from './recovered.ts';
+export { setUnflushedBytesMax } from './slow-disk.ts';
 export {
   campaign,
   extendElection,

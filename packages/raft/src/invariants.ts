@@ -18,6 +18,8 @@ export interface InvariantSnapshot {
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
   readonly lastRound: number;
+  /** True once entries may have been handed out before their flush, until that is done. */
+  readonly mayBeAhead?: boolean;
 }
 
 /**
@@ -34,23 +36,36 @@ export function checkNodeInvariants(
   checkLog(state);
   checkRole(state);
   if (state.isLeader) checkLeader(state);
-  const now = snapshotOf(state);
+  const isAhead = state.log.deliveredIndex > state.log.persistedIndex;
+  const mayBeAhead = state.log.unflushedBytesMax > 0 || (isAhead && previous?.mayBeAhead === true);
+  assert(mayBeAhead || !isAhead, 'delivered <= persisted');
+  const now = snapshotOf(state, mayBeAhead);
   if (previous !== undefined) checkStep(previous, now);
   return now;
 }
 
-function snapshotOf(state: RaftState): InvariantSnapshot {
+function snapshotOf(state: RaftState, mayBeAhead: boolean): InvariantSnapshot {
   const { term, vote, role, leaderId, log, reads } = state;
   const { lastIndex, commitIndex, appliedIndex } = log;
   const { lastRound } = reads;
-  return { term, vote, role, leaderId, lastIndex, commitIndex, appliedIndex, lastRound };
+  return {
+    term,
+    vote,
+    role,
+    leaderId,
+    lastIndex,
+    commitIndex,
+    appliedIndex,
+    lastRound,
+    mayBeAhead,
+  };
 }
 
 function checkLog(state: RaftState): void {
   const { log, memberships } = state;
   assert(log.appliedIndex <= log.deliveredIndex, 'applied <= delivered');
   assert(log.deliveredIndex <= log.commitIndex, 'delivered <= commit');
-  assert(log.deliveredIndex <= log.persistedIndex, 'delivered <= persisted');
+
   assert(log.commitIndex <= log.lastIndex, 'commit <= last');
   assert(log.persistedIndex <= log.lastIndex, 'persisted <= last');
   assert(state.matchedIndex <= log.lastIndex, 'matched <= last');

@@ -1,5 +1,5 @@
 import type { AppendEntriesResponse, Message } from './messages.ts';
-import type { NodeId, RaftConfig, ReadState, Term } from './types.ts';
+import type { NodeId, ReadState, Term } from './types.ts';
 
 const NONE: readonly never[] = [];
 
@@ -12,10 +12,10 @@ export class Outbox {
   #messages: Message[] = [];
   #afterPersist: Message[] = [];
   #readStates: ReadState[] = [];
-  readonly #commitsItself: boolean;
+  readonly #commitsItself: () => boolean;
 
-  constructor(config?: Pick<RaftConfig, 'commitsItself'>) {
-    this.#commitsItself = config?.commitsItself === true;
+  constructor(commitsItself: () => boolean) {
+    this.#commitsItself = commitsItself;
   }
 
   get isEmpty(): boolean {
@@ -58,7 +58,7 @@ export class Outbox {
       hintIndex: 0,
       hintTerm: 0,
     };
-    if (this.#commitsItself) answer.commitsItself = true;
+    if (this.#commitsItself()) answer.commitsItself = true;
     this.#afterPersist.push(answer);
   }
 

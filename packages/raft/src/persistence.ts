@@ -7,6 +7,7 @@ interface Batch {
   lastIndex: LogIndex;
   /** The term in which this batch records the node's vote for itself, or 0. */
   readonly ownVoteTerm: Term;
+  readonly bytes: number;
 }
 
 /**
@@ -20,6 +21,8 @@ interface Batch {
 export class Persistence {
   /** Everything up to here is durable. persistedIndex <= lastIndex. */
   persistedIndex: LogIndex;
+  /** The entry data of the batches in flight. */
+  bytes = 0;
   readonly #batches: Batch[] = [];
   #recorded: ReadyNumber = 0;
   #persisted: ReadyNumber = 0;
@@ -29,10 +32,12 @@ export class Persistence {
   }
 
   /** Records that batch `number` was handed out, with entries up to `lastIndex` (0 for none). */
-  record(number: ReadyNumber, lastIndex: LogIndex, ownVoteTerm: Term): void {
+  record(number: ReadyNumber, lastIndex: LogIndex, ownVoteTerm: Term, bytes = 0): void {
     assert(number === this.#recorded + 1, 'batches are numbered without a gap');
     this.#recorded = number;
-    if (lastIndex > 0 || ownVoteTerm > 0) this.#batches.push({ number, lastIndex, ownVoteTerm });
+    if (lastIndex === 0 && ownVoteTerm === 0) return;
+    this.#batches.push({ number, lastIndex, ownVoteTerm, bytes });
+    this.bytes += bytes;
   }
 
   /** Entries from `from` on are being replaced. */
@@ -63,6 +68,7 @@ export class Persistence {
       if (batch.number > number) break;
       this.persistedIndex = Math.max(this.persistedIndex, batch.lastIndex);
       ownVoteTerm = Math.max(ownVoteTerm, batch.ownVoteTerm);
+      this.bytes -= batch.bytes;
       done += 1;
     }
     // splice() allocates an array, and usually at most one batch is done.

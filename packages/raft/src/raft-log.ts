@@ -16,10 +16,12 @@ const NO_ENTRIES: readonly Entry[] = [];
  * The core's view of the log: the runtime's entries, followed by those appended since the last
  * Ready.
  *
- * Invariants: appliedIndex <= deliveredIndex <= min(commitIndex, persistedIndex); commitIndex <=
- * lastIndex; persistedIndex <= lastIndex.
+ * Invariants: appliedIndex <= deliveredIndex <= commitIndex <= lastIndex; persistedIndex <=
+ * lastIndex.
  */
 export class RaftLog {
+  /** See `RaftConfig`. */
+  unflushedBytesMax = 0;
   readonly #reader: LogReader;
   readonly #persistence: Persistence;
   /** Not handed out yet. pending[0] has index pendingFirst; the reader has everything before. */
@@ -76,9 +78,20 @@ export class RaftLog {
     return this.#appliedIndex;
   }
 
-  /** The last index that may be handed out: committed, and durable here. */
-  get deliverableIndex(): LogIndex {
+  /** The last index that is committed, and durable here. */
+  get durableCommitIndex(): LogIndex {
     return Math.min(this.#commitIndex, this.#persistence.persistedIndex);
+  }
+
+  /** The last index that may be handed out. */
+  get deliverableIndex(): LogIndex {
+    if (this.#persistence.bytes >= this.unflushedBytesMax) return this.durableCommitIndex;
+    return Math.min(this.#commitIndex, this.#pendingFirst - 1);
+  }
+
+  /** The commit index of the hard state. Its entries are durable, or precede that in the log. */
+  get savedCommitIndex(): LogIndex {
+    return Math.max(this.durableCommitIndex, this.#deliveredIndex);
   }
 
   /** True if a Ready would carry entries or a snapshot to persist. */
@@ -197,7 +210,7 @@ export class RaftLog {
     return this.#persistence.complete(number);
   }
 
-  /** Hands out committed entries that are durable here, in order, each once. */
+  /** Hands out the deliverable entries, in order, each once. */
   takeCommitted(bytesMax: number): readonly Entry[] {
     const to = this.deliverableIndex;
     if (to <= this.#deliveredIndex) return NO_ENTRIES;
@@ -224,7 +237,8 @@ export class RaftLog {
       'the runtime appended the entries of the last Ready',
     );
     const entries = this.#pending;
-    this.#persistence.record(number, entries.length > 0 ? this.lastIndex : 0, ownVoteTerm);
+    const lastIndex = entries.length > 0 ? this.lastIndex : 0;
+    this.#persistence.record(number, lastIndex, ownVoteTerm, this.#pendingBytes);
     if (entries.length === 0) return NO_ENTRIES;
     this.#pendingFirst += entries.length;
     this.#pending = [];

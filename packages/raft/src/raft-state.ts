@@ -122,7 +122,9 @@ export class RaftState {
     this.id = config.id;
     this.config = config;
     this.random = random;
-    this.outbox = new Outbox(config);
+    this.outbox = new Outbox(
+      () => config.commitsItself === true && this.log.unflushedBytesMax === 0,
+    );
     this.log = new RaftLog(reader);
     this.memberships = recoverMemberships(config, reader);
     const { index, membership } = reader.snapshot();
@@ -134,7 +136,8 @@ export class RaftState {
     this.term = isAhead ? this.log.lastTerm : hardState.term;
     this.vote = isAhead ? NO_NODE : hardState.vote;
     this.flushedTerm = hardState.term;
-    this.lastHardState = { ...hardState, commit: this.log.deliverableIndex };
+    this.log.unflushedBytesMax = config.unflushedBytesMax ?? 0;
+    this.lastHardState = { ...hardState, commit: this.log.savedCommitIndex };
     // A lease promised before the restart may not have expired yet.
     const mayHavePromised = config.leaseReads && this.term > 0;
     this.leaderSilenceTicks = mayHavePromised ? 0 : config.electionTicksMin;

@@ -78,13 +78,13 @@ function hasTermOrVoteChanged(state: RaftState): boolean {
 }
 
 function hasHardStateChanged(state: RaftState): boolean {
-  return hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.deliverableIndex;
+  return hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.savedCommitIndex;
 }
 
 function takeHardState(state: RaftState): HardState | undefined {
   if (!hasHardStateChanged(state)) return undefined;
   const { term, vote } = state.amnesia === undefined ? state : { term: 0, vote: NO_NODE };
-  state.lastHardState = { term, vote, commit: state.log.deliverableIndex };
+  state.lastHardState = { term, vote, commit: state.log.savedCommitIndex };
   return state.lastHardState;
 }
 

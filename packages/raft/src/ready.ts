@@ -19,7 +19,7 @@ import type {
  *    flush may cover several. A batch with nothing to persist needs no flush of its own, but its
  *    turn still comes after those before it.
  * 5. `committedEntries` are applied in order, then `onApplied(index)` is called. They are durable
- *    here.
+ *    here, unless `unflushedBytesMax` is set.
  */
 export interface Ready {
   readonly number: ReadyNumber;

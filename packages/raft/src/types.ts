@@ -159,6 +159,12 @@ export interface RaftConfig {
    */
   readonly commitsItself?: boolean;
   /**
+   * Committed entries are handed out before they are durable here, while fewer bytes than this wait
+   * for the disk. Such a follower relies on the leader's commit instead of its own. The runtime
+   * must store no state that is ahead of its log. May differ between nodes. Default: 0.
+   */
+  readonly unflushedBytesMax?: number | undefined;
+  /**
    * Election priority per node; default 1. A higher priority waits less (see electionTicksSpread)
    * and wins ties between pre-candidates. Priority 0 never campaigns, and is never a transfer
    * target.

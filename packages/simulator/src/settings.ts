@@ -133,7 +133,18 @@ export function drawConfig(
   };
   // As during an upgrade, one node may wait for the leader's commit index.
   const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
-  return (id) => ({ ...shared, id, commitsItself: id !== waiting });
+  // Some nodes treat their disk as slow throughout.
+  const early = random.fork('slow disks');
+  const [earlyIds, bytes] = [
+    early.pick([[], [], [3], [1, 2], settings.nodeIds]),
+    early.pick([300, LIMITS.unflushedBytesMax]),
+  ];
+  return (id) => ({
+    ...shared,
+    id,
+    commitsItself: id !== waiting,
+    unflushedBytesMax: earlyIds.includes(id) ? bytes : 0,
+  });
 }
 
 function productionTimeouts(): Partial<RaftConfig> {

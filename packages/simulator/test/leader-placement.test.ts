@@ -202,3 +202,22 @@ describe('no leader changes', { timeout: 60_000 + CALM_MS }, () => {
     run(3, strike, stable(0, CALM_MS));
   });
 });
+
+it('only a node with a slow disk applies entries before its flush, and only meanwhile', () => {
+  const isEarly = ({ process }: SimulatedNode): boolean =>
+    process!.driver.health.standings.isDiskSlow;
+  let wasAhead = false;
+  const observe = ({ others }: Scene): void => {
+    const { appliedIndex, persistedIndex } = others[0]!.process!.driver.core.state.log;
+    wasAhead ||= appliedIndex > persistedIndex;
+  };
+  const recover = ({ leader, others }: Scene): void => {
+    expect([wasAhead, ...[leader, ...others].map(isEarly)]).toEqual([true, false, true, false]);
+    others[0]!.disk.speed = GOOD_DISK;
+  };
+  run(3, ({ others }) => slowDisk(others[0]!), [
+    ...Array.from({ length: 400 }, (_, at) => [3_000 + 5 * at, observe] as const),
+    [5_000, recover],
+    [8_000, ({ others }) => expect(isEarly(others[0]!)).toBe(false)],
+  ]);
+}, 60_000);

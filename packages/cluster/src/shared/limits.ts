@@ -16,6 +16,8 @@ export const LIMITS = {
   /** Uncommitted bytes at which a leader stops accepting proposals. */
   uncommittedBytesMax: 64 * MIB,
   committedBytesMax: 1 * MIB,
+  /** A node with a slow disk applies committed entries while less than this waits for its flush. */
+  unflushedBytesMax: 8 * MIB,
   /** Committed bytes delivered to the service but not yet applied. */
   deliveredBytesMax: 8 * MIB,
   /** The same during replay at startup. Lower, because the process keeps the buffers' memory. */

@@ -194,12 +194,12 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         'raft/src/ready-builder.ts',
-        'state.lastHardState = { term, vote, commit: state.log.deliverableIndex };',
+        'state.lastHardState = { term, vote, commit: state.log.savedCommitIndex };',
         'state.lastHardState = { term, vote, commit: state.log.lastIndex };',
       ),
       patch(
         'raft/src/ready-builder.ts',
-        'hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.deliverableIndex',
+        'hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.savedCommitIndex',
         'hasTermOrVoteChanged(state) || state.lastHardState.commit !== state.log.lastIndex',
       ),
     ],

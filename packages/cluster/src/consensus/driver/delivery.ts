@@ -60,7 +60,7 @@ export class Delivery {
     return this.#deliveredIndex;
   }
 
-  /** Everything up to here is committed, and durable here. */
+  /** Everything up to here is committed, and may be delivered. */
   get committedIndex(): LogIndex {
     return this.#committedIndex;
   }
@@ -70,7 +70,6 @@ export class Delivery {
     this.#committedIndex = index;
   }
 
-  /** Receives entries that are committed and durable here. */
   onCommitted(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;

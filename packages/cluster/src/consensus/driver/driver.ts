@@ -7,6 +7,7 @@ import {
   type NodeId,
   RaftNode,
   type Ready,
+  setUnflushedBytesMax,
 } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../../shared/clock.ts';
@@ -15,6 +16,7 @@ import type { Departure, HandOverReason } from '../../shared/failover/failover.t
 import { PendingCommands } from '../forwarding/pending-commands.ts';
 import { History, withBootstrapIdentity } from '../history/history.ts';
 import { Leases } from '../leases/leases.ts';
+import { LIMITS } from '../../shared/limits.ts';
 import { participants } from '../../shared/membership/members.ts';
 import { Repairs } from '../repair/repairs.ts';
 import type { Leadership, Recovered } from '../../shared/service.ts';
@@ -192,6 +194,7 @@ export class ConsensusDriver implements TransportHandler {
     const leadsAtOnce = this.membership.isOnlyVoter && !this.witness.isBarred;
     const replayIndex = leadsAtOnce ? lastIndex : this.delivery.recoveredIndex;
     this.#isStarted = true;
+    this.#adaptToDisk();
     if (this.log.snapshot().index > 0) this.#restore();
     else this.restorer.beginEmpty();
     if (leadsAtOnce) campaign(this.core);
@@ -217,6 +220,7 @@ export class ConsensusDriver implements TransportHandler {
     this.core.tick();
     this.health.tick();
     this.persister.tick();
+    this.#adaptToDisk();
     this.#waits.reads.tick();
     this.#leadership.tick();
     this.#timeline.tick();
@@ -227,6 +231,15 @@ export class ConsensusDriver implements TransportHandler {
     this.takeovers.onChange();
     this.#requests.tick();
     this.#schedule();
+  }
+
+  /** A durable state must not be ahead of its log after a crash, so it always waits for the disk. */
+  #adaptToDisk(): void {
+    const { config, isDurable } = this.#options;
+    const bytes = this.health.standings.isDiskSlow
+      ? LIMITS.unflushedBytesMax
+      : config.unflushedBytesMax;
+    setUnflushedBytesMax(this.core, isDurable === true ? 0 : (bytes ?? 0));
   }
 
   // --- inputs: the service ---
@@ -324,6 +337,7 @@ export class ConsensusDriver implements TransportHandler {
 
   /** A flush has completed, which may enable more work. */
   onPersisted(): void {
+    if (!this.isStopped) this.snapshots.onPersisted();
     this.#schedule();
   }
 

@@ -66,6 +66,8 @@ export class SnapshotTaker {
   #writer: SnapshotWriter | undefined;
   /** Set while the snapshot in progress is not for the log. */
   #elsewhere: MakeWriter | undefined;
+  /** Continues a snapshot whose last entries were applied before their flush. */
+  #afterFlush: (() => void) | undefined;
   #bytes = 0;
   /** The size of the snapshot in progress, or of the last one. */
   #snapshotBytes = 0;
@@ -150,6 +152,10 @@ export class SnapshotTaker {
     if (id !== this.#id) return;
     const indexMin = Math.max(1, this.#log.snapshot().index + (this.#mayRepeatIndex ? 0 : 1));
     if (!this.#isAsked || index < indexMin) return this.abandon();
+    if (this.#elsewhere === undefined && index > this.#log.persistedIndex) {
+      this.#afterFlush = () => this.onBegan(id, index, timeMs);
+      return;
+    }
     this.#previousIndex = this.#log.snapshot().index;
     this.#snapshotBytes = 0;
     const position = {
@@ -166,6 +172,12 @@ export class SnapshotTaker {
     for (let ahead = 1; ahead < LIMITS.durableChunksInFlightMax; ahead += 1) {
       this.#service.post({ type: 'nextSnapshotChunk' });
     }
+  }
+
+  onPersisted(): void {
+    const proceed = this.#afterFlush;
+    this.#afterFlush = undefined;
+    proceed?.();
   }
 
   get #mayRepeatIndex(): boolean {
@@ -217,6 +229,7 @@ export class SnapshotTaker {
   }
 
   #end(): void {
+    this.#afterFlush = undefined;
     this.#isCheckpoint = false;
     this.#writer = undefined;
     this.#elsewhere = undefined;

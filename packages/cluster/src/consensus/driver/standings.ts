@@ -2,6 +2,7 @@ import type { NodeId } from '@bellwether/raft';
 import { PLACEMENT_LIMITS } from '../../shared/detection/limits.ts';
 import { Rankings, type Ranking, type RankingEvidence } from '../../shared/detection/ranking.ts';
 import { RecentLatency, type Latency } from '../../shared/detection/recent-latency.ts';
+import { hasSlowDisk } from '../../shared/detection/slow-disk.ts';
 import type { Standing } from '../../shared/detection/standing.ts';
 import { participants } from '../../shared/membership/members.ts';
 import type { LocalNode } from './local-node.ts';
@@ -15,6 +16,8 @@ interface Owner extends LocalNode {
 export class Standings implements RankingEvidence {
   /** The flushes of the default group's log and of the groups' journal. */
   readonly flushes = new RecentLatency();
+  /** True if the other voters commit an entry long before this node has flushed it. */
+  isDiskSlow = false;
   readonly #owner: Owner;
   readonly #rankings = new Rankings();
   /** Each with the number of updates since it arrived. */
@@ -53,6 +56,8 @@ export class Standings implements RankingEvidence {
       if (received.updates > PLACEMENT_LIMITS.reportsMissedMax) this.#received.delete(peer);
     }
     this.#own = this.#measure();
+    const { id, core } = this.#owner;
+    this.isDiskSlow = hasSlowDisk(id, core.membership.voters, this);
     // A follower needs the cluster's ranking too, for the moment when it campaigns or takes over.
     this.#rankings.of(this.#owner.core.membership.voters);
     this.#rankings.update(this, this.#owner.nowMs);

@@ -78,7 +78,7 @@ export class Greetings {
    */
   poll(): void {
     const { term, state } = this.#node.core;
-    if (term === this.#toldTerm || state.log.deliverableIndex <= this.#toldIndex) return;
+    if (term === this.#toldTerm || state.log.durableCommitIndex <= this.#toldIndex) return;
     this.#toldIndex = Infinity;
     this.#parts.clock.after(LIMITS.lineageDelayMs, () => this.#repeatLineage());
   }

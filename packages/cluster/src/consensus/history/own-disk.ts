@@ -218,7 +218,7 @@ export class OwnDisk {
     const { id, generation, starts, runs, repair } = this.#record;
     const [run = 0] = runs;
     const { state, membership } = this.#node.core;
-    const index = state.log.deliverableIndex;
+    const index = state.log.durableCommitIndex;
     const mark = { id, generation, starts, run, index, records: this.#journal?.records, address };
     const reportsProgress = this.isSettled && membership.voters.includes(this.#node.id);
     for (const [peer, keeper] of this.#keepers) {

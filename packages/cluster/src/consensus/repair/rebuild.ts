@@ -62,7 +62,7 @@ export class Rebuild {
 
   /** Asks the peers in turn, and repeats the request because they do not remember it. */
   tick(nowMs: number): void {
-    const { id: from, transport, delivery, snapshots } = this.#node;
+    const { id: from, transport, snapshots } = this.#node;
     this.#nowMs = nowMs;
     // The snapshot in progress may be the copy of the diverged state that is kept as evidence.
     if (this.#source !== undefined || snapshots.isUnderWay) return;
@@ -72,14 +72,14 @@ export class Rebuild {
     const to = donors[turn % donors.length];
     if (to === undefined) return;
     this.#askedMs = nowMs;
-    const range = { indexMin: this.#lowestIndex, indexMax: delivery.committedIndex };
+    const range = { indexMin: this.#lowestIndex, indexMax: this.#highestIndex };
     transport.send({ type: 'SnapshotRequest', from, to, ...range });
   }
 
   /** @returns undefined if the snapshot is unsuitable */
   onOffer({ from, snapshot }: InstallSnapshot): SnapshotSink | undefined {
-    const { log, delivery } = this.#node;
-    const fits = snapshot.index >= this.#lowestIndex && snapshot.index <= delivery.committedIndex;
+    const { log } = this.#node;
+    const fits = snapshot.index >= this.#lowestIndex && snapshot.index <= this.#highestIndex;
     if (this.#source !== undefined || !fits || !this.#donors.includes(from)) return undefined;
     const writer = log.beginSnapshot(snapshot);
     this.#source = from;
@@ -100,6 +100,12 @@ export class Rebuild {
 
   get #lowestIndex(): LogIndex {
     return Math.max(this.#indexMin, this.#node.log.snapshot().index);
+  }
+
+  /** No snapshot is ahead of the log on disk. */
+  get #highestIndex(): LogIndex {
+    const { delivery, log } = this.#node;
+    return Math.min(delivery.committedIndex, log.persistedIndex);
   }
 
   /** The leader comes last, since it has the most to do. */
