@@ -68,14 +68,17 @@ const TASKS = {
   },
 
   /** Writes one key after the other, and counts those that fail or are missing afterwards. */
-  async writeSteadily(ms: number): Promise<{ readonly bad: number; readonly longestMs: number }> {
-    const map = app.map<number>('steady');
+  async writeSteadily(
+    ms: number,
+    pauseMs = 10,
+  ): Promise<{ readonly bad: number; readonly longestMs: number }> {
+    const map = app.map<number>(`steady-${machineMs()}`);
     let [count, longestMs] = [0, 0];
     for (const endMs = machineMs() + ms; machineMs() < endMs; count++) {
       const sinceMs = machineMs();
       await map.set(`key${count}`, count).catch(() => events.push('write failed'));
       longestMs = Math.max(longestMs, machineMs() - sinceMs);
-      await new Promise((resolve) => setTimeout(resolve, 10));
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
     await map.sync();
     return { bad: count - map.size, longestMs };

@@ -11,6 +11,11 @@ export type Replica = Member<Tasks>;
 /** Three voting replicas: the leader, then the followers. */
 export type Voters = readonly [Replica, Replica, Replica];
 
+/** The published form of `joinCluster`. */
+export function libraryOf(checkout: Checkout = checkoutsWith(undefined)[0]!): string {
+  return builtFile(checkout, 'packages/bellwether/bundle/app-on-demand.js');
+}
+
 /**
  * Runs `body` on a new cluster with a secret, no disks and otherwise default settings. It receives
  * the leader, then the other voters, and then the learners.
@@ -19,9 +24,9 @@ export function withReplicaCount<Result>(
   count: number,
   body: (replicas: readonly Replica[]) => Promise<Result>,
   options: JoinOptions = {},
-  checkout: Checkout = checkoutsWith(undefined)[0]!,
+  checkout?: Checkout,
 ): Promise<Result> {
-  const library = builtFile(checkout, 'packages/bellwether/bundle/app-on-demand.js');
+  const library = libraryOf(checkout);
   const program = new URL('replica-process.js', import.meta.url);
   const args = [library, JSON.stringify({ ...options, secret: randomBytes(24).toString('hex') })];
   return withReplicas<Tasks, Result>({ program, args, count }, async ({ all }) =>

@@ -1,6 +1,6 @@
 // Measures three replicas of an application that use `joinCluster`.
 import { parseArgs } from 'node:util';
-import { parseNumber, select } from '../options.ts';
+import { parseNumber, select, splitList } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram } from '../program.ts';
 import { measureBlocks, measureHandOvers } from './faults.ts';
@@ -8,8 +8,9 @@ import { measureIdle } from './idle.ts';
 import { measureKeys } from './keys.ts';
 import { type OperationName, OPERATIONS } from './operations.ts';
 import { measureRates } from './rates.ts';
+import { measureScale } from './scale.ts';
 
-const CASES = ['hand-over', 'block', 'rates', 'keys', 'idle'] as const;
+const CASES = ['hand-over', 'block', 'rates', 'keys', 'scale', 'idle'] as const;
 const CALLS = Object.keys(OPERATIONS) as OperationName[];
 const USAGE = `Measures three replicas that form a cluster with joinCluster. Needs Linux.
 
@@ -17,7 +18,8 @@ usage: npm run bench -- app [options]
   --case NAME,...   of: ${CASES.join(', ')} (default: all)
   --calls NAME,...  in the case rates, of: ${CALLS.join(', ')} (default: all)
   --against DIR     in the case rates, also measure another built checkout
-  --rounds N        of each row, except in keys and idle (default 3)
+  --replicas N,...  the sizes in the case scale (default 3,10,30)
+  --rounds N        of each row, except in keys, scale and idle (default 3)
   --seconds N       of each turn of a load (default 1)
   --python PROGRAM  a Python that has pysyncobj (default python3)
   --write PART      write the tables into that section of docs/performance.md
@@ -31,6 +33,7 @@ await runProgram(async () => {
       seconds: { type: 'string', default: '1' },
       calls: { type: 'string', default: CALLS.join(',') },
       against: { type: 'string' },
+      replicas: { type: 'string', default: '3,10,30' },
       python: { type: 'string', default: 'python3' },
       write: { type: 'string' },
       help: { type: 'boolean', short: 'h', default: false },
@@ -39,6 +42,7 @@ await runProgram(async () => {
   if (values.help) return console.log(USAGE);
   const cases = select('--case', CASES, values.case);
   const operations = select('--calls', CALLS, values.calls);
+  const counts = splitList(values.replicas).map((it) => parseNumber('--replicas', it, 3, 100));
   const { python, against } = values;
   const rounds = parseNumber('--rounds', values.rounds, 1, 100);
   const seconds = parseNumber('--seconds', values.seconds, 1, 3600);
@@ -48,6 +52,7 @@ await runProgram(async () => {
     block: () => measureBlocks(rounds),
     rates: () => measureRates({ operations, rounds, ms: seconds * 1000, python, against }),
     keys: measureKeys,
+    scale: () => measureScale(counts),
     idle: measureIdle,
   };
   const tables: string[] = [];

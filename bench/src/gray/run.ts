@@ -10,6 +10,7 @@ import { checkPart } from '../page.ts';
 import { publish, runProgram, say, sayLogs } from '../program.ts';
 import type { Missing } from '../systems.ts';
 import { whole } from '../table.ts';
+import { APP_SYSTEM } from './app-system.ts';
 import { FOLLOWER_CASES, GRAY_CASES, type GrayCase } from './cases.ts';
 import { formatGray } from './report.ts';
 import type { GrayRound } from './result.ts';
@@ -17,13 +18,14 @@ import { runGrayRound } from './round.ts';
 import { makeGraySite, type GraySite } from './site.ts';
 
 const CASES = [...GRAY_CASES, ...FOLLOWER_CASES];
+const SYSTEM_NAMES = ['app', ...SYSTEMS] as const;
 
 const USAGE = `Measures writes while links are cut or lossy, or a server is slow or frozen.
 Apache ZooKeeper and etcd are measured too if they are installed. Needs Linux and root.
 
 usage: npm run bench -- gray [options]
   --only CASE,...   "link" selects all with that prefix (default: all but follower-...)
-  --system NAME,... of: ${SYSTEMS.join(', ')} (default: all)
+  --system NAME,... of: ${SYSTEM_NAMES.join(', ')} (default: all)
   --rounds N        of each case, each on a new cluster (default 1)
   --against DIR     measure another checkout too
   --logs            print the servers' logs after each round
@@ -65,6 +67,14 @@ function selectCases(only: string | undefined): readonly GrayCase[] {
     only,
   );
   return CASES.filter(({ name }) => names.includes(name));
+}
+
+function selectSystems(given: string | undefined, against: string | undefined): FailoverSystem[] {
+  const names = select('--system', SYSTEM_NAMES, given);
+  const servers = names.filter((name) => name !== 'app');
+  const found =
+    servers.length > 0 || against !== undefined ? findFailoverSystems(servers, against) : [];
+  return names.includes('app') ? found.toSpliced(1, 0, APP_SYSTEM) : found;
 }
 
 /**
@@ -143,15 +153,18 @@ await runProgram(async () => {
   const setting = { directory: checkDirectory('--data', values.data), areLogsShown: values.logs };
   if (values.json !== undefined) checkJsonFile(values.json);
   if (values.write !== undefined) checkPart(values.write);
-  const systems = findFailoverSystems(select('--system', SYSTEMS, values.system), values.against);
+  const systems = selectSystems(values.system, values.against);
   const results = systems.map(({ name, version }) => {
     const byCase: Record<string, GrayRound[]> = {};
     return { system: `${name} ${version}`.trim(), rounds: byCase };
   });
   for (const grayCase of cases) {
+    // An application has no other server to move to.
+    const able = systems.filter((it) => it !== APP_SYSTEM || !grayCase.hasRoamingClient);
     for (let number = 0; number < rounds; number += 1) {
-      const measured = await measureAll(systems, { ...setting, grayCase, number });
+      const measured = await measureAll(able, { ...setting, grayCase, number });
       for (const [at, system] of systems.entries()) {
+        if (!able.includes(system)) continue;
         const round = measured.get(system);
         if (round !== undefined) (results[at]!.rounds[grayCase.name] ??= []).push(round);
         if (round === undefined || round.doubled + round.lost > 0) process.exitCode = 1;
