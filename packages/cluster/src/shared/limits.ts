@@ -22,6 +22,11 @@ export const LIMITS = {
   deliveredBytesMax: 8 * MIB,
   /** The same during replay at startup. Lower, because the process keeps the buffers' memory. */
   replayedBytesMax: 2 * MIB,
+  /** Other nodes' commands wait this long for more, up to this size: see BatchingPort. */
+  batchingMs: 5,
+  batchingBytesMax: 8 * KIB,
+  /** They do not wait for this long after a command of this node. */
+  unbatchedAfterWriteMs: 50,
   /** Applied bytes after which the service reports progress at once, rather than periodically. */
   appliedReportBytes: 256 * KIB,
   /** Larger batches go to the service in reusable buffers. The pool keeps this many bytes. */

@@ -30,6 +30,7 @@ import type { ForwardCommands, PeerMessage } from '../../shared/wire/peer-messag
 import type { WorkListener } from '../../shared/work/no-counts.ts';
 import { WorkCounts } from '../../shared/work/work-counts.ts';
 import { AdmissionQueue } from './admission-queue.ts';
+import { BatchingPort } from './batching-port.ts';
 import type { SuspicionCause } from './campaign-plan.ts';
 import { Delivery } from './delivery.ts';
 import type { DriverOptions } from './driver-options.ts';
@@ -65,6 +66,7 @@ export class ConsensusDriver implements TransportHandler {
   readonly work: WorkListener;
   readonly #options: DriverOptions;
   readonly #service: ServicePort;
+  readonly #batching: BatchingPort | undefined;
   readonly #clock: Clock;
   readonly #commands: PendingCommands;
   readonly #admission: AdmissionQueue;
@@ -90,7 +92,10 @@ export class ConsensusDriver implements TransportHandler {
   /** If true, no new work is started. */
   isStopped = false;
 
-  constructor(options: DriverOptions) {
+  constructor(given: DriverOptions) {
+    if (given.isDurable === true)
+      this.#batching = new BatchingPort(given.service, given.clock, given.config.id);
+    const options = this.#batching === undefined ? given : { ...given, service: this.#batching };
     this.#options = options;
     this.#service = options.service;
     this.#clock = options.clock;
@@ -206,6 +211,7 @@ export class ConsensusDriver implements TransportHandler {
   stop(): void {
     if (!this.isStopped && this.#isStarted) this.#sayFarewell();
     this.isStopped = true;
+    this.#batching?.flush();
     this.history.stop();
     this.#waits.holds.stop();
     this.leases.own.onRequest(undefined);
