@@ -63,10 +63,14 @@ async function restart(replica: Replica): Promise<void> {
 export async function measureLarge(replicas: Replicas, bytes: number): Promise<string> {
   takeOwnBlocks = watchBlocks();
   const [first, second] = await leaderFirst(replicas);
+  const restartAll = (): Promise<unknown> => Promise.all(replicas.all.map(restart));
   const rows = [
-    await measure(replicas, 'restart while it is empty', undefined, () => restart(second)),
-    await measure(replicas, 'load', undefined, () => fill(first, bytes)),
+    await measure(replicas, 'empty: restart of a follower', first, () => restart(second)),
+    await measure(replicas, 'empty: restart, without writes', undefined, () => restart(second)),
+    await measure(replicas, 'empty: restart of all three', undefined, restartAll),
   ];
+  const [loader] = await leaderFirst(replicas);
+  rows.push(await measure(replicas, 'load', undefined, () => fill(loader, bytes)));
   const [leader, follower, other] = await leaderFirst(replicas);
   const file = join(replicas.directory, 'backup.db');
   const steps: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -85,7 +89,6 @@ export async function measureLarge(replicas: Replicas, bytes: number): Promise<s
     await leaderFirst(replicas);
   }
   rows.push(await measure(replicas, 'restart, without writes', undefined, () => restart(follower)));
-  const restartAll = (): Promise<unknown> => Promise.all(replicas.all.map(restart));
   rows.push(await measure(replicas, 'restart of all three', undefined, restartAll));
   const counts = new Set(await Promise.all(replicas.all.map((replica) => replica.ask('orders'))));
   if (counts.size > 1) throw new Error('the replicas have different numbers of rows');

@@ -91,7 +91,7 @@ export type * from './shared/transport/transport.ts';
 export type { PeerHistories } from './shared/transport/transport.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './shared/wire/peer-message.ts';
 export type { ConsensusWork, MeasuredPeer } from './shared/work/consensus-work.ts';
-export { followLinks, PRIVATE_FILE } from '@bellwether/storage';
+export { followLinks, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
 export { keeperOfFixedMembers } from './service/witness/fixed-members.ts';
 export { parseRecord, type WitnessRecord } from './service/witness/record.ts';
 export type { WitnessPort } from './service/witness/record-client.ts';

@@ -1,6 +1,7 @@
 import { fstatSync } from 'node:fs';
 import { FILE_LIMITS } from '../limits.ts';
 import type { FileSet } from './file-set.ts';
+import { flush } from './flushing.ts';
 import { Pin } from './pin.ts';
 import { checkpointThread } from './sql-thread.ts';
 
@@ -20,6 +21,8 @@ export class Checkpointer {
   #copying: Promise<void> | undefined;
   #copies = 0;
   #copiedFrames = 0;
+  #flushing: Promise<void> | undefined;
+  #flushedFrames = 0;
 
   /** @param onFailure receives the errors of background work */
   constructor(files: FileSet, onFailure: (error: unknown) => void) {
@@ -44,9 +47,27 @@ export class Checkpointer {
     return undefined;
   }
 
+  /** Replaces `afterCommit` during a snapshot. The next checkpoint would flush all the WAL at once. */
+  afterPinnedCommit(): void {
+    const { frames } = this.#files.position();
+    // The WAL may have restarted since the last snapshot.
+    const newFrames = frames < this.#flushedFrames ? frames : frames - this.#flushedFrames;
+    if (
+      this.#flushing !== undefined ||
+      newFrames < this.#framesIn(FILE_LIMITS.checkpointAfterBytes)
+    )
+      return;
+    this.#flushedFrames = frames;
+    this.#flushing = flush([`${this.#files.path}-wal`])
+      .catch((error: NodeJS.ErrnoException) => {
+        if (error.syscall !== 'open') this.#onFailure(error);
+      })
+      .finally(() => (this.#flushing = undefined));
+  }
+
   /** Ends the current checkpoint. A later commit begins another. */
   async close(): Promise<void> {
-    await this.#copying;
+    await Promise.all([this.#copying, this.#flushing]);
     this.#unpin();
   }
 

@@ -1,10 +1,10 @@
 /* What leaves a replica: a copy for a peer is verified, and one for a backup is compacted. */
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { ARCHIVE_LIMITS, withSteps, writeNewFile } from '@bellwether/cluster/internal';
-import { removeDatabase, scratchPathOf } from './journals.ts';
+import { removeDatabase, removeGradually, scratchPathOf } from './journals.ts';
 import { FILE_LIMITS } from '../limits.ts';
 import type { Snapshot } from './snapshot.ts';
 import { type ThreadConnection, withThread } from './sql-thread.ts';
@@ -67,7 +67,12 @@ export const compactCopy: Copy = async function* (store, snapshot, onDamage) {
       return yield* snapshot.chunks();
     }
     store.endSnapshot(snapshot);
-    yield* createReadStream(file, { highWaterMark: FILE_LIMITS.chunkBytesMax });
+    const { size } = statSync(file);
+    const chunks = createReadStream(file, { highWaterMark: FILE_LIMITS.chunkBytesMax });
+    yield* chunks;
+    // Opening the database again, as an import does, shrinks its scratch files.
+    if (chunks.bytesRead < size) throw new Error(`${file} was removed while it was read`);
+    await removeGradually(file);
   } finally {
     await removeDatabase(file);
   }

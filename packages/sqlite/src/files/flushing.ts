@@ -32,7 +32,8 @@ export async function whileFlushing(
   await flush(paths);
 }
 
-async function flush(paths: readonly string[]): Promise<void> {
+/** Uses descriptors of its own, so that a failure is also reported to the files' other users. */
+export async function flush(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     let file: FileHandle | undefined;
     try {

@@ -1,5 +1,7 @@
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { RealFileSystem } from '@bellwether/cluster/internal';
+import { UPKEEP_LIMITS } from './limits.ts';
 
 /** What SQLite may keep beside a database, and would apply to any file with that name. */
 export const JOURNAL_SUFFIXES = ['-wal', '-journal'] as const;
@@ -13,12 +15,19 @@ export async function removeDatabase(path: string): Promise<void> {
   await rm(path, { force: true });
 }
 
+/** Removes a file that nothing reads. Freeing a large one at once would stall the log's disk. */
+export async function removeGradually(path: string): Promise<void> {
+  const bytes = (await stat(path).catch(() => undefined))?.size ?? 0;
+  if (bytes > UPKEEP_LIMITS.freedAtOnceBytesMax) new RealFileSystem().remove(path);
+  else await rm(path, { force: true });
+}
+
 /** The path of a temporary file beside a database. */
 export const scratchPathOf = (path: string, name: string): string => `${path}.scratch-${name}`;
 
 /** Removes the temporary files that a crash has left in a database's directory. */
 export async function removeScratchFiles(path: string): Promise<void> {
   for (const name of await readdir(dirname(path))) {
-    if (name.includes('.scratch-')) await rm(join(dirname(path), name), { force: true });
+    if (name.includes('.scratch-')) await removeGradually(join(dirname(path), name));
   }
 }

@@ -45,8 +45,15 @@ export class Store {
     await FileSet.create(path);
     await removeScratchFiles(path);
     const walBytes = statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0;
-    // The first connection after a crash reads the whole WAL.
-    if (walBytes > FILE_LIMITS.walKeptBytes) await emptyWal(path);
+    if (walBytes <= FILE_LIMITS.walKeptBytes) return Store.#connect(path);
+    // The first connection after a crash reads the whole WAL. Checkpoints then shrink it in steps.
+    return withThread(path, 'write', async (first) => {
+      await first.exec('PRAGMA user_version');
+      return Store.#connect(path);
+    });
+  }
+
+  static async #connect(path: string): Promise<Store> {
     const writing = openConnection(path);
     let reading: Connection | undefined;
     try {
@@ -75,7 +82,10 @@ export class Store {
   /** @returns a promise if writes must pause until it resolves */
   afterCommit(): Promise<void> | undefined {
     if (this.#snapshots.size > 0) this.#limitSnapshots();
-    if (this.#snapshots.size > 0) return undefined;
+    if (this.#snapshots.size > 0) {
+      this.#checkpointer.afterPinnedCommit();
+      return undefined;
+    }
     const checkpoint = this.#checkpointer.afterCommit();
     return checkpoint && this.#pauseFor(checkpoint);
   }

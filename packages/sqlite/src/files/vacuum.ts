@@ -8,7 +8,7 @@ import { fold, nameOf, replaceTokens } from '../sql/tokens.ts';
 import { quoteText } from '../sql/values.ts';
 import { FileSet } from './file-set.ts';
 import { whileFlushing } from './flushing.ts';
-import { removeDatabase, scratchPathOf } from './journals.ts';
+import { removeDatabase, removeGradually, scratchPathOf } from './journals.ts';
 import type { ThreadConnection } from './sql-thread.ts';
 import { doubleQuotedOf, missingCollationOf, missingFunctionOf } from './stored-schema.ts';
 import { schemaOf, sqlErrorOf, withSingleQuotes, type SchemaEntry } from './stored-schema.ts';
@@ -32,7 +32,10 @@ export function vacuum(connection: ThreadConnection, file: string): Promise<void
 
 /** As `vacuum`, for a file that has no other connection and no WAL. The result replaces it. */
 export function vacuumPrivate(connection: ThreadConnection, file: string): Promise<void> {
-  return rewrite(connection, file, (compact) => rename(compact, file));
+  return rewrite(connection, file, async (compact) => {
+    await removeGradually(file);
+    await rename(compact, file);
+  });
 }
 
 /** @param install receives the finished file, while the connection is closed */

@@ -1,14 +1,17 @@
 import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
-import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { scratchPathOf } from '../../src/files/journals.ts';
+import { UPKEEP_LIMITS } from '../../src/files/limits.ts';
 import { extractImport } from '../../src/import/install.ts';
 import { FILE_LIMITS } from '../../src/limits.ts';
 import { databaseCodec, type DatabaseCommand } from '../../src/machine/commands.ts';
 import { DATABASE_FILE, DatabaseMachine } from '../../src/machine/database-machine.ts';
 import { scriptCommand, statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
-import { execFile, fill, NOTES, queryFile, temporaryDirectory } from './support.ts';
+import { execFile, fill, NOTES, PATIENT, queryFile, temporaryDirectory } from './support.ts';
 
 const MIB = 2 ** 20;
 const DAMAGED = { code: 'STATE_DAMAGED' };
@@ -137,6 +140,35 @@ describe('the files of a database', () => {
     }
     expect([...sizes]).toEqual(steps);
     expect(queryFile(file, 'PRAGMA integrity_check')).toEqual([['ok']]);
+  });
+
+  it('opens after a crash without waiting for large files to be freed', async () => {
+    const { directory, write } = await openMachine();
+    await write(`${NOTES}; ${fill('notes', 3)}`);
+    const crashed = copyFiles(directory);
+    const file = join(crashed, DATABASE_FILE);
+    const scratch = scratchPathOf(file, 'backup');
+    const watched = openSync(scratch, 'w');
+    onTestFinished(() => closeSync(watched));
+    truncateSync(scratch, UPKEEP_LIMITS.freedAtOnceBytesMax + 1);
+    truncateSync(`${file}-wal`, 2 * FILE_LIMITS.walKeptBytes);
+    const again = await openMachine(crashed);
+    await again.write(fill('notes', 1));
+    expect([again.openedAt, again.value(COUNT), existsSync(scratch)]).toEqual([1, 4, false]);
+    expect(statSync(`${file}-wal`).size).toBe(2 * FILE_LIMITS.walKeptBytes);
+    await expect.poll(() => fstatSync(watched).size, PATIENT).toBe(0);
+  });
+
+  it('flushes the WAL while a snapshot lets it grow, and stops if that fails', async () => {
+    const { machine, write } = await openMachine();
+    await write(NOTES);
+    const { store } = machine.state!;
+    await store.beginSnapshot();
+    const datasync = vi.spyOn(Object.getPrototypeOf(store.files.wal) as FileHandle, 'datasync');
+    onTestFinished(() => datasync.mockRestore());
+    datasync.mockRejectedValueOnce(new Error('EIO'));
+    await write(fill('notes', Math.ceil(FILE_LIMITS.checkpointAfterBytes / 1000)));
+    await vi.waitFor(() => expect(() => store.checkHealth()).toThrow('EIO'), PATIENT);
   });
 
   it('snapshots the exact state of its commit at every stage of a checkpoint', async () => {

@@ -50,8 +50,10 @@ export function keepHistoryBases(
     const { firstIndex } = consensus.status.raft;
     if (firstIndex <= 1 || consensus.status.repair !== undefined) return;
     if (firstIndex === tried.firstIndex && realTime.nowMs() < tried.untilMs) return;
-    if (!isDue(options, group, bounds)) return;
+
     const fits = stateBytesIn(options) <= roomOf(options, bounds) * baseShareMax;
+    // Finding the newest base blocks for a read of each later checkpoint.
+    if (fits && !isDue(options, group, bounds)) return;
     tried = { firstIndex, untilMs: realTime.nowMs() + bounds.ageMsMax / 4 };
     if (fits) consensus.takeFullSnapshot();
   };

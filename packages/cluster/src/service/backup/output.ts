@@ -65,7 +65,7 @@ export async function writeOutput(
     await verify?.(unfinished);
     const kept = await keepOtherHistory(file, unfinished, readTag);
     written = kept === undefined ? {} : { kept };
-    if (moveIntoPlace(unfinished, file)) return written;
+    if (await moveIntoPlace(unfinished, file)) return written;
     accessSync(file, constants.W_OK);
   } catch (error) {
     await discard();
@@ -132,12 +132,23 @@ async function* blocksOf(chunks: Chunks | Iterable<Uint8Array>): AsyncGenerator<
 /**
  * Returns false if the file must be written in place, such as an empty one prepared by the user.
  */
-function moveIntoPlace(from: string, file: string): boolean {
+async function moveIntoPlace(from: string, file: string): Promise<boolean> {
   if (!existsSync(file)) renameSync(from, file);
   else if (statSync(file).size === 0 || dirname(from) !== dirname(file)) return false;
-  else if (!renameOver(from, file, OWNER_AND_GROUP)) return false;
+  else if (!(await replace(from, file))) return false;
   new RealFileSystem().syncDirectory(dirname(file));
   return true;
+}
+
+/** Freeing gigabytes takes seconds. While the old file is open, its close does that, on a thread. */
+async function replace(from: string, file: string): Promise<boolean> {
+  // Windows cannot replace an open file.
+  const old = process.platform === 'win32' ? undefined : await open(file).catch(() => undefined);
+  try {
+    return renameOver(from, file, OWNER_AND_GROUP);
+  } finally {
+    await old?.close();
+  }
 }
 
 /** Synchronous, so that no signal handler removes the only complete copy meanwhile. */
