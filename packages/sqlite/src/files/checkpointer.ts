@@ -32,8 +32,7 @@ export class Checkpointer {
   }
 
   /** @returns a promise if writes must pause until it resolves. It never rejects */
-  afterCommit(): Promise<void> | undefined {
-    const { frames } = this.#files.position();
+  afterCommit(frames: number): Promise<void> | undefined {
     if (frames < this.#dueAtFrames) return undefined;
     if (this.#copying !== undefined) {
       const isFarBehind = frames - this.#copiedFrames > this.#framesIn(FILE_LIMITS.backlogBytesMax);
@@ -48,8 +47,7 @@ export class Checkpointer {
   }
 
   /** Replaces `afterCommit` during a snapshot. The next checkpoint would flush all the WAL at once. */
-  afterPinnedCommit(): void {
-    const { frames } = this.#files.position();
+  afterPinnedCommit(frames: number): void {
     // The WAL may have restarted since the last snapshot.
     const newFrames = frames < this.#flushedFrames ? frames : frames - this.#flushedFrames;
     if (

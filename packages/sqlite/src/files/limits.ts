@@ -11,6 +11,8 @@ export const UPKEEP_LIMITS = {
   rewriteGapMs: 60_000,
   /** A large file is flushed this often while SQLite writes it. */
   flushGapMs: 50,
+  /** The WAL is read this far ahead of the commits, in steps of this size. */
+  readAheadBytes: 4 * MIB,
   /** The space of a larger temporary file is freed in the background. */
   freedAtOnceBytesMax: 64 * MIB,
   /** A file that has failed its verification is read again later, for this share of the time. */

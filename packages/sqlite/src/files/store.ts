@@ -6,6 +6,7 @@ import { Checkpointer } from './checkpointer.ts';
 import { FileSet } from './file-set.ts';
 import { removeScratchFiles } from './journals.ts';
 import { Pin } from './pin.ts';
+import { ReadAhead } from './read-ahead.ts';
 import { Snapshot } from './snapshot.ts';
 import { checkpointThread, withThread } from './sql-thread.ts';
 import { Verifier } from './verifier.ts';
@@ -22,6 +23,7 @@ export class Store {
   readonly files: FileSet;
   readonly verifier: Verifier;
   readonly #checkpointer: Checkpointer;
+  readonly #readAhead: ReadAhead;
   readonly #snapshots = new Set<Snapshot>();
   /** Set while writes pause for a checkpoint or a rewrite. */
   #pause: Promise<void> | undefined;
@@ -33,6 +35,7 @@ export class Store {
     this.writing = writing;
     this.reading = reading;
     this.files = files;
+    this.#readAhead = new ReadAhead(files.wal);
     this.verifier = new Verifier(files.path);
     this.#checkpointer = new Checkpointer(files, (error) => {
       // The WAL keeps what could not be copied, so the next checkpoint can try again.
@@ -81,12 +84,15 @@ export class Store {
 
   /** @returns a promise if writes must pause until it resolves */
   afterCommit(): Promise<void> | undefined {
-    if (this.#snapshots.size > 0) this.#limitSnapshots();
+    const { frames } = this.files.position();
+    const walBytes = frames * this.files.pageBytes;
+    this.#readAhead.onWritten(walBytes);
+    if (this.#snapshots.size > 0) this.#limitSnapshots(walBytes);
     if (this.#snapshots.size > 0) {
-      this.#checkpointer.afterPinnedCommit();
+      this.#checkpointer.afterPinnedCommit(frames);
       return undefined;
     }
-    const checkpoint = this.#checkpointer.afterCommit();
+    const checkpoint = this.#checkpointer.afterCommit(frames);
     return checkpoint && this.#pauseFor(checkpoint);
   }
 
@@ -192,8 +198,7 @@ export class Store {
     return new Pin(path);
   }
 
-  #limitSnapshots(): void {
-    const walBytes = this.files.position().frames * this.files.pageBytes;
+  #limitSnapshots(walBytes: number): void {
     for (const snapshot of this.#snapshots) {
       if (walBytes <= Math.max(FILE_LIMITS.pinnedWalBytesMax, snapshot.bytes)) continue;
       this.endSnapshot(snapshot, `it was read so slowly that the WAL grew to ${walBytes} bytes`);
