@@ -6,9 +6,9 @@ import { describeFailure } from '../src/summary.ts';
 const DISKS = { isDurable: true };
 
 /** Each step checks its own outcome. Returns the witness's counts. */
-async function run(plan: WitnessPlan, nodes = 2): Promise<Record<string, number>> {
+async function run(plan: WitnessPlan, nodes = 2, seed = 1): Promise<Record<string, number>> {
   const application = replicasApplication({ start: 'calm', ...plan });
-  const result = await simulateAny({ seed: 1, nodes, application });
+  const result = await simulateAny({ seed, nodes, application });
   expect(describeFailure(result).join('\n')).toBe('');
   return { continuedAlone: 0, replacedClusters: 0, ...result.witness };
 }
@@ -25,6 +25,13 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
   it('keep their queues through that, and a dead connection to the witness', async () => {
     const steps = ['lost-partner', 'dead-connection'];
     expect(await run({ steps, settings: { hasQueues: true } })).toMatchObject({
+      continuedAlone: 2,
+      cancelled: 1,
+    });
+  });
+
+  it.for([3, 5, 6])('continue although the survivor was just frozen (seed %i)', async (seed) => {
+    expect(await run({ steps: ['thawed-survivor'] }, 2, seed)).toMatchObject({
       continuedAlone: 2,
       cancelled: 1,
     });

@@ -77,6 +77,8 @@ export class RecordKeeper {
   #knownNews = '';
   /** Once in each failover, so that a witness that has become slow still gets to answer. */
   #hasHurried = false;
+  /** When a failover last waited for the witness. */
+  #awaitedMs = -Infinity;
   #isLeaving = false;
   #problemSinceMs: number | undefined;
   #reported: string | undefined;
@@ -87,9 +89,7 @@ export class RecordKeeper {
     this.#node = node;
     this.#options = options;
     node.watchClaims((claim) => {
-      const atMs = client.port.nowMs();
-      this.#hasHurried &&= atMs - this.#claim!.atMs < WITNESS_LIMITS.patienceMs;
-      this.#claim = { ...claim, atMs };
+      this.#claim = { ...claim, atMs: client.port.nowMs() };
       this.tick();
     });
   }
@@ -123,8 +123,7 @@ export class RecordKeeper {
   tick(): void {
     const client = this.#client;
     if (!this.isReplaced && client.answers !== this.#judged) this.#judge();
-    if (!this.#hasHurried && this.record !== undefined && this.#hasClaimOn(this.record))
-      this.#hasHurried = client.hurry();
+    this.#hurry();
     if (!client.isBusy) {
       this.#reached = [this.#seen, this.#node.status.witness?.stamp];
       this.#request();
@@ -132,6 +131,17 @@ export class RecordKeeper {
     }
     this.#report();
     this.#publish();
+  }
+
+  /** A failover waits for a claim or, before that, for the renewal of a lease that has lapsed. */
+  #hurry(): void {
+    const client = this.#client;
+    if (this.record === undefined) return;
+    if (!this.#hasClaimOn(this.record) && this.#options.fence?.need !== 'write') return;
+    const nowMs = client.port.nowMs();
+    this.#hasHurried &&= nowMs - this.#awaitedMs < WITNESS_LIMITS.patienceMs;
+    this.#awaitedMs = nowMs;
+    this.#hasHurried ||= client.hurry();
   }
 
   #judge(): void {

@@ -22,7 +22,7 @@ export const WITNESS_LIMITS = {
   pollMs: 500,
   /** Interval at which the consensus repeats its request for a claim. */
   claimRetryMs: 200,
-  /** A claim gives up one request after this long, or this many times the fastest one's duration. */
+  /** A failover gives up one request after this long, or this multiple of the fastest one. */
   hurry: { msMin: 300, factor: 4 },
   /** A problem is reported once it has lasted this long. */
   reportAfterMs: 1_000,

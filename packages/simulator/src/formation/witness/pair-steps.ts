@@ -1,4 +1,5 @@
 /* The loss of one of two replicas, or of their link. */
+import { WITNESS_LIMITS } from '@bellwether/cluster/internal';
 import { Violation } from '../../invariants/violation.ts';
 import type { Deployment } from '../deployment.ts';
 import type { Pod } from '../pod.ts';
@@ -38,16 +39,35 @@ const lostPartner: Step = {
   },
 };
 
+function* loseWithConnection(deployment: Deployment, victim: Pod, survivor: Pod): Script {
+  deployment.witness!.killConnection(survivor.replica.name);
+  victim.stop('power');
+  yield* untilOneContinues(deployment);
+  deployment.addSuccessor(victim);
+}
+
 /** The lost machine also ran the server of the witness to which the survivor was connected. */
 const deadConnection: Step = {
   name: 'dead-connection',
   isPossible: isPair,
   *run(deployment) {
-    const [victim, survivor] = pairOf(deployment);
-    deployment.witness!.killConnection(survivor.replica.name);
-    victim.stop('power');
+    yield* loseWithConnection(deployment, ...pairOf(deployment));
+  },
+};
+
+/** The same just after the survivor was frozen, so that it must first renew the cluster's lease. */
+const thawedSurvivor: Step = {
+  name: 'thawed-survivor',
+  isPossible: isPair,
+  *run(deployment) {
+    const survivor = deployment.leader!;
+    const victim = deployment.pods.find((pod) => pod !== survivor)!;
+    const thaw = survivor.replica.pause('process');
     yield* untilOneContinues(deployment);
-    deployment.addSuccessor(victim);
+    yield WITNESS_LIMITS.leaseMsMin;
+    thaw();
+    yield* untilSettled(deployment);
+    yield* loseWithConnection(deployment, victim, survivor);
   },
 };
 
@@ -145,6 +165,7 @@ const twoCopies: Step = {
 export const PAIR_STEPS: readonly Step[] = [
   lostPartner,
   deadConnection,
+  thawedSurvivor,
   cutLink,
   staleReturn,
   oldSurvivor,
