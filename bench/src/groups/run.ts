@@ -5,11 +5,12 @@ import { parseNumber, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram } from '../program.ts';
 import { failoverTable, idleTable, writesTable } from './measure.ts';
+import { serverTable } from './server.ts';
 
 const USAGE = `Measures three processes with a ClusterHost each. Commands have 100 bytes. Needs Linux.
 
 usage: npm run bench -- groups [options]
-  --only A,...      of idle, failover, writes (default: all)
+  --only A,...      of idle, failover, writes (the default), and server: one server's idle trees
   --idle N          groups that do nothing (default 1000)
   --failover N      groups when a node is killed (default 300)
   --kills N         (default 9)
@@ -52,6 +53,7 @@ await runProgram(async () => {
   const checkouts = checkoutsWith(values.against);
   const parts = new Map([
     ['idle', () => idleTable(checkouts, idle)],
+    ['server', () => serverTable(checkouts, idle)],
     ['failover', () => failoverTable(checkouts, failover, kills)],
     ['writes', () => writesTable(checkouts, { ...load, seconds })],
   ]);

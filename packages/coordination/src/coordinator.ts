@@ -111,6 +111,11 @@ export class Coordinator {
     return new ExpiryScan(this.tree.znodes.each(this.tree.expirable));
   }
 
+  /** True if there is a container or a TTL znode. */
+  get hasExpirable(): boolean {
+    return this.tree.expirable.size > 0;
+  }
+
   /** Skips an entry that is not a command (no-op, membership). */
   skip(index: number): void {
     this.advance(index);

@@ -3,6 +3,9 @@ import { assert } from '../common/assert.ts';
 export const NODE_LIMITS = {
   /** The interval of a replica's periodic work. */
   tickMs: 100,
+  /** Ticks after its last event before a named group may rest. They cover a digest's comparison. */
+  restAfterTicks: 20,
+  restMsMax: 3_600_000,
   /** A failover ends sooner. A node that has no leader for this long counts as isolated. */
   isolatedAfterMs: 2_000,
   /** The sampling interval of the event loop's delay, while the metrics port is open. */

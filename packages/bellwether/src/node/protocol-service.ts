@@ -30,8 +30,10 @@ export interface ProtocolService extends ConsensusEvents {
   close(): Promise<void>;
   /** Closes the port and all connections at once, because the consensus is gone. */
   abandon(): void;
-  /** Called every `NODE_LIMITS.tickMs`. */
+  /** Called every `NODE_LIMITS.tickMs`, except during a rest. */
   tick?(): void;
+  /** For how long it needs no tick, unless it gets an event or calls `Replica.wake`. Default: 0. */
+  readonly restMs?: number;
   readonly appliedIndex: LogIndex;
   load(): ClientLoad;
   /** True while the service knows that the leader cannot hear this node. */

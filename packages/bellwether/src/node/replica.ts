@@ -40,6 +40,7 @@ import type { NodeConfig } from './node-config.ts';
 import { ownAddress } from './own-address.ts';
 import { PeerMessages } from './peer-messages.ts';
 import type { ProtocolService } from './protocol-service.ts';
+import { ReplicaTimer } from './replica-timer.ts';
 import { type GroupFigures, modeOf, nodeIdsOf, type NodeReport } from './reports/node-report.ts';
 import { viewOf } from './reports/node-view.ts';
 import { NO_BUDGETS } from './resources/budgets.ts';
@@ -93,7 +94,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   readonly #leaderless: LeaderlessWatch;
   readonly #reads = new Map<RequestId, (index: LogIndex) => void>();
   readonly #leadershipListeners: (() => void)[] = [];
-  readonly #stopTicking: () => void;
+  readonly #timer: ReplicaTimer;
   readonly #times: LeadershipTimes;
   #leadership: Leadership = { role: 'follower', term: 0, leaderId: NO_NODE, isServing: false };
   #leaderUnknownSinceMs: number | undefined;
@@ -113,7 +114,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.options = options;
     this.members = new KnownMembers(() => this.status?.members, settings.members);
     this.messages = new PeerMessages();
-    this.waits = new Waits(nowMs);
+    this.waits = new Waits(nowMs, () => this.wake());
     this.catalogue = new ReplicatedCatalogue(consensus, (error) => this.onFatal(error));
     this.resources = options.resources ?? new NodeResources(NO_BUDGETS, log, nowMs);
     this.account = new GroupAccount(this.resources, settings.groupName);
@@ -125,7 +126,10 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.#times = new LeadershipTimes(options);
     this.#leaderUnknownSinceMs = nowMs();
     this.service = createService(this);
-    this.#stopTicking = options.every(NODE_LIMITS.tickMs, () => this.#tick());
+    this.#timer = new ReplicaTimer(options.every, {
+      tick: () => this.#tick(),
+      restMs: () => this.#restMs,
+    });
   }
 
   get settings(): NodeConfig {
@@ -187,17 +191,22 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   /** Answers the requests in flight, then disconnects all clients. */
   async close(): Promise<void> {
     await this.service.close();
-    this.#stopTicking();
+    this.#timer.stop();
     this.waits.close();
     this.account.close();
   }
 
   /** Disconnects all clients at once, because the consensus is gone. */
   abandon(): void {
-    this.#stopTicking();
+    this.#timer.stop();
     this.waits.close();
     this.service.abandon();
     this.account.close();
+  }
+
+  /** Resumes the ticks. Call it before handling input that does not come from the consensus. */
+  wake(): void {
+    this.#timer.wake();
   }
 
   /** Calls `listener` after every change of role, term, leader or `isServing`. */
@@ -274,11 +283,13 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   onCommitted(batch: CommittedBatch): void {
+    this.wake();
     this.service.onCommitted(batch);
     this.waits.check();
   }
 
   onLeadership(leadership: Leadership): void {
+    this.wake();
     const { role, leaderId, isServing } = leadership;
     const nowMs = this.options.nowMs();
     this.#leadership = leadership;
@@ -308,6 +319,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   onMessage(from: NodeId, bytes: Uint8Array): void {
+    this.wake();
     if (this.messages.dispatch(from, bytes)) this.waits.check();
     else this.service.onMessage?.(from, bytes);
   }
@@ -330,11 +342,13 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   onOutage(outage: Outage | undefined): void {
+    this.wake();
     this.#outage = outage;
     this.service.onOutage?.(outage);
   }
 
   onRestoreBegin(): void {
+    this.wake();
     this.#isRestoring = true;
     this.catalogue.onRestoreBegin();
     this.service.onRestoreBegin();
@@ -346,6 +360,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   onRestoreEnd(appliedIndex: LogIndex): void {
+    this.wake();
     this.service.onRestoreEnd(appliedIndex);
     this.#isRestoring = false;
     this.catalogue.onRestoreEnd();
@@ -360,6 +375,12 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.#tickResources();
     this.#leaderless.tick();
     this.waits.check();
+  }
+
+  /** The default group never rests, because it does the node's work. */
+  get #restMs(): number {
+    if (this.settings.groupName === undefined || !this.#leadership.isServing) return 0;
+    return this.waits.isEmpty && !this.account.usesReserve ? (this.service.restMs ?? 0) : 0;
   }
 
   #tickResources(): void {

@@ -1,12 +1,21 @@
 /** Waits for conditions that events of the consensus make true. Timeouts use the node's clock. */
 export class Waits {
   readonly #nowMs: () => number;
+  readonly #onWait: () => void;
   readonly #checks = new Set<() => void>();
   #isClosed = false;
 
-  /** @param nowMs monotonic clock */
-  constructor(nowMs: () => number) {
+  /**
+   * @param nowMs monotonic clock
+   * @param onWait called before each wait, which needs ticks
+   */
+  constructor(nowMs: () => number, onWait = (): void => {}) {
+    this.#onWait = onWait;
     this.#nowMs = nowMs;
+  }
+
+  get isEmpty(): boolean {
+    return this.#checks.size === 0;
   }
 
   get isClosed(): boolean {
@@ -15,6 +24,7 @@ export class Waits {
 
   /** Resolves with true once `isDone` holds at a `check`, and with false after the timeout. */
   until(isDone: () => boolean, timeoutMs: number): Promise<boolean> {
+    this.#onWait();
     const endMs = this.#nowMs() + timeoutMs;
     return new Promise((resolve) => {
       const check = (): void => {

@@ -37,6 +37,11 @@ export class Maintenance {
     this.#replicas = new ReplicaCheck(replica, coordinator, stats);
   }
 
+  /** For how long no tick is needed, on a node without clients. */
+  get restMs(): number {
+    return this.sessions.needsTicks || this.backups.needsTicks ? 0 : this.#expiring.restMs;
+  }
+
   onLeadership(leadership: Leadership): void {
     this.sessions.onLeadership(leadership);
     this.#expiring.onLeadership(leadership);

@@ -128,7 +128,10 @@ export class ZookeeperServer implements ProtocolService {
     this.#listener = new ClientListener({
       ...parts,
       resources: replica.resources,
-      onConnection: (...client) => this.#clients.onSocket(...client),
+      onConnection: (...client) => {
+        replica.wake();
+        this.#clients.onSocket(...client);
+      },
     });
   }
 
@@ -205,6 +208,10 @@ export class ZookeeperServer implements ProtocolService {
     const zxid = lastZxid(this.coordinator);
     const directory = unimportedData(this.options.settings, zxid);
     return { zxid, ...(directory !== undefined && { unimportedData: directory }) };
+  }
+
+  get restMs(): number {
+    return this.#clients.dependants > 0 ? 0 : this.#maintenance.restMs;
   }
 
   tick(): void {

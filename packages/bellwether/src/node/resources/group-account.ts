@@ -30,6 +30,11 @@ export class GroupAccount {
     return this.room < limits.heap - usage.heap ? 'data' : 'heap';
   }
 
+  /** If so, ticks return the reserve when other groups make room. */
+  get usesReserve(): boolean {
+    return this.#own.reserve > 0;
+  }
+
   setState(data: number, heap: number, sessions: number): void {
     const own = this.#own;
     const total = this.#total;

@@ -124,6 +124,11 @@ export class Backups {
     this.#quietSinceMs = undefined;
   }
 
+  /** True while a restore is expected or in progress. */
+  get needsTicks(): boolean {
+    return this.#defersDiskRecords;
+  }
+
   /**
    * In every release, a membership entry aborts a restore. The deferral begins with the question,
    * because the first step is in the log before the leader applies it.

@@ -43,6 +43,12 @@ export class ExpiringZnodes {
     this.#startedMs = options.nowMs();
   }
 
+  /** The time until a tick may have something to delete. */
+  get restMs(): number {
+    if (!this.#isLeading || !this.#coordinator.hasExpirable) return Infinity;
+    return this.#scan === undefined ? this.#startedMs + this.#intervalMs - this.#nowMs() : 0;
+  }
+
   onLeadership(leadership: Leadership): void {
     this.#isLeading = leadership.role === 'leader' && leadership.isServing;
     this.#scan = undefined;

@@ -51,6 +51,11 @@ export class SessionManager {
     return this.#leadingTerm !== 0;
   }
 
+  /** True while this node may have to expire a session. */
+  get needsTicks(): boolean {
+    return this.isLeader && this.#coordinator.sessions.size > 0;
+  }
+
   onLeadership(leadership: Leadership): void {
     this.#hasLeader = leadership.leaderId !== NO_NODE;
     const isLeading = leadership.role === 'leader' && leadership.isServing;

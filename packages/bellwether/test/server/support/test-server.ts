@@ -61,7 +61,7 @@ export class TestServer {
   wallAheadMs = 0;
   readonly #clients: TestClient[] = [];
   #admin: AdminServer<ZookeeperServer> | undefined;
-  #tick: () => void = () => undefined;
+  #timer: { readonly intervalMs: number; readonly action: () => void; leftMs: number } | undefined;
 
   private constructor({ budgets, ...settings }: TestSettings) {
     const sink: LogSink = { write: (line) => this.lines.push(line), nowMs: () => 0 };
@@ -85,8 +85,8 @@ export class TestServer {
       nowMs: () => this.nowMs,
       wallMs: () => this.wallMs,
       randomBytes,
-      every: (_intervalMs, action) => {
-        this.#tick = action;
+      every: (intervalMs, action) => {
+        this.#timer = { intervalMs, action, leftMs: intervalMs };
         return () => undefined;
       },
       soon: (action) => void setImmediate(action),
@@ -152,7 +152,10 @@ export class TestServer {
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += 100) {
       this.nowMs += 100;
-      this.#tick();
+      const timer = this.#timer!;
+      if ((timer.leftMs -= 100) > 0) continue;
+      timer.leftMs = timer.intervalMs;
+      timer.action();
     }
   }
 

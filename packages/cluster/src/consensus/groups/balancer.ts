@@ -9,9 +9,24 @@ import type { SharedParts } from './shared-parts.ts';
 /** Weight of the latest turn in a group's smoothed write rate. */
 const SMOOTHING = 0.1;
 
+/** A lower rate counts as none. */
+const PER_SECOND_MIN = 1;
+
+/** A group as of the last turn in which it was weighed. */
 interface Rate {
   commitIndex: LogIndex;
   perSecond: number;
+  /** Its part of this node's load. */
+  load: number;
+  voterSet?: VoterSet;
+}
+
+/** The groups that have the same voters, and so the same ranking. */
+interface VoterSet {
+  readonly voters: readonly NodeId[];
+  readonly groups: Set<HostedGroup>;
+  /** True if this node had a rival or was avoided at the last turn. */
+  wasInDoubt: boolean;
 }
 
 /**
@@ -25,6 +40,9 @@ export class Balancer {
   load = 0;
   readonly #node: SharedParts;
   readonly #rates = new WeakMap<HostedGroup, Rate>();
+  /** The groups whose weight may have changed. A turn spends no time on the others. */
+  readonly #active = new Set<HostedGroup>();
+  readonly #voterSets = new Map<string, VoterSet>();
   readonly #flapping = new FlappingPeers();
   #steadyTurns = 0;
 
@@ -42,28 +60,42 @@ export class Balancer {
     return peer !== undefined && peer.fault === undefined;
   };
 
+  /** Called on every tick for each group that is awake. */
+  onAwake(group: HostedGroup): void {
+    this.#active.add(group);
+  }
+
   /** Called once per turn. Also tracks the rates of followers, which may become leaders. */
-  weigh(groups: Iterable<HostedGroup>): void {
-    const { health } = this.#node;
-    this.load = 0;
-    for (const group of groups) {
-      const { commitIndex, role, membership } = group.driver.core;
-      let rate = this.#rates.get(group);
-      if (rate === undefined) this.#rates.set(group, (rate = { commitIndex, perSecond: 0 }));
-      const perSecond = ((commitIndex - rate.commitIndex) * 1000) / this.#turnMs;
-      rate.perSecond += (perSecond - rate.perSecond) * SMOOTHING;
-      rate.commitIndex = commitIndex;
-      // Keeps the ranking of the group's voters in use.
-      health.standings.rankingOf(membership.voters);
-      if (role === 'leader') this.load += weightOf(rate);
+  weigh(): void {
+    for (const group of this.#active) this.#weigh(group);
+    for (const [key, { voters, groups }] of this.#voterSets) {
+      // Keeps the ranking in use.
+      if (groups.size > 0) this.#node.health.standings.rankingOf(voters);
+      else this.#voterSets.delete(key);
     }
   }
 
+  onClosed(group: HostedGroup): void {
+    const rate = this.#rates.get(group);
+    this.load -= rate?.load ?? 0;
+    rate?.voterSet?.groups.delete(group);
+    this.#rates.delete(group);
+    this.#active.delete(group);
+  }
+
   /** Called once per turn. Moves groups away from this node if it leads them badly. */
-  relocate(groups: Iterable<HostedGroup>): void {
+  relocate(): void {
+    const { id, health } = this.#node;
     let moves = 0;
-    for (const group of groups) {
-      if (group.relocate() && (moves += 1) === GROUP_LIMITS.movesPerTurnMax) return;
+    for (const set of this.#voterSets.values()) {
+      const ranking = health.standings.rankingOf(set.voters);
+      const { wasInDoubt } = set;
+      set.wasInDoubt = ranking.isAvoided(id) || ranking.rivalsOf(id).length > 0;
+      // The groups also have to see the end of a drawback.
+      if (!wasInDoubt && !set.wasInDoubt) continue;
+      for (const group of set.groups) {
+        if (group.relocate() && (moves += 1) === GROUP_LIMITS.movesPerTurnMax) return;
+      }
     }
   }
 
@@ -82,6 +114,31 @@ export class Balancer {
     for (const { group, to } of planMoves(this.load, loads, this.#movable(groups))) {
       group.driver.handOverTo(to, 'balancing');
     }
+  }
+
+  #weigh(group: HostedGroup): void {
+    if (group.driver.isStopped) return this.onClosed(group);
+    const { commitIndex, role, membership } = group.driver.core;
+    const rate: Rate = this.#rates.get(group) ?? { commitIndex, perSecond: 0, load: 0 };
+    this.#rates.set(group, rate);
+    const perSecond = ((commitIndex - rate.commitIndex) * 1000) / this.#turnMs;
+    rate.perSecond += (perSecond - rate.perSecond) * SMOOTHING;
+    rate.commitIndex = commitIndex;
+    const load = role === 'leader' ? weightOf(rate) : 0;
+    this.load += load - rate.load;
+    rate.load = load;
+    const voterSet = this.#voterSetOf(membership.voters);
+    if (voterSet !== rate.voterSet) rate.voterSet?.groups.delete(group);
+    rate.voterSet = voterSet;
+    voterSet.groups.add(group);
+    if (rate.perSecond < PER_SECOND_MIN) this.#active.delete(group);
+  }
+
+  #voterSetOf(voters: readonly NodeId[]): VoterSet {
+    const key = voters.join();
+    const set = this.#voterSets.get(key) ?? { voters, groups: new Set(), wasInDoubt: false };
+    this.#voterSets.set(key, set);
+    return set;
   }
 
   get #turnMs(): number {

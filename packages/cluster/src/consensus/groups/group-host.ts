@@ -141,6 +141,7 @@ export class GroupHost implements SharedParts {
   close(group: HostedGroup, onClosed: () => void): void {
     this.groups.delete(group.id);
     this.awake.delete(group);
+    this.#balancer.onClosed(group);
     group.driver.stop();
     group.driver.restorer.abandon();
     group.driver.log.close(onClosed);
@@ -222,7 +223,10 @@ export class GroupHost implements SharedParts {
     const isUrgent = this.deafness.update(this.#unheardMs());
     this.#judge();
     this.#balancer.watch(this.#options.defaultGroup.core.membership.voters);
-    for (const group of this.awake) group.poll();
+    for (const group of this.awake) {
+      this.#balancer.onAwake(group);
+      group.poll();
+    }
     if (this.#ticks % GROUP_LIMITS.balanceTurnTicks < due) this.#balance();
     if (!isUrgent && this.#ticks % this.timing.heartbeatTicks >= due) return;
     const beat = { vitals: this.vitals, load: this.#balancer.load, isLeaving: this.#isLeaving };
@@ -288,9 +292,9 @@ export class GroupHost implements SharedParts {
   }
 
   #balance(): void {
-    this.#balancer.weigh(this.groups.values());
+    this.#balancer.weigh();
     if (this.health.isPlacementManual || this.#isLeaving) return;
-    this.#balancer.relocate(this.groups.values());
+    this.#balancer.relocate();
     this.#balancer.spread(this.groups.values(), this.#options.defaultGroup.core.membership.voters);
   }
 }
