@@ -8,15 +8,19 @@ const MODULE =
 /** Other modules use the top-level names. */
 const OPTIONS = { compress: false, mangle: { toplevel: false, keepNames: true } };
 
+/** Also keeps the names of private methods. */
+export const ONLY_WHITESPACE = { compress: false, mangle: false };
+
 /**
  * A rolldown plugin that minifies each module separately, below its comment.
  *
  * @param part selects the modules whose paths contain it
+ * @param options of the minifier
  */
-export function minifyModules(part) {
+export function minifyModules(part, options = OPTIONS) {
   function minify(all, comment, source) {
     if (!comment.includes(part)) return all;
-    const { code, errors } = minifySync('module.js', source, OPTIONS);
+    const { code, errors } = minifySync('module.js', source, options);
     if (errors.length > 0) throw new Error(`cannot minify ${comment}${errors[0].message}`);
     return `${comment}${code}\n`;
   }

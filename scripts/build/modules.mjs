@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { APP_LOADERS } from './app-loaders.mjs';
 import { mergeByUse } from './chunks.mjs';
-import { minifyModules, NO_INDENTATION } from './compact.mjs';
+import { minifyModules, NO_INDENTATION, ONLY_WHITESPACE } from './compact.mjs';
 import { BUNDLE, entryModules, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import {
   COMMENTS,
@@ -69,7 +69,13 @@ export async function buildConsensusProcess() {
   const bundle = await rolldown({
     ...INPUT,
     input: join(PACKAGES, 'cluster', 'dist', 'consensus', 'channel', 'consensus-process.js'),
-    plugins: [filesBeside(BUNDLE), DIRECT_BUILTINS, ONE_BYTE_TEXT, NO_INDENTATION],
+    plugins: [
+      filesBeside(BUNDLE),
+      DIRECT_BUILTINS,
+      minifyModules('', ONLY_WHITESPACE),
+      ONE_BYTE_TEXT,
+      NO_INDENTATION,
+    ],
   });
   await bundle.write({ ...OUTPUT, chunkFileNames: '[name].js' });
 }

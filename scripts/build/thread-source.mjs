@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
-import { withoutIndentation } from './compact.mjs';
+import { minifyModules, ONLY_WHITESPACE, withoutIndentation } from './compact.mjs';
 import { BUNDLE, PACKAGES } from './layout.mjs';
 
 /** The file name in the thread's stack traces. */
@@ -25,9 +25,10 @@ export function startThread(options) {
 const HEAD = `// Generated from cluster/src/consensus/channel/consensus-thread.ts.
 const SOURCE = `;
 
-const START = `function startThread(options) {
+/** @param source the expression that yields the thread's code */
+const startWith = (source) => `function startThread(options) {
   const { Worker } = process.getBuiltinModule('node:worker_threads');
-  return new Worker(SOURCE, { ...options, eval: true });
+  return new Worker(${source}, { ...options, eval: true });
 }
 `;
 
@@ -45,9 +46,7 @@ const COMMON_JS = `function readSource() {
   }
 }
 
-const SOURCE = readSource();
-
-${START}
+${startWith('readSource()')}
 exports.startThread = startThread;
 `;
 
@@ -56,13 +55,16 @@ export async function writeThreadModules() {
   const source = JSON.stringify(await threadSource());
   for (const file of [CLUSTER_THREAD, join(BUNDLE, 'start-thread.js')]) {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, `${HEAD}${source};\n\n${START}\nexport { SOURCE, startThread };\n`);
+    writeFileSync(
+      file,
+      `${HEAD}${source};\n\n${startWith('SOURCE')}\nexport { SOURCE, startThread };\n`,
+    );
   }
   writeFileSync(join(BUNDLE, 'start-thread.cjs'), COMMON_JS);
   writeFileSync(join(BUNDLE, 'start-thread-on-demand.js'), ON_DEMAND);
 }
 
-/** Not minified, and with a comment before each module, so that stack traces stay readable. */
+/** One line for each module, below a comment. All names stay, for stack traces. */
 async function threadSource() {
   const bundle = await rolldown({
     cwd: PACKAGES,
@@ -74,6 +76,7 @@ async function threadSource() {
     format: 'cjs',
     comments: false,
     codeSplitting: false,
+    plugins: [minifyModules('', ONLY_WHITESPACE)],
   });
   const code = withoutIndentation(output[0].code);
   // The thread imports only built-in modules. It has no `require` under --input-type=module.
