@@ -3,6 +3,7 @@ import type { GroupId, ScrubTarget, SharedLog } from '@bellwether/storage';
 import { assert } from '../../shared/assert.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { Deafness } from '../../shared/detection/deafness.ts';
+import { DETECTOR_LIMITS } from '../../shared/detection/limits.ts';
 import { fasterOf, isFit, stallOf } from '../../shared/detection/stall.ts';
 import type { Vitals } from '../../shared/detection/vitals.ts';
 import type { Departure } from '../../shared/failover/failover.ts';
@@ -14,6 +15,7 @@ import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
 import { Balancer } from './balancer.ts';
 import { GroupRouter } from './group-router.ts';
 import { HostedGroup, type HostedGroupOptions } from './hosted-group.ts';
+import type { Beat } from './notices.ts';
 import type { PeerNode } from './peer-node.ts';
 import { SharedDisk } from './shared-disk.ts';
 import type { NodeHealth, SharedParts } from './shared-parts.ts';
@@ -65,6 +67,8 @@ export class GroupHost implements SharedParts {
   readonly #options: GroupHostOptions;
   readonly #router: GroupRouter;
   readonly #balancer = new Balancer(this);
+  /** The groups in which this node votes. */
+  readonly #voting = new Set<HostedGroup>();
   #disk: SharedDisk | undefined;
   #actions: (() => void)[] = [];
   #isTurnPlanned = false;
@@ -141,6 +145,7 @@ export class GroupHost implements SharedParts {
   close(group: HostedGroup, onClosed: () => void): void {
     this.groups.delete(group.id);
     this.awake.delete(group);
+    this.#voting.delete(group);
     this.#balancer.onClosed(group);
     group.driver.stop();
     group.driver.restorer.abandon();
@@ -224,14 +229,29 @@ export class GroupHost implements SharedParts {
     this.#judge();
     this.#balancer.watch(this.#options.defaultGroup.core.membership.voters);
     for (const group of this.awake) {
+      if (votesIn(group.driver.core, this.id) && !group.driver.isStopped) this.#voting.add(group);
+      else this.#voting.delete(group);
       this.#balancer.onAwake(group);
       group.poll();
     }
     if (this.#ticks % GROUP_LIMITS.balanceTurnTicks < due) this.#balance();
     if (!isUrgent && this.#ticks % this.timing.heartbeatTicks >= due) return;
-    const beat = { vitals: this.vitals, load: this.#balancer.load, isLeaving: this.#isLeaving };
-    for (const peer of this.peers.values()) peer.notify({ kind: 'beat', ...beat });
+    this.#sendBeats();
   };
+
+  #sendBeats(): void {
+    const votes =
+      this.#voting.size > 0 ||
+      !this.#options.defaultGroup.core.membership.learners.includes(this.id);
+    const beat: Beat = {
+      kind: 'beat',
+      vitals: this.vitals,
+      load: this.#balancer.load,
+      isLeaving: this.#isLeaving,
+      part: votes ? 'voter' : 'learner',
+    };
+    for (const peer of this.peers.values()) peer.sendBeat(beat);
+  }
 
   /**
    * The disk is outdated, so all groups store term 0, as after the loss of a disk. A closed group of
@@ -270,11 +290,19 @@ export class GroupHost implements SharedParts {
     const own = { lateMs: time.lateMsMax, isFit: isFit(this.vitals, 0) };
     let hasChanged = stall !== stallOf(this.vitals);
     for (const peer of this.peers.values()) {
+      if (this.#isPausedAndHeard(peer)) peer.detector.onLeader(nowMs);
       // The transport drops a former member without a disconnect event.
       if (!this.transport.isConnected(peer.id)) this.#router.forget(peer.id);
       else if (peer.judge(nowMs, own)) hasChanged = true;
     }
     if (hasChanged) this.wake();
+  }
+
+  /** A peer whose beats pause still sends the default group's vitals. */
+  #isPausedAndHeard({ id, beat }: PeerNode): boolean {
+    if (beat?.part !== 'paused') return false;
+    const gapMs = 2 * DETECTOR_LIMITS.vitalsTicks * this.timing.tickMs;
+    return (this.health.unheardMsOf(id) ?? Infinity) < gapMs;
   }
 
   /** The default group may be idle, so the journal's flushes count too. */
@@ -298,3 +326,7 @@ export class GroupHost implements SharedParts {
     this.#balancer.spread(this.groups.values(), this.#options.defaultGroup.core.membership.voters);
   }
 }
+
+/** A leader may have removed itself from the voters. */
+const votesIn = ({ role, membership }: RaftNode, id: NodeId): boolean =>
+  role === 'leader' || membership.voters.includes(id) || membership.votersOutgoing.includes(id);

@@ -80,6 +80,7 @@ export class GroupRouter implements TransportHandler {
     if (peer === undefined) return;
     // Commands in the bundle must not overtake earlier ones that were lost.
     peer.outgoing.discard();
+    peer.hasPaused = false;
     peer.notify({ kind: 'listBegin' });
     for (const group of groups.values()) group.transport.introduceTo(peer);
     peer.notify({ kind: 'listEnd' });

@@ -21,6 +21,8 @@ export class PeerNode {
   /** If true, this node grants votes to another node that suspects this peer. */
   isInDoubt = false;
   beat: Beat | undefined;
+  /** True if the peer has been told that this node's beats pause. */
+  hasPaused = false;
   #beatMs = 0;
 
   /** All times in this class are running time (see RunningClock). */
@@ -32,6 +34,14 @@ export class PeerNode {
 
   notify(notice: Notice): void {
     this.outgoing.add(THE_NODE, writeNotice, notice);
+  }
+
+  /** Two learners exchange no beats, whose number would grow with the square of theirs. */
+  sendBeat(beat: Beat): void {
+    const pauses = beat.part === 'learner' && (this.beat?.part ?? 'voter') !== 'voter';
+    if (!pauses) this.notify(beat);
+    else if (!this.hasPaused) this.notify({ ...beat, part: 'paused' });
+    this.hasPaused = pauses;
   }
 
   onBeat(beat: Beat, nowMs: number): void {

@@ -18,6 +18,7 @@ export type NodeHealth = Pick<
   | 'timeMs'
   | 'logTimeMs'
   | 'onDelivered'
+  | 'unheardMsOf'
   | 'standings'
   | 'isPlacementManual'
 >;
