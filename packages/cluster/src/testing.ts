@@ -38,3 +38,4 @@ export { identityStoreOf } from './consensus/history/node-history.ts';
 export type { HistoryOptions } from './consensus/history/history.ts';
 export { statusOf } from './consensus/driver/status.ts';
 export { stampOf } from './shared/witness/claims.ts';
+export { StatusPace } from './consensus/channel/status-pace.ts';

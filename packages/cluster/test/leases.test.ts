@@ -12,6 +12,8 @@ function cluster(voters = [HOLDER, LEADER, THIRD]) {
   let nowMs = 1;
   const cut = new Set<string>();
   const sent: LeaseMessage[] = [];
+  /** The receivers of all renewals. */
+  const asked: number[] = [];
   const hold = new SharedHold(undefined, () => nowMs);
   /** For each expiry: its term, and whether the holder still relied on the lease. */
   const expiries: [number, boolean][] = [];
@@ -30,7 +32,11 @@ function cluster(voters = [HOLDER, LEADER, THIRD]) {
       membershipIndex: 0,
       commitIndex: 0,
     };
-    const transport = { send: (message: LeaseMessage) => sent.push(message) };
+    const send = (message: LeaseMessage): void => {
+      sent.push(message);
+      if (message.type === 'LeaseRenewal') asked.push(message.to);
+    };
+    const transport = { send };
     const leases = new Leases(
       { id, core, transport } as unknown as LocalNode,
       {
@@ -60,7 +66,7 @@ function cluster(voters = [HOLDER, LEADER, THIRD]) {
   };
   node(HOLDER).leases.own.onRequest({ key: 7, durationMs: 1_100, memory: hold.memory });
   run(2_000);
-  return { node, run, drop, reject, heal: () => cut.clear(), period, expiries };
+  return { node, run, drop, reject, heal: () => cut.clear(), period, expiries, asked };
 }
 
 describe('a lease', () => {
@@ -71,6 +77,38 @@ describe('a lease', () => {
     expect(expiries).toEqual([[1, false]]);
     run(5_000);
     expect(expiries).toHaveLength(1);
+  });
+
+  it('is renewed with a voter that it does not need only once a second', () => {
+    const { run, asked } = cluster();
+    asked.length = 0;
+    run(3_000);
+    expect([LEADER, THIRD].map((id) => asked.filter((to) => to === id).length)).toEqual([15, 3]);
+  });
+
+  it('turns to that voter one tick after the leader has failed to answer, and stays with both', () => {
+    const { run, drop, asked } = cluster();
+    run(200);
+    drop(HOLDER, LEADER);
+    asked.length = 0;
+    run(2 * TICK_MS);
+    expect(asked.splice(0)).toEqual([LEADER, THIRD]);
+    run(3 * TICK_MS);
+    expect(asked).toEqual([LEADER, THIRD]);
+  });
+
+  it('is renewed with a heartbeat that is due, and without it one tick later', () => {
+    const { node, run, asked } = cluster();
+    const { own } = node(HOLDER).leases;
+    asked.length = 0;
+    own.onBeat();
+    expect(asked.splice(0)).toContain(LEADER);
+    run(100);
+    own.onBeat();
+    run(150);
+    expect(asked).toEqual([]);
+    run(TICK_MS);
+    expect(asked).toEqual([LEADER]);
   });
 
   it('lasts without the leader, who cannot end it alone', () => {

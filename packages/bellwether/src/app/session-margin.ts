@@ -1,10 +1,13 @@
 import { realTime } from '@bellwether/basics';
 import type { AppContext } from './context.ts';
 
-/** Interval between requests, as a share of the session timeout. */
-const INTERVAL_SHARE = 1 / 20;
+/**
+ * Interval between requests, as a share of the session timeout. Three of them just exceed the
+ * quarter by which a request must precede a write, so a holder writes only every second time.
+ */
+const INTERVAL_SHARE = 0.085;
 /** A holder confirms its session when less than this share of the timeout is certain to remain. */
-const MARGIN_SHARE = 0.6;
+const MARGIN_SHARE = 0.64;
 
 /**
  * Lets holds outlast an event loop that is blocked for 40 % of the session timeout: 2 s of 5 s.

@@ -1,5 +1,6 @@
 import type { Leadership } from '@bellwether/cluster';
 import { Backups } from './backups/backups.ts';
+import { SERVER_LIMITS } from './limits.ts';
 import { ReplicaCheck } from './replica-check.ts';
 import { ExpiringZnodes } from './sessions/expiring-znodes.ts';
 import { LeaderContact } from './sessions/leader-contact.ts';
@@ -24,7 +25,11 @@ export class Maintenance {
     const { options, replica, coordinator, stats } = parts;
     const { consensus, settings, log, nowMs, wallMs } = options;
     this.sessions = new SessionManager(coordinator, consensus, nowMs, log);
-    this.contact = new LeaderContact(replica, () => this.sessions.isLeader, options.contactAskMs);
+    this.contact = new LeaderContact(
+      replica,
+      () => this.sessions.isLeader,
+      () => contactAskMsOf(parts),
+    );
     this.backups = new Backups(replica, coordinator);
     this.shedding = new Shedding(parts);
     this.#spread = new ClientSpread(parts);
@@ -62,4 +67,13 @@ export class Maintenance {
     this.#spread.tick();
     this.shedding.tick();
   }
+}
+
+/** A longer interval than the default must fit five times into every client's session timeout. */
+function contactAskMsOf({ options, sessions }: SpreadParts): number {
+  if (options.contactAskMs === undefined) return SERVER_LIMITS.contactAskMs;
+  const askMs = sessions
+    .all()
+    .reduce((ms, it) => Math.min(ms, it.sessionTimeoutMs / 5), options.contactAskMs);
+  return Math.max(SERVER_LIMITS.contactAskMs, askMs);
 }

@@ -9,7 +9,7 @@ export interface ZookeeperServerOptions extends ReplicaOptions {
   readonly audit?: AuditLog | undefined;
   /** Its clients have no other server to move to, so they keep waiting for a leader for longer. */
   readonly isOnlyServer?: boolean | undefined;
-  /** Replaces `SERVER_LIMITS.contactAskMs`. It must be well below every client's session timeout. */
+  /** Replaces `SERVER_LIMITS.contactAskMs`. A client with a short session timeout lowers it. */
   readonly contactAskMs?: number | undefined;
   /** Accepts clients over TLS. */
   readonly tls?: TlsListener | undefined;

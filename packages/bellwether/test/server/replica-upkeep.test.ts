@@ -6,7 +6,8 @@ import {
   writeCreateRequest,
   writeSetDataRequest,
 } from '@bellwether/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { MessageKind } from '../../src/node/peer-messages.ts';
 import { TestServer } from './support/test-server.ts';
 
 const utf8 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
@@ -139,4 +140,25 @@ describe('nodes that compare their states', () => {
     pass(1000);
     expect(fatal()).toEqual([0, 0, 1]);
   });
+});
+
+it('a learner sends its digests only to the voters', async () => {
+  const members = MEMBERS.map((it) => (it.id === 2 ? it : { ...it, role: 'learner' as const }));
+  const node = await TestServer.start({ members });
+  onTestFinished(() => node.stop());
+  const sendTo = vi.spyOn(node.consensus, 'sendTo');
+  node.pass(1_000);
+  expect([sendTo.mock.calls.map(([to]) => to), node.consensus.toPeers]).toEqual([[2], []]);
+});
+
+it('a node checks its contact with the leader five times in the shortest session timeout', async () => {
+  const node = await TestServer.start({ contactAskMs: 2_000 });
+  onTestFinished(() => node.stop());
+  const questionsWith = async (timeoutMs: number): Promise<number> => {
+    await node.client({ timeoutMs });
+    node.pass(4_000);
+    const kinds = node.consensus.toLeader.splice(0).map((it) => Buffer.from(it).readInt32BE());
+    return kinds.filter((kind) => kind === MessageKind.contactQuestion).length;
+  };
+  expect([await questionsWith(40_000), await questionsWith(5_000)]).toEqual([2, 4]);
 });

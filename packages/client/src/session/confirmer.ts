@@ -6,6 +6,8 @@ import { Timer } from './timer.ts';
 
 /** Time allowed for reading data that arrived while this process was stalled. */
 const RECHECK_MS = 50;
+/** Intervals between a caller's confirmation and the next periodic one. */
+const POSTPONEMENT = 1.1;
 
 /** The parts of a session that the confirmer uses. */
 export interface Watched {
@@ -37,6 +39,14 @@ export class SessionConfirmer {
 
   /** Confirms once, waiting up to the session timeout. */
   confirm(): Promise<void> {
+    // With one server, the periodic ones detect nothing, so a caller at their pace replaces them.
+    if (this.#keepers > 0 && this.#runtime.hasOneServer) {
+      this.#schedule(this.#session.timeoutMs * CONFIRM_INTERVAL_SHARE * POSTPONEMENT);
+    }
+    return this.#submit();
+  }
+
+  #submit(): Promise<void> {
     const session = this.#session;
     return submitOwn(session, confirmOperation, null, this.#runtime.nowMs() + session.timeoutMs);
   }
@@ -91,6 +101,6 @@ export class SessionConfirmer {
     if (this.#session.state !== 'connected' || this.#askedMs !== undefined) return;
     this.#askedMs = this.#runtime.nowMs();
     const end = (): void => void (this.#askedMs = undefined);
-    this.confirm().then(end, end);
+    this.#submit().then(end, end);
   }
 }

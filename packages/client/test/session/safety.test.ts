@@ -154,6 +154,18 @@ describe("the session's safe deadline", () => {
     end();
   });
 
+  it("is kept on the only server by a caller's confirmations instead of the periodic ones", async () => {
+    Object.assign(world, { hasOneServer: true });
+    const client = await connectForLong();
+    const end = client.keepSessionConfirmed();
+    const writes = (): number => one.opCodes.filter((opCode) => opCode === OpCode.multi).length;
+    for (let i = 0; i < 5; i++) await Promise.all([client.confirmSession(), world.advance(1_700)]);
+    expect(writes()).toBe(5);
+    await world.advance(200);
+    expect(writes()).toBe(6);
+    end();
+  });
+
   it('runs out on the only server, which the client does not leave', async () => {
     Object.assign(world, { hasOneServer: true });
     const client = await connectForLong();

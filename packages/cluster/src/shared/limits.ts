@@ -177,6 +177,9 @@ export const LIMITS = {
   /** Unanswered read index requests are resent after this many ticks. */
   readIndexRetryTicks: 20,
   statusIntervalMs: 200,
+  /** The same on an application's follower that has had no news for `restAfterMs`. */
+  restingStatusMs: 1_000,
+  restAfterMs: 3_000,
   /** A leader change that completes within this many ticks is reported to the service only once. */
   changeTicks: 2,
   /** Delay of the service's logs and reports while an election may be in progress. */

@@ -233,7 +233,7 @@ export interface Consensus {
   rebuild?(reason: string, donors?: readonly NodeId[]): boolean;
   /** Postpones the membership entries that record replaced disks, while they would abort other work. */
   deferDiskRecords?(isDeferred: boolean): void;
-  /** The latest report of the consensus, at most `LIMITS.statusIntervalMs` old. */
+  /** The latest report of the consensus, sent every `LIMITS.statusIntervalMs`: see StatusPace. */
   readonly status: NodeStatus;
   /** The leader changes that this node has seen since it started. */
   readonly failovers: FailoverReport;

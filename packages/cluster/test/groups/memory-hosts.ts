@@ -12,8 +12,21 @@ import type { ToService } from '../../src/shared/messages.ts';
 const GROUP = 1;
 
 /** A node with named groups. `leaderId` is what the first group's service was last told. */
-export function hostOf(id: NodeId, time: VirtualTime, ids = [1, 2], groupCount = 1) {
-  const members = ids.map((each) => memberOf({ id: each, host: 'memory', port: each }));
+export function hostOf(
+  id: NodeId,
+  time: VirtualTime,
+  ids = [1, 2],
+  groupCount = 1,
+  learners: readonly NodeId[] = [],
+) {
+  const members = ids.map((each) =>
+    memberOf({
+      id: each,
+      host: 'memory',
+      port: each,
+      role: learners.includes(each) ? 'learner' : 'voter',
+    }),
+  );
   const told = { leaderId: NO_NODE };
   const post = (bundle: ToService): void => {
     if (bundle.type !== 'groups') return;

@@ -13,6 +13,7 @@ import {
   RoutedTransport,
   type RoutedTransportOptions,
   statusOf,
+  StatusPace,
 } from '@bellwether/cluster/testing';
 import type { NodeId } from '@bellwether/raft';
 import {
@@ -194,7 +195,15 @@ export class SimulatedNode {
     const port = host.port();
     const report = (): void => port.post({ type: 'status', status: statusOf(driver) });
     report();
-    repeat(consensus, () => LIMITS.statusIntervalMs, report);
+    const timing = this.#options.embedding?.driver?.detection;
+    const pace = timing && new StatusPace(driver, timing);
+    repeat(
+      consensus,
+      () => LIMITS.statusIntervalMs,
+      () => {
+        if (pace?.isDue(0) !== false) report();
+      },
+    );
   }
 
   /** Kills the process (kill -9), or cuts the power, which also loses unflushed data. */

@@ -168,6 +168,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
     ...options.timing,
     // The leader's event loop renews all sessions, so it must not stay blocked for long.
     blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2),
+    hasRestingStatus: true,
     // The `lead` of a group relies on it.
     ...(setup.dataDir !== undefined && { doubtMsMin: holdMsOf(options) }),
   };
@@ -189,8 +190,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
     settings: config,
     // A script leaves a replica without a leader by itself.
     isOnlyServer: true,
-    // A client that connects to the port may have any timeout. A script has at least this one.
-    contactAskMs: settings.clientPort === undefined ? settings.sessionTimeoutMs / 5 : undefined,
+    contactAskMs: settings.sessionTimeoutMs / 5,
   };
   return new AssembledNode({
     ...consensus,

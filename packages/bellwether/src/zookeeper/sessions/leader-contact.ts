@@ -16,7 +16,7 @@ import { SERVER_LIMITS } from '../limits.ts';
 export class LeaderContact {
   readonly #consensus: Consensus;
   readonly #nowMs: () => number;
-  readonly #askMs: number;
+  readonly #askMs: () => number;
   #tickedMs: number;
   #askedMs: number;
   #number = 0;
@@ -32,7 +32,7 @@ export class LeaderContact {
   constructor(
     { options: { consensus, nowMs }, messages }: Replica,
     isLeader: () => boolean,
-    askMs: number = SERVER_LIMITS.contactAskMs,
+    askMs = (): number => SERVER_LIMITS.contactAskMs,
   ) {
     this.#askMs = askMs;
     this.#consensus = consensus;
@@ -71,7 +71,7 @@ export class LeaderContact {
     this.#tickedMs = nowMs;
     this.#isAsking = dependants > 0;
     if (!this.#isAsking) return;
-    if (nowMs - this.#askedMs < this.#askMs) return;
+    if (nowMs - this.#askedMs < this.#askMs()) return;
     this.#askedMs = nowMs;
     this.#number += 1;
     this.#questionsMs.push(nowMs);

@@ -19,7 +19,10 @@ import { LoopbackConsensus } from './loopback-consensus.ts';
 import { TestClient } from './test-client.ts';
 
 /** The settings that a test may override. */
-export type TestSettings = Partial<GivenConfig> & { readonly budgets?: Partial<Budgets> };
+export type TestSettings = Partial<GivenConfig> & {
+  readonly budgets?: Partial<Budgets>;
+  readonly contactAskMs?: number;
+};
 
 function configOf(given: TestSettings): ServerConfig {
   return completeConfig({
@@ -63,7 +66,7 @@ export class TestServer {
   #admin: AdminServer<ZookeeperServer> | undefined;
   #timer: { readonly intervalMs: number; readonly action: () => void; leftMs: number } | undefined;
 
-  private constructor({ budgets, ...settings }: TestSettings) {
+  private constructor({ budgets, contactAskMs, ...settings }: TestSettings) {
     const sink: LogSink = { write: (line) => this.lines.push(line), nowMs: () => 0 };
     const config = configOf(settings);
     const log = createLogger({ level: 'debug', format: 'text' }, 'server', sink);
@@ -77,6 +80,7 @@ export class TestServer {
       log,
       resources: budgets && new NodeResources({ ...NO_BUDGETS, ...budgets }, log, () => this.nowMs),
       audit: this.audit,
+      contactAskMs,
       tls: this.security?.clients,
       node: {
         certificates: () => this.security?.certificates ?? [],

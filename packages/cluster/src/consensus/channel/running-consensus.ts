@@ -27,6 +27,7 @@ import { DeferredReports } from './deferred-reports.ts';
 import { hasSharedLog, openSharedLog, type NodeLog } from './open-log.ts';
 import { QuietSnapshots } from './quiet-snapshots.ts';
 import { raftConfig } from './raft-config.ts';
+import { StatusPace } from './status-pace.ts';
 import { Ticker } from './ticker.ts';
 import { residentBytes } from '../../shared/channel/resident-bytes.ts';
 import { YoungCollector } from '../../shared/channel/young-collector.ts';
@@ -114,7 +115,10 @@ export class RunningConsensus {
       collector.poll();
       this.#continueWarmUp();
     };
-    const report = (): void => this.#report();
+    const pace = new StatusPace(this.#driver, this.#options.timing);
+    const report = (): void => {
+      if (pace.isDue(this.#groups.host.groups.size)) this.#report();
+    };
     this.#timers.push(
       setInterval(asInput, tickMs, onTimer, undefined),
       setInterval(report, LIMITS.statusIntervalMs),

@@ -351,6 +351,8 @@ export class ConsensusDriver implements TransportHandler {
   send(message: Message): void {
     this.transport.send(message.type === 'HandOver' ? this.#explain(message) : message);
     this.health.onSend(message);
+    if (message.type === 'Heartbeat' || message.type === 'HeartbeatResponse')
+      this.leases.own.onBeat();
     if (message.type !== 'RequestVoteResponse' || !message.granted) return;
     this.#commands.onVoted(message.to, message.term);
   }

@@ -20,6 +20,8 @@ export class MembershipView {
   #members: Members | undefined;
   #dismissedVersion: LogIndex = -1;
   #hasJoined = false;
+  /** Cached until the members or the linked nodes change. */
+  #peers: readonly PeerAddress[] | undefined;
   #linked: ReadonlySet<NodeId> = new Set();
 
   /**
@@ -54,6 +56,10 @@ export class MembershipView {
 
   /** The peers' addresses. A peer may appear twice, with different addresses. */
   get peers(): readonly PeerAddress[] {
+    return (this.#peers ??= this.#findPeers());
+  }
+
+  #findPeers(): readonly PeerAddress[] {
     const { id: ownId } = this.#owner;
     const members = this.#members;
     if (members === undefined) return this.#seeds.filter(({ id }) => id !== ownId);
@@ -79,6 +85,7 @@ export class MembershipView {
     this.#members = decodeMembers(membership.context);
     this.#linked = new Set([...this.#linked, ...participants(membership)]);
     this.#hasJoined ||= this.#linked.has(this.#owner.id);
+    this.#peers = undefined;
     this.#owner.transport.setPeers(this.peers);
     if (this.#members === undefined) return;
     this.#priorities.clear();
@@ -98,6 +105,7 @@ export class MembershipView {
     for (const id of gone) this.#send(id, { kind: 'dismissal', version });
     transport.flush();
     this.#linked = new Set([...this.#linked].filter((id) => !gone.includes(id)));
+    this.#peers = undefined;
     transport.setPeers(this.peers);
   }
 

@@ -135,9 +135,9 @@ export class VitalsExchange {
   }
 
   #send(to: NodeId, ticksMin: number): void {
-    const { id: from, transport, vitals, timeMs, standings } = this.#owner;
     const sentTick = this.#sentTick.get(to);
     if (sentTick !== undefined && this.#tick - sentTick < ticksMin) return;
+    const { id: from, transport, vitals, timeMs, standings } = this.#owner;
     this.#sentTick.set(to, this.#tick);
     // Each measurement is sent once.
     const standing = this.#sentStanding.get(to) === standings.own ? undefined : standings.own;

@@ -24,6 +24,8 @@ interface Round {
   /** The granters that were in `term`. */
   readonly inTerm: Set<NodeId>;
   hasLeader: boolean;
+  /** The voters that are asked only if the others do not grant it. */
+  spares: readonly NodeId[];
 }
 
 /**
@@ -42,6 +44,11 @@ export class LeaseHolder {
   #rounds: readonly Round[] = [];
   #deadlineMs = 0;
   #periods = 0;
+  #askedAllMs = -Infinity;
+  /** When the spare voters were last needed. */
+  #missedMs = -Infinity;
+  /** True if a heartbeat or its response was sent since the last renewal. */
+  #hasBeats = false;
 
   constructor(owner: LeasingNode, service: Pick<ServicePort, 'post'>, nowMs: () => number) {
     this.#owner = owner;
@@ -68,14 +75,20 @@ export class LeaseHolder {
     if (before !== undefined && votersText(before) === votersText(membership)) return;
     this.#deadlineMs = Math.min(this.#deadlineMs, this.#nowMs() + this.#lease.durationMs);
     this.#lease.hold.extend(this.#deadlineMs);
+    this.#askedAllMs = -Infinity;
     this.#renew(this.#lease);
   }
 
   tick(): void {
-    if (this.#lease === undefined || this.#deadlineMs === NEVER_MS) return;
-    const sinceMs = this.#nowMs() - (this.#rounds.at(-1)?.sentMs ?? -Infinity);
-    // A tick may come slightly early.
-    if (sinceMs >= 0.9 * LEASE_LIMITS.renewMs) this.#renew(this.#lease);
+    this.#askSpares();
+    // A tick may come slightly early. It leaves the renewal to a heartbeat that is due.
+    this.#renewAfter((this.#hasBeats ? 1.1 : 0.9) * LEASE_LIMITS.renewMs);
+  }
+
+  /** A renewal that shares a write with a heartbeat or its response causes no wake-up. */
+  onBeat(): void {
+    this.#hasBeats = true;
+    this.#renewAfter(0.9 * LEASE_LIMITS.renewMs);
   }
 
   onGrant({ from, key, sentMs, term, isLeader }: LeaseGrant): void {
@@ -96,18 +109,24 @@ export class LeaseHolder {
     this.#olderPeers.delete(peer);
   }
 
-  #renew({ key, durationMs }: LeaseRequest): void {
-    const { id: from, core, transport } = this.#owner;
+  #renewAfter(intervalMs: number): void {
+    if (this.#lease === undefined || this.#deadlineMs === NEVER_MS) return;
+    const sinceMs = this.#nowMs() - (this.#rounds.at(-1)?.sentMs ?? -Infinity);
+    if (sinceMs >= intervalMs) this.#renew(this.#lease);
+  }
+
+  #renew({ durationMs }: LeaseRequest): void {
+    const { id, core } = this.#owner;
     const membership = this.#membership!;
     // It identifies the round.
     const sentMs = Math.max(this.#nowMs(), (this.#rounds.at(-1)?.sentMs ?? 0) + 0.001);
-    const voters = votersText(membership);
-    const granters = new Set([from]);
-    for (const to of allVoters(membership).filter((id) => id !== from)) {
-      const heardMs = this.#olderPeers.get(to) ?? -Infinity;
-      if (sentMs - heardMs < LEASE_LIMITS.olderVoterMs) granters.add(to);
-      else transport.send({ type: 'LeaseRenewal', from, to, key, sentMs, durationMs, voters });
-    }
+    const isOlder = (voter: NodeId): boolean =>
+      sentMs - (this.#olderPeers.get(voter) ?? -Infinity) < LEASE_LIMITS.olderVoterMs;
+    const granters = new Set([id, ...allVoters(membership).filter(isOlder)]);
+    const others = allVoters(membership).filter((voter) => !granters.has(voter));
+    const spares = this.#sparesAmong(others, sentMs);
+    if (spares.length === 0) this.#askedAllMs = sentMs;
+    this.#hasBeats = false;
     const hasLeader = granters.has(core.leaderId);
     const round = {
       sentMs,
@@ -116,9 +135,48 @@ export class LeaseHolder {
       granters,
       inTerm: new Set(granters),
       hasLeader,
+      spares,
     };
+    this.#ask(
+      others.filter((voter) => !spares.includes(voter)),
+      round,
+    );
     this.#rounds = [...this.#rounds.filter((it) => it.sentMs > sentMs - durationMs), round];
     this.#count(round);
+  }
+
+  /** While all is well, a follower asks only its leader, and as many others as it needs. */
+  #sparesAmong(others: readonly NodeId[], nowMs: number): readonly NodeId[] {
+    const { id, core } = this.#owner;
+    const { askAllMs, waryMs, renewMs } = LEASE_LIMITS;
+    const isFresh = this.#deadlineMs - nowMs > this.#lease!.durationMs - 1.5 * renewMs;
+    if (!isFresh || !others.includes(core.leaderId)) return [];
+    if (nowMs - this.#askedAllMs >= askAllMs || nowMs - this.#missedMs < waryMs) return [];
+    const asked = new Set([id, core.leaderId]);
+    const spares = others.filter((voter) => voter !== core.leaderId);
+    // The id spreads the learners over the voters.
+    while (spares.length > 0 && !this.#areEnough(asked, this.#membership!)) {
+      asked.add(spares.splice(id % spares.length, 1)[0]!);
+    }
+    return spares;
+  }
+
+  #askSpares(): void {
+    const round = this.#rounds.at(-1);
+    if (round === undefined || round.spares.length === 0) return;
+    if (this.#nowMs() - round.sentMs < LEASE_LIMITS.grantMsMax) return;
+    this.#missedMs = round.sentMs;
+    this.#ask(round.spares, round);
+    round.spares = [];
+  }
+
+  #ask(receivers: readonly NodeId[], { sentMs, membership }: Round): void {
+    const { id: from, transport } = this.#owner;
+    const { key, durationMs } = this.#lease!;
+    const voters = votersText(membership);
+    for (const to of receivers) {
+      transport.send({ type: 'LeaseRenewal', from, to, key, sentMs, durationMs, voters });
+    }
   }
 
   #count(round: Round): void {
@@ -136,6 +194,7 @@ export class LeaseHolder {
       this.#service.post({ type: 'leaseBegan' });
     }
     this.#deadlineMs = deadlineMs;
+    round.spares = [];
   }
 
   #deadlineOf({ sentMs }: Round): number {

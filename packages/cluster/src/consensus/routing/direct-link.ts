@@ -15,6 +15,8 @@ export class DirectLink {
   /** The peer's latest report on this connection. */
   report: LinkReport | undefined;
   reach: Reach | undefined;
+  /** The part of `reach` that uses relays. */
+  detours: NonNullable<LinkStatus['detours']> = [];
   heardTick: number;
   /** True if heartbeats use the link, so that a short silence is unusual. */
   isBusy = false;
@@ -56,7 +58,10 @@ export class DirectLink {
   onReport(report: LinkReport): void {
     const nowMs = this.#node.clock.nowMs();
     this.report = report;
-    this.reach = report.reach ?? this.reach;
+    if (report.reach !== undefined) {
+      this.reach = report.reach;
+      this.detours = [...report.reach].flatMap(([to, via]) => (via.length > 0 ? { to, via } : []));
+    }
     this.#receivedMs = nowMs;
     const roundTripMs = nowMs - report.echoMs - report.heldMs;
     if (report.heldMs < 0 || !(roundTripMs > 0)) return;

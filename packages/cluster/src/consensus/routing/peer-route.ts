@@ -63,8 +63,7 @@ export class PeerRoute {
     const { link } = this;
     const isMeasured = link !== undefined && link.silentTicks < this.#downTicks;
     const status = { state, via, roundTripMs: undefined, ...(isMeasured && link.roundTrips) };
-    const reach = isMeasured ? [...(link.reach ?? [])] : [];
-    const detours = reach.flatMap(([to, relays]) => (relays.length > 0 ? { to, via: relays } : []));
+    const detours = isMeasured ? link.detours : [];
     return detours.length > 0 ? { ...status, detours } : status;
   }
 

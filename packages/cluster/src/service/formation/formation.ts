@@ -1,5 +1,6 @@
 import { NO_NODE, type NodeId } from '@bellwether/raft';
 import { ClusterError } from '../../shared/errors.ts';
+import { LIMITS } from '../../shared/limits.ts';
 import { allVoters } from '../../shared/membership/members.ts';
 import type { NodeStatus } from '../../shared/service.ts';
 import { AddressOverrides } from './address-overrides.ts';
@@ -156,7 +157,7 @@ export class Formation {
   /** Call it every `FORMATION_LIMITS.tickMs`, unless `isAtRest`. */
   tick(): void {
     const clockMs = this.#environment.nowMs();
-    this.#nowMs += Math.min(clockMs - this.#tickedMs, FORMATION_LIMITS.tickGapMsMax);
+    this.#nowMs += Math.min(clockMs - this.#tickedMs, this.#tickGapMsMax);
     this.#tickedMs = clockMs;
     if (this.#hasLeft) return;
     this.#table.prune();
@@ -164,6 +165,13 @@ export class Formation {
     if (this.#cluster === undefined) this.#seek();
     else if (this.#run !== undefined) this.#maintain(this.#run, this.#cluster);
     this.#witness?.request();
+  }
+
+  /** A follower at rest may get fewer statuses, and so fewer ticks: see StatusPace. */
+  get #tickGapMsMax(): number {
+    const follows = this.#run?.node.status.leadership.role === 'follower';
+    const mayRest = follows && this.#witness === undefined && this.isAtRest;
+    return mayRest ? LIMITS.restingStatusMs : FORMATION_LIMITS.tickGapMsMax;
   }
 
   /** @param receiver known only for an answer */

@@ -5,6 +5,11 @@ import type { Membership } from '@bellwether/raft';
 /** Limits of the leases with which members keep their sessions. Names include the unit. */
 export const LEASE_LIMITS = {
   renewMs: 200,
+  /** A follower asks the voters that it does not need this often, so that they know its lease. */
+  askAllMs: 1_000,
+  /** It also asks them if the others take this long, and then in every renewal for `waryMs`. */
+  grantMsMax: 40,
+  waryMs: 10_000,
   durationMsMin: 1_000,
   durationMsMax: 60_000,
   /** The voters wait this much longer than a lease lasts, because clock rates differ. */

@@ -1,0 +1,48 @@
+import type { LogIndex } from '@bellwether/raft';
+import { DETECTOR_LIMITS, type DetectionTiming } from '../../shared/detection/limits.ts';
+import { LIMITS } from '../../shared/limits.ts';
+import type { ConsensusDriver } from '../driver/driver.ts';
+
+/**
+ * Spares an idle follower the status reports that have no news. The leader's service, a witness
+ * and named groups are paced by the reports, so a node with any of these sends them all.
+ */
+export class StatusPace {
+  readonly #driver: ConsensusDriver;
+  readonly #timing: DetectionTiming;
+  #membershipIndex: LogIndex = 0;
+  #commitIndex: LogIndex = 0;
+  #calmMs = 0;
+  #unreportedMs = 0;
+
+  constructor(driver: ConsensusDriver, timing: DetectionTiming) {
+    this.#driver = driver;
+    this.#timing = timing;
+  }
+
+  /** Call it every `LIMITS.statusIntervalMs`, with the number of named groups. */
+  isDue(groups: number): boolean {
+    if (this.#timing.hasRestingStatus !== true) return true;
+    const { statusIntervalMs, restingStatusMs, restAfterMs } = LIMITS;
+    const { commitIndex, membershipIndex } = this.#driver.core;
+    const isCalm = groups === 0 && membershipIndex === this.#membershipIndex && this.#isCalm;
+    this.#membershipIndex = membershipIndex;
+    this.#calmMs = isCalm ? this.#calmMs + statusIntervalMs : 0;
+    this.#unreportedMs += statusIntervalMs;
+    const hasNews = this.#calmMs < restAfterMs || commitIndex !== this.#commitIndex;
+    if (!hasNews && this.#unreportedMs < restingStatusMs) return false;
+    this.#commitIndex = commitIndex;
+    this.#unreportedMs = 0;
+    return true;
+  }
+
+  get #isCalm(): boolean {
+    const { leadership, witness, waitsFor, membership, transport, health } = this.#driver;
+    if (leadership.role !== 'follower' || !leadership.isServing) return false;
+    if (witness.isConfigured || waitsFor === 'time') return false;
+    const gapMs = 2 * DETECTOR_LIMITS.vitalsTicks * this.#timing.tickMs;
+    return membership.peers.every(
+      ({ id }) => transport.isConnected(id) && (health.silentMsOf(id) ?? Infinity) < gapMs,
+    );
+  }
+}
