@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import type { MemberPlace } from '@bellwether/testbed';
 import { serveTasks } from '@bellwether/testbed/tasks';
 import type * as Library from 'bellwether';
+import type * as Sqlite from 'bellwether/sqlite';
 import { queueTasks } from '../queues/tasks.ts';
 import { LOAD, machineMs, runWrites } from './load.ts';
 import { type OperationName, OPERATIONS } from './operations.ts';
@@ -35,11 +36,19 @@ const TASKS = {
   ...queueTasks(() => app),
 
   /** The client port only tells the benchmark which replica leads. */
-  async open({ id, peers }: MemberPlace): Promise<void> {
+  async open({ id, peers, dataDir }: MemberPlace): Promise<void> {
     const discovery = peers.map(({ host, port }) => `${host}:${port}`);
     const { port } = peers[id - 1]!;
     const options = JSON.parse(process.argv[3]!) as Library.JoinOptions;
-    app = await joinCluster({ log: 'error', ...options, discovery, port, clientPort: port + 2 });
+    const own = options.dataDir === undefined ? {} : { dataDir };
+    app = await joinCluster({
+      log: 'error',
+      ...options,
+      ...own,
+      discovery,
+      port,
+      clientPort: port + 2,
+    });
     app.client.on('lost', () => events.push('session lost'));
   },
 
@@ -55,6 +64,16 @@ const TASKS = {
 
   /** Resolves with the time at which the singleton first started here. */
   started: async (): Promise<number> => started,
+
+  async awaitItems(): Promise<void> {
+    app.queue('idle').work(() => {});
+  },
+
+  /** @param entry the entry point of `bellwether/sqlite` */
+  async openDatabase(entry: string): Promise<void> {
+    const { openDatabase } = (await import(pathToFileURL(entry).href)) as typeof Sqlite;
+    await openDatabase({ app, name: 'idle', migrations: ['CREATE TABLE t (a)'] });
+  },
 
   async lock(): Promise<void> {
     const hold = await app.lock('held').acquire();

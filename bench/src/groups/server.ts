@@ -12,8 +12,9 @@ import { formatTable, whole } from '../table.ts';
 /** Each group needs a port, so the server gets a loopback address of its own. */
 const CLIENT = { address: '127.0.61.1', port: 10_000 };
 const CREATION_MS_MAX = 3_600_000;
-const SETTLE_MS = 15_000;
-const MEASURE_MS = 15_000;
+/** V8 collects the garbage of the creation some time after it. */
+const SETTLE_MS = 60_000;
+const MEASURE_MS = 30_000;
 
 /** The cost of one server that leads this many trees without clients. */
 export async function serverTable(checkouts: readonly Checkout[], count: number): Promise<string> {
