@@ -79,7 +79,11 @@ async function measureFloor(): Promise<string[][]> {
     'only heartbeats: follower': [1, 2].map(() => start(program, 'follower', port)),
   };
   const all = Object.values(rows).flat();
-  return measure(rows).finally(() => Promise.all(all.map((one) => one.end('SIGKILL'))));
+  try {
+    return await measure(rows);
+  } finally {
+    await Promise.all(all.map((one) => one.end('SIGKILL')));
+  }
 }
 
 async function measure(rows: Rows): Promise<string[][]> {

@@ -22,7 +22,11 @@ export async function serverTable(checkouts: readonly Checkout[], count: number)
   for (const checkout of checkouts) {
     say(`${checkout.name}: creating ${count} groups`);
     const set = serverWith(checkout, count);
-    rows.push([checkout.name, ...(await measure(set, count).finally(() => set.destroy()))]);
+    try {
+      rows.push([checkout.name, ...(await measure(set, count))]);
+    } finally {
+      await set.destroy();
+    }
   }
   return formatTable(rows);
 }

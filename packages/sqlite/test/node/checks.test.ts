@@ -23,17 +23,19 @@ async function leadChecks(memberCount: number) {
     machine.apply(command, { index: (index += 1), term: 1, origin: 1, timeMs: 0 });
     await machine.commit(index);
   };
-  const term = { signal: new AbortController().signal };
+
   const members = { members: Array.from({ length: memberCount }) };
   const writes = { write: vi.fn(propose) };
-  const start = (lead: (work: (given: object) => unknown) => unknown): void =>
-    startChecks({ machine, writes, cluster: { members, status: {}, lead } } as unknown as Replica);
-  start((work) => work(term));
+  const start = (role: string): void => {
+    const cluster = { members, status: {}, leadership: { role, isServing: true } };
+    startChecks({ machine, writes, cluster } as unknown as Replica);
+  };
+  start('leader');
   const checkedIn = async (durationMs: number): Promise<string[]> => {
     await vi.advanceTimersByTimeAsync(durationMs);
     return cursors.splice(0);
   };
-  const startFollower = (): void => start(() => undefined);
+  const startFollower = (): void => start('follower');
   const write = (sql: string) => propose(scriptCommand(sql));
   return { write, writes, propose, checkedIn, startFollower, progress: machine.checks };
 }
