@@ -44,6 +44,8 @@ export const OFFSET_BLOCKS_KEPT = 512;
 
 /** A snapshot is flushed each time this much more has been written. */
 export const UNFLUSHED_BYTES = 2 * 1024 * 1024;
+/** A writer that can wait does so when it is this far ahead of the running flush. */
+export const UNFLUSHED_BYTES_MAX = 2 * UNFLUSHED_BYTES;
 
 /**
  * A removed file is shrunk in steps of this size with pauses, unless too many files are waiting.
@@ -51,6 +53,8 @@ export const UNFLUSHED_BYTES = 2 * 1024 * 1024;
 export const FREED_BYTES = 2 * 1024 * 1024;
 export const FREEING_PAUSE_MS = 8;
 export const FREEING_FILES_MAX = 12;
+/** A larger snapshot keeps a temporary name while it shrinks. */
+export const UNNAMED_BYTES_MAX = 128 * 1024 * 1024;
 /** Delay before shrinking begins, for another process that may still be reading the file. */
 export const FREEING_AFTER_MS = 1_000;
 

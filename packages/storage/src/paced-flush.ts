@@ -1,5 +1,5 @@
 import type { File, OnDone } from './file-system.ts';
-import { UNFLUSHED_BYTES } from './limits.ts';
+import { UNFLUSHED_BYTES, UNFLUSHED_BYTES_MAX } from './limits.ts';
 
 /**
  * Flushes a large file incrementally while it is written. A single flush at the end would occupy
@@ -12,6 +12,7 @@ export class PacedFlush {
   /** The system reports a failure to only one flush. Later ones succeed without the lost bytes. */
   #failure: Error | undefined;
   #onDone: OnDone | undefined;
+  #waiting: (() => void)[] = [];
 
   constructor(file: File) {
     this.#file = file;
@@ -26,7 +27,13 @@ export class PacedFlush {
       this.#isFlushing = false;
       this.#failure ??= error;
       if (this.#onDone !== undefined) this.finish(this.#onDone);
+      else for (const onRoom of this.#waiting.splice(0)) onRoom();
     });
+  }
+
+  whenRoom(onRoom: () => void): void {
+    if (this.#isFlushing && this.#bytes >= UNFLUSHED_BYTES_MAX) this.#waiting.push(onRoom);
+    else onRoom();
   }
 
   /** Makes the whole file durable. */
@@ -38,5 +45,6 @@ export class PacedFlush {
   /** Call this when the file is closed, so that no further flush starts. */
   cancel(): void {
     this.#onDone = undefined;
+    this.#waiting = [];
   }
 }

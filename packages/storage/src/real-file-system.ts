@@ -5,6 +5,7 @@ import {
   fstatSync,
   fsyncSync,
   ftruncateSync,
+  lstatSync,
   mkdirSync,
   openSync,
   read,
@@ -15,15 +16,15 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { assert } from './assert.ts';
 import { THREAD_POOL, type BackgroundIo } from './background-io.ts';
 import { lockDirectory } from './directory-lock.ts';
 import { idOfDescriptor, idOfPath } from './file-ids.ts';
 import type { File, FileId, FileSystem, OnDone, OnRead, OpenMode } from './file-system.ts';
-import { FREED_BYTES } from './limits.ts';
+import { FREED_BYTES, UNNAMED_BYTES_MAX } from './limits.ts';
 import { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
-import { RemovedFiles } from './removed-files.ts';
+import { type RemovedFile, RemovedFiles } from './removed-files.ts';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', create: 'w+' };
 
@@ -39,7 +40,7 @@ const removedFiles = new RemovedFiles();
 /** The inode of each open RealFile, which must stay readable after its file is removed. */
 const inodesInUse = new Map<number, number>();
 /** Large removed files that a RealFile still has open. Its close must not be the last one. */
-const stillRead: { readonly descriptor: number; readonly directory: string }[] = [];
+const stillRead: RemovedFile[] = [];
 
 /** The real file system. Paths use `/`, which node:fs accepts on all platforms. */
 export class RealFileSystem implements FileSystem {
@@ -98,10 +99,12 @@ export class RealFileSystem implements FileSystem {
    */
   remove(path: string): void {
     const descriptor = keepOpen(path);
+    if (descriptor === undefined) return rmSync(path);
+    const temporaryPath = renameIfLarge(path);
     try {
-      rmSync(path);
+      if (temporaryPath === undefined) rmSync(path);
     } finally {
-      if (descriptor !== undefined) free(descriptor, dirname(path));
+      free({ descriptor, directory: dirname(path), temporaryPath });
     }
   }
 
@@ -240,7 +243,7 @@ class RealFile implements File {
     for (const other of [this.#throughDescriptor, this.#directDescriptor]) {
       if (other !== undefined && other !== this.#descriptor) close(other);
     }
-    for (const { descriptor, directory } of stillRead.splice(0)) free(descriptor, directory);
+    for (const file of stillRead.splice(0)) free(file);
   }
 }
 
@@ -254,11 +257,29 @@ function keepOpen(path: string): number | undefined {
   }
 }
 
-function free(descriptor: number, directory: string): void {
+/**
+ * A process cannot end before it has freed the files without a name, which takes seconds for some
+ * gigabytes. What is left of a temporary snapshot is removed by the next start instead.
+ */
+function renameIfLarge(path: string): string | undefined {
+  if (!basename(path).startsWith('snapshot-')) return undefined;
+  try {
+    const { size, nlink, ino } = lstatSync(path, { bigint: true });
+    if (size <= UNNAMED_BYTES_MAX || nlink > 1) return undefined;
+    const temporaryPath = `${dirname(path)}/snapshot-removed.${ino}.tmp`;
+    renameSync(path, temporaryPath);
+    return temporaryPath;
+  } catch {
+    return undefined;
+  }
+}
+
+function free(file: RemovedFile): void {
+  const { descriptor } = file;
   const { size, ino } = fstatSync(descriptor);
   if (size <= FREED_BYTES) close(descriptor, () => undefined);
-  else if ([...inodesInUse.values()].includes(ino)) stillRead.push({ descriptor, directory });
-  else void removedFiles.free(descriptor, directory);
+  else if ([...inodesInUse.values()].includes(ino)) stillRead.push(file);
+  else void removedFiles.free(file);
 }
 
 function flushDirectory(path: string): void {

@@ -1,11 +1,21 @@
-import { close, fstat, ftruncate } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { close, existsSync, fstat, ftruncate } from 'node:fs';
+import { open, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { FREED_BYTES, FREEING_AFTER_MS, FREEING_FILES_MAX, FREEING_PAUSE_MS } from './limits.ts';
 
-const closed = (descriptor: number): Promise<void> =>
-  new Promise((resolve) => close(descriptor, () => resolve()));
+export interface RemovedFile {
+  /** The last one, open for writing. */
+  readonly descriptor: number;
+  readonly directory: string;
+  /** The name that it keeps until it is empty. */
+  readonly temporaryPath: string | undefined;
+}
+
+async function release({ descriptor, temporaryPath }: RemovedFile): Promise<void> {
+  if (temporaryPath !== undefined) await rm(temporaryPath).catch(() => undefined);
+  await new Promise((resolve) => close(descriptor, resolve));
+}
 
 /**
  * Frees the blocks of removed files a few MiB at a time. The log's flushes wait while a file system
@@ -15,30 +25,27 @@ export class RemovedFiles {
   #last: Promise<void> = Promise.resolve();
   #count = 0;
 
-  /**
-   * Takes over the last descriptor, open for writing, of a file that was removed from `directory`.
-   *
-   * @returns a promise that resolves when it is closed, and never rejects
-   */
-  free(descriptor: number, directory: string): Promise<void> {
-    if (this.#isCrowded) return closed(descriptor);
+  /** @returns a promise that resolves when the file is closed, and never rejects */
+  free(file: RemovedFile): Promise<void> {
+    if (this.#isCrowded) return release(file);
     this.#count += 1;
-    this.#last = this.#freeInTurn(descriptor, directory);
+    this.#last = this.#freeInTurn(file);
     return this.#last;
   }
 
-  async #freeInTurn(descriptor: number, directory: string): Promise<void> {
+  async #freeInTurn(file: RemovedFile): Promise<void> {
     await Promise.all([this.#last, sleep(FREEING_AFTER_MS, undefined, { ref: false })]);
     // After a failure, closing the descriptor frees the rest.
-    await this.#shrink(descriptor, directory).catch(() => undefined);
-    await closed(descriptor);
+    await this.#shrink(file).catch(() => undefined);
+    await release(file);
     this.#count -= 1;
   }
 
-  async #shrink(descriptor: number, directory: string): Promise<void> {
+  async #shrink({ descriptor, directory, temporaryPath }: RemovedFile): Promise<void> {
     const { size, nlink } = await promisify(fstat)(descriptor);
+    const ownNames = temporaryPath !== undefined && existsSync(temporaryPath) ? 1 : 0;
     // The file has another name, as in a backup made of hard links.
-    if (nlink > 0 || this.#isCrowded) return;
+    if (nlink > ownNames || this.#isCrowded) return;
     // A power cut must not bring back the name with a truncated file.
     const folder = await open(directory, 'r');
     try {

@@ -68,6 +68,11 @@ export class SnapshotWriter {
     this.#flush.onWritten(chunk.length);
   }
 
+  /** Calls back when the disk has nearly caught up, unless commit() or abort() comes first. */
+  whenRoom(onRoom: () => void): void {
+    this.#flush.whenRoom(onRoom);
+  }
+
   /**
    * Makes the snapshot durable, and then the log's newest unless one with a higher index exists. If
    * `onDone` receives an error, the snapshot is gone, as after abort().

@@ -109,6 +109,18 @@ describe('the history of a log', () => {
     expect(indexesOf(node.read().get(120))).toEqual(range(121, 130));
   });
 
+  it('is not pushed out by a snapshot that exceeds its size', async () => {
+    const node = new Node(50_000);
+    const log = LogStore.open(node.place());
+    await write(log, 25);
+    const large = log.beginSnapshot({ index: 25, term: 1, membership });
+    large.write(new Uint8Array(60_000));
+    await done((onDone) => large.commit(onDone));
+    await write(log, 45);
+    await close(log);
+    expect(indexesOf(node.read().get(20))).toEqual(range(21, 45));
+  });
+
   it('has neither replaced nor uncommitted entries, and ends at an installed snapshot', async () => {
     const node = new Node();
     const log = LogStore.open(node.place());

@@ -8,12 +8,14 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { FREED_BYTES } from '../src/limits.ts';
+import { isTemporaryName } from '../src/format.ts';
+import { FREED_BYTES, UNNAMED_BYTES_MAX } from '../src/limits.ts';
 import { RealFileSystem } from '../src/real-file-system.ts';
 
 const BYTES = 2 * FREED_BYTES + 1;
@@ -43,4 +45,20 @@ it('shrinks a removed file once its readers have left, unless it has another nam
   read.close();
   await expect.poll(() => fstatSync(watchedRead).size).toBe(0);
   for (const descriptor of [watched, watchedRead]) closeSync(descriptor);
+});
+
+it('keeps a large snapshot under a temporary name while it shrinks, and spares its links', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'bellwether-removed-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = (name: string): string => join(directory, name);
+  for (const name of ['backup', 'snapshot-3']) {
+    writeFileSync(path(name), '');
+    truncateSync(path(name), UNNAMED_BYTES_MAX + 1);
+  }
+  linkSync(path('backup'), path('snapshot-1'));
+  symlinkSync(path('backup'), path('snapshot-2'));
+  for (const index of [1, 2, 3]) new RealFileSystem().remove(path(`snapshot-${index}`));
+  expect(readdirSync(directory).sort().map(isTemporaryName)).toEqual([false, true]);
+  await expect.poll(() => readdirSync(directory)).toEqual(['backup']);
+  expect(statSync(path('backup')).size).toBe(UNNAMED_BYTES_MAX + 1);
 });

@@ -177,6 +177,19 @@ describe('a snapshot', () => {
     expect(chunksIn(openOn(disk)).map(({ length }) => length)).toEqual(lengths ?? before);
   });
 
+  it('has no room while it is far ahead of its flush', () => {
+    const { queue, store } = withSnapshot(3);
+    const writer = store.beginSnapshot(metadataOf(8, 1));
+    const granted: number[] = [];
+    for (const chunk of [1, 2, 3]) {
+      writer.write(new Uint8Array(UNFLUSHED_BYTES));
+      writer.whenRoom(() => granted.push(chunk));
+    }
+    expect(granted).toEqual([1, 2]);
+    queue.runAll();
+    expect(granted).toEqual([1, 2, 3]);
+  });
+
   it('is refused, with the offset, when any bit is flipped', () => {
     const { disk: original, store } = withSnapshot();
     store.close();

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { segmentName } from '../format.ts';
+import { isSnapshotName, segmentName } from '../format.ts';
 import { RealFileSystem } from '../real-file-system.ts';
 import { GROUPS_FOLDER, listRetired, retiredAs, type RetiredFile } from './history-files.ts';
 import { HISTORY_LIMITS } from './limits.ts';
@@ -85,8 +85,10 @@ export class HistoryKeeper {
     }
   }
 
-  #move(path: string, file: RetiredFile): KeptFile {
+  #move(path: string, file: RetiredFile): KeptFile | undefined {
     const { size } = statSync(path);
+    // It would push out all other files, and then itself.
+    if (size > this.#bounds.bytesMax && isSnapshotName(file.name)) return undefined;
     if (!existsSync(dirname(file.path))) this.#files.makeDirectory(dirname(file.path));
     this.#files.rename(path, file.path);
     return { ...file, bytes: size };

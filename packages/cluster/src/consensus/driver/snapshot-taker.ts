@@ -202,7 +202,10 @@ export class SnapshotTaker {
   #attempt(write: () => void): void {
     try {
       write();
-      this.#service.post({ type: 'nextSnapshotChunk' });
+      const askForMore = (): void => this.#service.post({ type: 'nextSnapshotChunk' });
+      // A durable state is read faster than a disk writes, so each flush would outgrow the last.
+      if (this.checkpoints === undefined) askForMore();
+      else this.#writer?.whenRoom(askForMore);
     } catch (error) {
       this.#fail(isError(error) ? error : new Error(String(error)));
     }
