@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Database } from '@bellwether/sqlite';
 import { readCpuUs } from '../cpu.ts';
-import { openPlain } from './reads.ts';
+import { openPlain, type PlainDatabase } from './reads.ts';
 
 const SCHEMA = `
   CREATE TABLE events (id INTEGER PRIMARY KEY, at TEXT, seconds INTEGER, result);
@@ -30,8 +30,24 @@ const EXPRESSIONS = [
 
 const WRITES = [
   ...EXPRESSIONS.map((it) => [`\`${it}\``, `UPDATE events SET result = ${it}`] as const),
+  [
+    '`date(at)` only selects rows',
+    "UPDATE events SET result = 1 WHERE date(at) = '2021-01-01'",
+  ] as const,
   ['with an index on `date(at)`', "UPDATE visits SET at = datetime(at, '+1 day')"] as const,
 ];
+
+const CONSTANTS = {
+  date: '2020-01-01',
+  datetime: '2020-01-01 00:00:00',
+  current_timestamp: '2020-01-01 00:00:00',
+  strftime: '2020-01',
+  timediff: '+0000-00-00 00:00:00.000',
+  unixepoch: 1_600_000_000n,
+  julianday: 2_459_000.5,
+  random: 2n ** 62n,
+  randomblob: Buffer.alloc(16),
+};
 
 /** Includes the child process, in which a replica runs long statements. */
 async function cpuMsOf(work: () => unknown): Promise<number> {
@@ -40,15 +56,35 @@ async function cpuMsOf(work: () => unknown): Promise<number> {
   return (readCpuUs([process.pid])! - beforeUs) / 1000;
 }
 
+/** The least that any replacement can cost. */
+function replaceWithConstants(database: PlainDatabase): void {
+  for (const [name, value] of Object.entries(CONSTANTS)) {
+    database.function(
+      name,
+      { varargs: true, deterministic: !/^(?:random|current)/.test(name) },
+      () => value,
+    );
+  }
+}
+
 /** Returns means, because the system counts CPU time in steps of 10 ms. */
 export async function compareFunctions(db: Database, directory: string, rounds: number) {
   const plain = openPlain(join(directory, 'plain.db'));
-  plain.exec(SCHEMA);
+  const stubbed = openPlain(join(directory, 'stubbed.db'));
+  replaceWithConstants(stubbed);
+  for (const it of [plain, stubbed]) it.exec(SCHEMA);
   await db.exec(SCHEMA);
-  const results = WRITES.map(([name, sql]) => ({ name, sql, plainMs: 0, replicaMs: 0 }));
+  const results = WRITES.map(([name, sql]) => ({
+    name,
+    sql,
+    plainMs: 0,
+    stubbedMs: 0,
+    replicaMs: 0,
+  }));
   for (let round = 0; round < rounds; round += 1) {
     for (const result of results) {
       result.plainMs += (await cpuMsOf(() => plain.exec(result.sql))) / rounds;
+      result.stubbedMs += (await cpuMsOf(() => stubbed.exec(result.sql))) / rounds;
       result.replicaMs += (await cpuMsOf(() => db.run(result.sql))) / rounds;
     }
   }

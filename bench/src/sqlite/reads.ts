@@ -8,7 +8,8 @@ const ROUNDS = 15;
 const ROUND_MS = 100;
 
 /** What both of SQLite's drivers offer. */
-interface PlainDatabase {
+export interface PlainDatabase {
+  function(name: string, options: object, body: () => unknown): void;
   exec(sql: string): void;
   prepare(sql: string): { get(id: number): unknown };
 }

@@ -143,14 +143,21 @@ async function measureReads(replicas: Replicas): Promise<string> {
 async function measureFunctions(replicas: Replicas, { rounds }: Settings): Promise<string> {
   const [leader] = await leaderFirst(replicas);
   const results = await leader.ask('functions', replicas.directory, rounds);
-  const rows = results.map(({ name, plainMs, replicaMs }) => [
+  const rows = results.map(({ name, plainMs, stubbedMs, replicaMs }) => [
     name,
     whole(plainMs),
+    whole(stubbedMs),
     whole(replicaMs),
     (replicaMs / plainMs).toFixed(1),
   ]);
   return formatTable([
-    ['update of 200,000 rows, CPU ms', 'plain SQLite', 'a replica', 'ratio'],
+    [
+      'update of 200,000 rows, CPU ms',
+      'plain SQLite',
+      'with empty functions',
+      'a replica',
+      'ratio',
+    ],
     ...rows,
   ]);
 }
