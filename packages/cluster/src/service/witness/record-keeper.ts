@@ -141,7 +141,7 @@ export class RecordKeeper {
     const nowMs = client.port.nowMs();
     this.#hasHurried &&= nowMs - this.#awaitedMs < WITNESS_LIMITS.patienceMs;
     this.#awaitedMs = nowMs;
-    this.#hasHurried ||= client.hurry();
+    if (!this.#hasHurried) this.#hasHurried = client.hurry();
   }
 
   #judge(): void {
