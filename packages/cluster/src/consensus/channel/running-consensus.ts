@@ -14,6 +14,7 @@ import type { History } from '../history/history.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import { FirstElection } from '../../shared/membership/first-election.ts';
+import type { Members } from '../../shared/membership/members.ts';
 import { warmUpGroups } from '../groups/warm-up/warm-up.ts';
 import { NodeFiles } from '../repair/node-files.ts';
 import { openWhenSpace } from '../repair/wait-for-space.ts';
@@ -58,6 +59,7 @@ export class RunningConsensus {
   readonly #delay: LoopDelay;
   readonly #timers: NodeJS.Timeout[] = [];
   #warmUp: Generator<void> | undefined = warmUpGroups();
+  #reportedMembers: Members | undefined;
   #isLeaving = false;
   #isStopping = false;
 
@@ -167,6 +169,9 @@ export class RunningConsensus {
   #post(message: ToService): void {
     if (message.type === 'failover') return this.#reports.add(message);
     if (message.type === 'fatal') this.#reports.flush();
+    // After a read barrier, the service relies on the members in its status.
+    const isBarrier = message.type === 'readIndex';
+    if (isBarrier && this.#driver.membership.members !== this.#reportedMembers) this.#report();
     this.#end.post(message);
     if (message.type === 'leadership') this.#reports.addStatus();
   }
@@ -279,6 +284,7 @@ export class RunningConsensus {
   }
 
   #status(): ToService {
+    this.#reportedMembers = this.#driver.membership.members;
     const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
     const loop = {
       delayMs: this.#delay.ms.measured,
