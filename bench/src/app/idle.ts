@@ -5,12 +5,12 @@ import { findFreePorts, ServerProcess } from '@bellwether/testbed';
 import { builtFile, type Checkout } from '../checkout.ts';
 import { residentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
-import { type Replica, withReplicaCount } from './replicas.ts';
+import { modeOf, type Replica, withReplicaCount } from './replicas.ts';
 
 /** V8 returns the garbage of the start some seconds after it. */
 const SETTLE_MS = 20_000;
 const MEASURE_MS = 15_000;
-const VOTERS = 3;
+
 const HEAD = [
   'idle',
   'resident MB',
@@ -40,10 +40,13 @@ export async function measureIdle(
       const name = `of ${count}${at === 0 ? '' : `, ${checkout.name}`}`;
       const body = async (all: readonly Replica[]): Promise<string[][]> => {
         await Promise.all(all.map((replica) => declare(replica, extras, checkout)));
+        await sleep(SETTLE_MS);
+        const modes = await Promise.all(all.map(modeOf));
+        const inMode = (mode: string) => all.filter((_, index) => modes[index] === mode);
         return measure({
-          [`leader ${name}`]: all.slice(0, 1),
-          [`follower ${name}`]: all.slice(1, VOTERS),
-          ...(count > VOTERS && { [`learner ${name}`]: all.slice(VOTERS) }),
+          [`leader ${name}`]: inMode('leader'),
+          [`follower ${name}`]: inMode('follower'),
+          ...(modes.includes('observer') && { [`learner ${name}`]: inMode('observer') }),
         });
       };
       return withReplicaCount(
@@ -80,6 +83,7 @@ async function measureFloor(): Promise<string[][]> {
   };
   const all = Object.values(rows).flat();
   try {
+    await sleep(SETTLE_MS);
     return await measure(rows);
   } finally {
     await Promise.all(all.map((one) => one.end('SIGKILL')));
@@ -87,7 +91,6 @@ async function measureFloor(): Promise<string[][]> {
 }
 
 async function measure(rows: Rows): Promise<string[][]> {
-  await sleep(SETTLE_MS);
   const measured = Object.entries(rows).map(async ([name, processes]) => {
     const mean = (read: (pid: number) => number): number =>
       processes.reduce((sum, { pid }) => sum + read(pid!), 0) / processes.length;

@@ -13,6 +13,9 @@ import { type OperationName, OPERATIONS } from './operations.ts';
 
 const { joinCluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
 
+/** Further replicas join one by one, because dozens of starts at once overload one machine. */
+const FOUNDERS = 3;
+const JOIN_GAP_MS = 1_200;
 const READS = 2_000_000;
 
 let app: Library.App;
@@ -37,7 +40,9 @@ const TASKS = {
 
   /** The client port only tells the benchmark which replica leads. */
   async open({ id, peers, dataDir }: MemberPlace): Promise<void> {
-    const discovery = peers.map(({ host, port }) => `${host}:${port}`);
+    await new Promise((resolve) => setTimeout(resolve, Math.max(0, id - FOUNDERS) * JOIN_GAP_MS));
+    const listed = peers.filter((peer) => peer.id <= FOUNDERS || peer.id === id);
+    const discovery = listed.map(({ host, port }) => `${host}:${port}`);
     const { port } = peers[id - 1]!;
     const options = JSON.parse(process.argv[3]!) as Library.JoinOptions;
     const own = options.dataDir === undefined ? {} : { dataDir };
