@@ -17,7 +17,7 @@ interface Operation {
 
 /** Longer than a run, so that every key is counted in one window. */
 const WINDOW_MS = 3_600_000;
-const RATE_LIMIT = { limit: 1e9, windowMs: WINDOW_MS };
+const RATE_LIMIT = { limit: 1e9, windowMs: WINDOW_MS, keysMax: 1e9 };
 const LOCK_MS = 10_000;
 
 /** Loaded once, and called by name. */
@@ -38,6 +38,19 @@ end)`;
 
 const limits = new WeakMap<App, ReturnType<App['rateLimit']>>();
 
+function consume(app: App, key: string): Promise<unknown> {
+  if (!limits.has(app)) limits.set(app, app.rateLimit('load', RATE_LIMIT));
+  return limits.get(app)!.consume(key);
+}
+
+/** A value begins with a number that no other call of its process has. */
+const newKey = (value: string): string => `${process.pid}:${value.slice(0, 8)}`;
+
+async function lockOnRedis({ write }: RedisSender, key: string, value: string): Promise<unknown> {
+  await write('set', `lock:${key}`, value, 'NX', 'PX', LOCK_MS);
+  return write('fcall', 'unlock', 1, `lock:${key}`, value);
+}
+
 export const OPERATIONS = {
   set: {
     title: '`map.set`',
@@ -54,11 +67,13 @@ export const OPERATIONS = {
   },
   consume: {
     title: '`rateLimit.consume`',
-    onApp(app, key) {
-      if (!limits.has(app)) limits.set(app, app.rateLimit('load', RATE_LIMIT));
-      return limits.get(app)!.consume(key);
-    },
+    onApp: consume,
     onRedis: ({ write }, key) => write('fcall', 'hit', 1, `hits:${key}`, WINDOW_MS),
+  },
+  'consume-new': {
+    title: 'the same, each with a new key',
+    onApp: (app, _, value) => consume(app, newKey(value)),
+    onRedis: ({ write }, _, value) => write('fcall', 'hit', 1, newKey(value), WINDOW_MS),
   },
   counter: {
     title: '`counter.add`, one counter',
@@ -74,10 +89,19 @@ export const OPERATIONS = {
   lock: {
     title: '`lock.use`, uncontended',
     onApp: (app, key) => app.lock(key).use(() => undefined),
-    async onRedis({ write }, key, value) {
-      await write('set', `lock:${key}`, value, 'NX', 'PX', LOCK_MS);
-      return write('fcall', 'unlock', 1, `lock:${key}`, value);
+    onRedis: lockOnRedis,
+  },
+  'lock-floor': {
+    title: 'its four writes, without the recipe',
+    async onApp({ client, root }, key, value) {
+      const parent = `${root}/locks/${key}`;
+      const path = `${parent}/${value.slice(0, 50)}`;
+      void client.create(parent, '', { kind: 'container' });
+      await client.create(path, '', { kind: 'ephemeral' });
+      void client.delete(path);
+      return client.delete(parent);
     },
+    onRedis: lockOnRedis,
   },
 } as const satisfies Record<string, Operation>;
 

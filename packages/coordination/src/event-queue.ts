@@ -10,9 +10,11 @@ export class EventQueue {
   /** The paths of the ephemerals that the command has deleted. The reader empties it. */
   readonly deletedEphemerals: string[] = [];
   private readonly watches: WatchTable;
-  private readonly types: WatchEventType[] = [];
-  private readonly paths: string[] = [];
-  private readonly acls: AclList[] = [];
+  private events: {
+    readonly type: WatchEventType;
+    readonly path: string;
+    readonly acl: AclList;
+  }[] = [];
 
   constructor(watches: WatchTable) {
     this.watches = watches;
@@ -20,29 +22,20 @@ export class EventQueue {
 
   push(type: WatchEventType, path: string, acl: AclList): void {
     if (this.watches.isEmpty) return;
-    this.types.push(type);
-    this.paths.push(path);
-    this.acls.push(acl);
+    this.events.push({ type, path, acl });
   }
 
   /** Fires the events in order. */
   fire(zxid: number): void {
-    if (this.types.length === 0) return;
-    for (let i = 0; i < this.types.length; i++) {
-      this.watches.fire(this.types[i]!, this.paths[i]!, this.acls[i]!, zxid);
-    }
-    this.clearEvents();
+    const { events } = this;
+    if (events.length === 0) return;
+    this.events = [];
+    for (const { type, path, acl } of events) this.watches.fire(type, path, acl, zxid);
   }
 
   /** Forgets the effects of a command that has failed. */
   clear(): void {
     this.deletedEphemerals.length = 0;
-    this.clearEvents();
-  }
-
-  private clearEvents(): void {
-    this.types.length = 0;
-    this.paths.length = 0;
-    this.acls.length = 0;
+    this.events = [];
   }
 }

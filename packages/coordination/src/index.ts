@@ -28,7 +28,7 @@ export type { StoredZnode } from './stored-znode.ts';
 export type { FrozenState } from './frozen-state.ts';
 export type { StepResult } from './replacement.ts';
 export { abandonReplacement, ReplacementSteps } from './replacement-steps.ts';
-export { CONFIG_PATH, isValidPath } from './path.ts';
+export { CONFIG_PATH, isValidPath, parentPath } from './path.ts';
 export { isDigestReport } from './digest-report.ts';
 export type { ExpiryScan } from './expiry.ts';
 export type { QuotaExceeded } from './quotas.ts';

@@ -29,6 +29,7 @@ export const WatchMode = {
 export type WatchMode = (typeof WatchMode)[keyof typeof WatchMode];
 
 const { standard, recursive } = WatchMode;
+const LENGTHS = 64;
 
 /** A watcher is notified only about znodes that it may read. */
 export function maySee({ identities }: Watcher, acl: AclList): boolean {
@@ -46,6 +47,8 @@ export class WatchIndex {
   private readonly once = new Map<Watcher, Set<string>>();
   private readonly persistent = new Map<Watcher, Map<string, number>>();
   private pairs = 0;
+  /** The number of pairs by `length % LENGTHS` of their paths, which saves hashing most changed paths. */
+  private lengths: Int32Array | undefined;
   private recursivePairs = 0;
   /** Has the bit `length % 32` of each recursively watched path, which saves most lookups. */
   private recursiveLengths = 0;
@@ -114,6 +117,7 @@ export class WatchIndex {
    * watchers keep theirs, because a missing watch would reveal that something happened.
    */
   take(path: string, acl: AclList, recipients: Set<Watcher>): void {
+    if (!this.lengths?.[path.length % LENGTHS]) return;
     const watchers = this.byPath.get(path);
     if (watchers === undefined) return;
     if (!(watchers instanceof WatcherSet)) return this.collect(path, watchers, acl, recipients);
@@ -156,6 +160,7 @@ export class WatchIndex {
   /** Returns the path string to store, which may be a shared copy. */
   private addToPath(path: string, watcher: Watcher): string {
     this.pairs++;
+    (this.lengths ??= new Int32Array(LENGTHS))[path.length % LENGTHS]!++;
     this.bytes += stringCost(path);
     const watchers = this.byPath.get(path);
     if (watchers instanceof WatcherSet) return watchers.add(watcher).path;
@@ -168,6 +173,7 @@ export class WatchIndex {
 
   private removeFromPath(path: string, watcher: Watcher): void {
     this.pairs--;
+    this.lengths![path.length % LENGTHS]!--;
     this.bytes -= stringCost(path);
     const watchers = this.byPath.get(path);
     if (!(watchers instanceof WatcherSet)) {

@@ -54,7 +54,7 @@ export class WatchTable {
   /** Statistics of fired watches. */
   readonly fired = new FiredWatchCounts();
   /** The recipients of the event being fired. */
-  private readonly recipients = new Set<Watcher>();
+  private recipients = new Set<Watcher>();
 
   /** True if there are no watches. */
   get isEmpty(): boolean {
@@ -148,7 +148,8 @@ export class WatchTable {
     if (recipients.size === 0) return;
     this.fired.add(type, recipients.size);
     for (const watcher of recipients) watcher.onWatchEvent(type, path, zxid);
-    recipients.clear();
+    // Clearing a set is a call into V8's runtime.
+    this.recipients = new Set();
   }
 
   /**

@@ -6,6 +6,7 @@ import type { File, FileId, FileSystem, OnDone, OpenMode } from './file-system.t
 /** An in-memory file system, for a log that need not survive. The owner schedules its callbacks. */
 export class MemoryFileSystem implements FileSystem {
   readonly #files = new Map<string, Content>();
+  readonly #pool = new PagePool();
   readonly #locked = new Set<string>();
   readonly #later: (action: () => void) => void;
 
@@ -29,7 +30,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   open(path: string, mode: OpenMode): File {
-    const content = mode === 'create' ? new Content() : this.#files.get(path);
+    const content = mode === 'create' ? new Content(this.#pool) : this.#files.get(path);
     if (content === undefined) throw notFound(path);
     this.#files.set(path, content);
     return new MemoryFile(content, this.#later);
@@ -43,7 +44,10 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   remove(path: string): void {
-    if (!this.#files.delete(path)) throw notFound(path);
+    const content = this.#files.get(path);
+    if (content === undefined) throw notFound(path);
+    this.#files.delete(path);
+    content.release();
   }
 
   syncDirectory(): void {
@@ -57,10 +61,45 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
+/**
+ * Passes the pages of removed files on. V8 runs a full collection whenever a few MiB of new ones
+ * have survived. The pool is held weakly, so that an idle thread's collection frees it.
+ */
+class PagePool {
+  #free = new WeakRef<Uint8Array[]>([]);
+
+  take(): Uint8Array {
+    return this.#free.deref()?.pop()?.fill(0) ?? new Uint8Array(MEMORY_PAGE_BYTES);
+  }
+
+  giveBack(pages: readonly (Uint8Array | undefined)[]): void {
+    const free = this.#free.deref() ?? [];
+    for (const page of pages) if (page !== undefined) free.push(page);
+    this.#free = new WeakRef(free);
+  }
+}
+
 /** The bytes of one file, independent of its name. A page is allocated when it is first written. */
 class Content {
   size = 0;
   readonly #pages: (Uint8Array | undefined)[] = [];
+  readonly #pool: PagePool;
+  /** Its name, and each open file. */
+  #users = 1;
+
+  constructor(pool: PagePool) {
+    this.#pool = pool;
+  }
+
+  acquire(): void {
+    this.#users += 1;
+  }
+
+  release(): void {
+    if (--this.#users > 0) return;
+    this.size = 0;
+    this.#pool.giveBack(this.#pages.splice(0));
+  }
 
   read(buffer: Uint8Array, position: number): number {
     const count = Math.max(0, Math.min(buffer.length, this.size - position));
@@ -75,7 +114,7 @@ class Content {
   write(bytes: Uint8Array, position: number): void {
     this.size = Math.max(this.size, position + bytes.length);
     forEachPage(position, bytes.length, (page, offset, done, length) => {
-      const into = (this.#pages[page] ??= new Uint8Array(MEMORY_PAGE_BYTES));
+      const into = (this.#pages[page] ??= this.#pool.take());
       into.set(bytes.subarray(done, done + length), offset);
     });
   }
@@ -107,6 +146,7 @@ class MemoryFile implements File {
   #isClosed = false;
 
   constructor(content: Content, later: (action: () => void) => void) {
+    content.acquire();
     this.#content = content;
     this.#later = later;
   }
@@ -144,6 +184,7 @@ class MemoryFile implements File {
   }
 
   close(): void {
+    if (!this.#isClosed) this.#content.release();
     this.#isClosed = true;
   }
 }

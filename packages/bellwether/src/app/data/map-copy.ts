@@ -5,6 +5,7 @@ import { decodeName, encodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import { listChildren, nextTurn } from './calls.ts';
+import { EntryTable } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, NOT_JSON, parseEntry } from './map-entry.ts';
 import { type Freshness, type MapReader, readerOf, type Stored } from './map-reader.ts';
@@ -30,7 +31,7 @@ export class MapCopy {
   /** Names the map in messages. */
   readonly source: string;
   /** Includes expired entries until they are deleted. */
-  readonly entries = new Map<string, Entry>();
+  readonly entries = new EntryTable();
   readonly reader: MapReader;
   readonly #context: AppContext;
   readonly #onChange: OnChange;
@@ -106,7 +107,7 @@ export class MapCopy {
    *
    * @param likely an entry that saves parsing if the znode holds it
    */
-  onRead(key: string, znode: Stored, likely = this.entries.get(key)): Found {
+  onRead(key: string, znode: Stored, likely = this.entries.peek(key)): Found {
     if (znode === undefined || znode.error !== undefined) {
       this.#put(key, undefined);
       if (znode !== undefined) this.#context.reportError(znode.error, this.source);
@@ -122,10 +123,9 @@ export class MapCopy {
   }
 
   #put(key: string, entry: Entry | undefined): void {
-    const before = this.entries.get(key);
+    const before = this.entries.peek(key);
     if (before?.text === entry?.text) return;
-    if (entry === undefined) this.entries.delete(key);
-    else this.entries.set(key, entry);
+    this.entries.set(key, entry);
     this.#onChange(key, entry, before);
   }
 

@@ -28,7 +28,7 @@ export class Entry {
 export const NOT_JSON = new Entry('', undefined);
 
 /** For each UTF-16 code unit. It saves counting the bytes of most texts. */
-const UTF8_BYTES_MAX = 3;
+export const UTF8_BYTES_MAX = 3;
 
 export const EXPIRY = /^@(\d+) /;
 

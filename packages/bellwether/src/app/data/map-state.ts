@@ -68,9 +68,11 @@ export class MapState {
       this.sweeper.schedule(after.expiresAtMs);
     }
     if (this.listeners.size === 0) return;
+    // The listeners share their value with later reads.
+    const kept = this.copy.entries.get(key);
     // A listener may add listeners; they receive the next change.
     for (const listener of Array.from(this.listeners.values())) {
-      const notify = async (): Promise<unknown> => listener(key, after, before);
+      const notify = async (): Promise<unknown> => listener(key, kept, before);
       notify().catch((error: unknown) => this.#context.reportError(error, this.copy.source));
     }
   }

@@ -8,7 +8,7 @@
  */
 import type { Client, Transaction } from '@bellwether/client';
 import { DATA_LIMITS } from './limits.ts';
-import { type Entry, unexpired } from './map-entry.ts';
+import { type Entry, unexpired, UTF8_BYTES_MAX } from './map-entry.ts';
 
 /** One call that changes a key. */
 export interface Write {
@@ -86,10 +86,11 @@ export function planChange(
   };
 }
 
+/** An upper bound on the size of their transaction. */
 export function bytesOf(changes: readonly Change[]): number {
   let bytes = 0;
   for (const { path, after } of changes) {
-    bytes += OPERATION_BYTES + path.length + Buffer.byteLength(after?.text ?? '');
+    bytes += OPERATION_BYTES + path.length + (after?.text.length ?? 0) * UTF8_BYTES_MAX;
   }
   return bytes;
 }

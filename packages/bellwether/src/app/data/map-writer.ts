@@ -156,7 +156,7 @@ export class MapWriter {
   #planFromCopy({ jobs }: Batch): Plan {
     const { entries } = this.#copy;
     const changes = jobs.map((job) =>
-      planChange(job, entries.get(job.key), ANY_VERSION, this.#wallMs),
+      planChange(job, entries.peek(job.key), ANY_VERSION, this.#wallMs),
     );
     return { changes, guards: new Map() };
   }

@@ -6,7 +6,7 @@
  */
 import { type Client, isClientError, OPEN_ACL, type Stat } from '@bellwether/client';
 import { ClusterError } from '@bellwether/cluster';
-import { inAnySession } from './calls.ts';
+import { inAnySession, nextTurn } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
 
 /** One window of one rate limit. Its methods take the path of a key. */
@@ -20,6 +20,8 @@ export class RateWindow {
   #keyCount: number | undefined;
   /** Creations that `#keyCount` does not include yet. */
   #creating = 0;
+  /** The count that follows the creations of this turn. */
+  #nextCount: Promise<void> | undefined;
 
   constructor(client: Client, path: string, endMs: number) {
     this.#client = client;
@@ -86,7 +88,10 @@ export class RateWindow {
       () => undefined,
       (error: unknown) => error,
     );
-    await this.#countKeys();
+    await (this.#nextCount ??= nextTurn().then(() => {
+      this.#nextCount = undefined;
+      return this.#countKeys();
+    }));
     this.#creating--;
     return creation;
   }

@@ -5,6 +5,7 @@ import { checkFunction, checkOptions } from '../arguments.ts';
 import { checkName } from '../object-path.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { call } from './calls.ts';
+import type { EntryTable } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, makeEntry, NOT_JSON, parseEntry, toJson, unexpired } from './map-entry.ts';
 import type { MapState } from './map-state.ts';
@@ -55,7 +56,7 @@ export interface MapChange<Value = unknown> {
 export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   readonly #state: MapState;
   readonly #source: string;
-  readonly #entries: ReadonlyMap<string, Entry>;
+  readonly #entries: EntryTable;
   readonly #ttlMs: number | undefined;
   readonly #codec: MapCodec<Value> | undefined;
 
@@ -87,7 +88,7 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
 
   /** True if the local copy has the key. */
   has(key: string): boolean {
-    return unexpired(this.#entries.get(key), this.#state.wallMs) !== undefined;
+    return unexpired(this.#entries.peek(key), this.#state.wallMs) !== undefined;
   }
 
   /** Reads linearizably: the result includes every write that any replica has seen succeed. */
@@ -187,15 +188,12 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
 
   /** The entries of the local copy, in no particular order. */
   *entries(): IterableIterator<[string, Value]> {
-    for (const [key, entry] of this.#entries) {
-      if (unexpired(entry, this.#state.wallMs) !== undefined) yield [key, this.#valueOf(entry)!];
-    }
+    for (const key of this.keys()) yield [key, this.#valueOf(this.#entries.get(key))!];
   }
 
   /** The keys of the local copy, in no particular order. */
   *keys(): IterableIterator<string> {
-    for (const [key, entry] of this.#entries)
-      if (unexpired(entry, this.#state.wallMs) !== undefined) yield key;
+    for (const key of this.#entries.keys()) if (this.has(key)) yield key;
   }
 
   /** The values of the local copy, in no particular order. */

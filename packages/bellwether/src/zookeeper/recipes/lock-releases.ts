@@ -1,4 +1,4 @@
-import { type Coordinator, lastZxid, znodeAt } from '@bellwether/coordination';
+import { type Coordinator, lastZxid, parentPath, znodeAt } from '@bellwether/coordination';
 import { type Contender, sortContenders, type Stat } from '@bellwether/protocol';
 import { RECIPE_LIMITS } from './limits.ts';
 import { contenderAt } from './lock-paths.ts';
@@ -33,12 +33,12 @@ export class LockReleases {
   }
 
   onDeleted(path: string, timeMs: number): void {
-    const slash = path.lastIndexOf('/');
-    const lock = path.slice(0, slash) || '/';
-    const contender = contenderAt(lock, path.slice(slash + 1));
-    if (contender === undefined) return;
+    const parent = parentPath(path)!;
+    const lock = parent || '/';
     const left = znodeAt(this.#coordinator, lock)?.numChildren ?? 0;
     if (left === 0) return void this.#locks.delete(lock);
+    const contender = contenderAt(lock, path.slice(parent.length + 1));
+    if (contender === undefined) return;
     const releases = this.#locks.get(lock) ?? this.#add(lock);
     const release = { sequence: contender.sequence, timeMs };
     push(releases.all, release);
