@@ -276,6 +276,18 @@ export class Coordinator {
     return typeof znode === 'number' ? znode : { total: this.tree.countBelow(znode) };
   }
 
+  /**
+   * Reports the path of each znode that a command creates, changes or deletes, even if that is then
+   * rolled back. A restore reports nothing. The observer must not call the coordinator.
+   *
+   * @returns a function that ends this
+   */
+  observe(observer: (path: string) => void): () => void {
+    const { events } = this;
+    events.observers = [...events.observers, observer];
+    return () => void (events.observers = events.observers.filter((each) => each !== observer));
+  }
+
   /** Adds a persistent watch. The znode need not exist. */
   addWatch(mode: AddWatchMode, path: string, watcher: Watcher): void {
     this.watches.addPersistent(mode, path, watcher);

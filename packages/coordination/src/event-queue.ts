@@ -1,4 +1,4 @@
-import type { WatchEventType } from '@bellwether/protocol';
+import { WatchEventType } from '@bellwether/protocol';
 import type { AclList } from './acl-table.ts';
 import type { WatchTable } from './watch-table.ts';
 
@@ -9,6 +9,8 @@ import type { WatchTable } from './watch-table.ts';
 export class EventQueue {
   /** The paths of the ephemerals that the command has deleted. The reader empties it. */
   readonly deletedEphemerals: string[] = [];
+  /** See `Coordinator.observe`. */
+  observers: readonly ((path: string) => void)[] = [];
   private readonly watches: WatchTable;
   private events: {
     readonly type: WatchEventType;
@@ -21,6 +23,8 @@ export class EventQueue {
   }
 
   push(type: WatchEventType, path: string, acl: AclList): void {
+    if (type !== WatchEventType.nodeChildrenChanged)
+      for (const observer of this.observers) observer(path);
     if (this.watches.isEmpty) return;
     this.events.push({ type, path, acl });
   }

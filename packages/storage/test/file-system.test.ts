@@ -45,3 +45,21 @@ it('keeps a real file open until its pending operations complete', async () => {
   reader.close();
   rmSync(directory, { recursive: true });
 });
+
+it('reuses the memory of a removed file only after its readers have left, and empties it', () => {
+  const fileSystem = new MemoryFileSystem(setImmediate);
+  const create = (name: string, value: number, at: number) => {
+    const file = fileSystem.open(name, 'create');
+    file.write(Uint8Array.of(value), at);
+    return file;
+  };
+  const bytes = new Uint8Array(2);
+  const first = create('first', 1, 0);
+  fileSystem.remove('first');
+  create('second', 2, 0);
+  first.read(bytes, 0);
+  expect(bytes[0]).toBe(1);
+  first.close();
+  create('third', 3, 1).read(bytes, 0);
+  expect([...bytes]).toEqual([0, 3]);
+});

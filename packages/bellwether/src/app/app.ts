@@ -363,7 +363,7 @@ export async function openApp<Metadata = unknown>(
   logSessionEvents(client, log);
   const local = openContext({
     client,
-    localReads: backend.localReads,
+    localTree: backend.localTree,
     root,
     replica,
     reportError,

@@ -1,7 +1,7 @@
 import type { Given, KeyMaterial } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
-import type { LocalReads, ReplicaIdentity } from './context.ts';
+import type { LocalTreeOf, ReplicaIdentity } from './context.ts';
 import type { PeerHistory } from './crash-gate.ts';
 import type { CrashSigns } from './crash-signs.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
@@ -25,7 +25,7 @@ export interface BackupFiles {
 /** Connects an application to its cluster: an embedded server, or external servers. */
 export interface Backend {
   readonly client: Client;
-  readonly localReads?: LocalReads | undefined;
+  readonly localTree?: LocalTreeOf | undefined;
   readonly replica: ReplicaIdentity;
   /** True if the servers are external. */
   readonly hasServers?: boolean;

@@ -1,5 +1,5 @@
 import type { Client } from '@bellwether/client';
-import type { GetData } from '../zookeeper/zookeeper-server.ts';
+import type { LocalTree } from '../zookeeper/zookeeper-server.ts';
 import type { CrashGate } from './crash-gate.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 
@@ -13,8 +13,8 @@ export interface ReplicaIdentity {
   readonly isScript?: true;
 }
 
-/** Reads an embedded server's tree without a request. Undefined while the client is disconnected. */
-export type LocalReads = (client: Client) => GetData | undefined;
+/** Returns an embedded server's tree, or undefined while the client is disconnected. */
+export type LocalTreeOf = (client: Client) => LocalTree | undefined;
 
 /** What singletons, maps and the other objects of an application are built on. */
 export interface AppContext {
@@ -24,7 +24,7 @@ export interface AppContext {
    */
   readonly client: Client;
   /** Absent if the server is in another process. */
-  readonly localReads?: LocalReads | undefined;
+  readonly localTree?: LocalTreeOf | undefined;
   /** The znode that holds all of this application's data, such as `/apps/shop`. It exists. */
   readonly root: string;
   readonly replica: ReplicaIdentity;

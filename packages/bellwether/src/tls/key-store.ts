@@ -52,7 +52,7 @@ function passwordOf({ password = '', passwordPath }: StoreFile): string {
 }
 
 function readContents(store: StoreBytes): StoreContents {
-  const contents = guarded(store.file, () => readerFor(store)(store));
+  const contents = guarded(store.file, () => treeFor(store)(store));
   return { ...contents, openKeys: () => guarded(store.file, contents.openKeys) };
 }
 
@@ -65,7 +65,7 @@ function guarded<T>(file: string, read: () => T): T {
   }
 }
 
-function readerFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreContents {
+function treeFor({ file, bytes }: StoreBytes): (store: StoreBytes) => StoreContents {
   if (bytes.length === 0) throw new KeyFileError(file, 'it is empty', 'copy the file again');
   const magic = bytes.length < 4 ? 0 : bytes.readUInt32BE(0);
   if (magic === JKS_MAGIC) return readJks;

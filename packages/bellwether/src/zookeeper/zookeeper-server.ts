@@ -42,8 +42,11 @@ import { ReadOnlyMode } from './sessions/read-only-mode.ts';
 import { SessionHandshake } from './sessions/session-handshake.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
 
-/** Returns a znode, which is valid until the next entry is applied, or an error code. */
-export type GetData = (path: string) => ReturnType<Coordinator['getData']>;
+/** The tree, for a client in this process that saves requests and watch events. */
+export interface LocalTree extends Pick<Coordinator, 'observe'> {
+  /** Reads with the session's permissions. Valid only in this turn, as is its result. */
+  getData(path: string): ReturnType<Coordinator['getData']>;
+}
 
 /** A replica that serves ZooKeeper's protocol without the rest of a node, for tests. */
 export function zookeeperReplica(options: ZookeeperServerOptions): Replica<ZookeeperServer> {
@@ -149,12 +152,15 @@ export class ZookeeperServer implements ProtocolService {
     this.#listener.accept(socket, proved);
   }
 
-  /** Reads with the permissions of a session, in this turn. Undefined unless it is connected. */
-  readerFor(sessionId: number): GetData | undefined {
+  /** Undefined unless the session is connected here. */
+  treeFor(sessionId: number): LocalTree | undefined {
     const connection = this.#sessions.get(sessionId);
     if (connection?.isOpen !== true) return undefined;
     const { identities } = connection;
-    return (path) => this.coordinator.getData(path, identities, undefined);
+    return {
+      getData: (path) => this.coordinator.getData(path, identities, undefined),
+      observe: (observer) => this.coordinator.observe(observer),
+    };
   }
 
   /** Moves this percentage of the clients to other servers, and returns their number. */

@@ -1,6 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { describe, expect, test } from 'vitest';
 import { openContext } from '../../src/app/context.ts';
+import { nextTurn } from '../../src/app/data/calls.ts';
 import { Counters } from '../../src/app/data/counters.ts';
 import {
   ascending,
@@ -110,8 +111,14 @@ describe('rate limit', () => {
     const app = await replicas.join('a');
     await app.rateLimit('first', { limit: 1, windowMs }).consume('k');
     const trace = traceRequests(app.client);
-    for (const expected of [/^create create exists setData( reply){4}$/, /^setData reply$/]) {
+    for (const expected of [
+      /^create create setData( reply)* exists( reply)+$/,
+      /^setData reply$/,
+    ]) {
       await app.rateLimit('api', { limit: 1, windowMs }).consume('k');
+      // The keys are counted in the background.
+      await nextTurn();
+      await expect.poll(() => app.client.pendingRequests).toBe(0);
       expect(trace.splice(0).join(' ')).toMatch(expected);
     }
   });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Client, type Transport, type TransportHandlers } from '@bellwether/client';
 import { findFreePortBlock } from '@bellwether/testbed';
 import type { App } from '../../src/app/app.ts';
-import type { LocalReads } from '../../src/app/context.ts';
+import type { LocalTreeOf } from '../../src/app/context.ts';
 import { joinCluster } from '../../src/app/join-cluster.ts';
 import { innerRuntime } from '../../src/zookeeper/dashboard/inner-client.ts';
 
@@ -10,7 +10,7 @@ import { innerRuntime } from '../../src/zookeeper/dashboard/inner-client.ts';
 export interface Servers {
   /** Embedded replicas have none. */
   readonly connectString?: string;
-  readonly localReads?: LocalReads;
+  readonly localTree?: LocalTreeOf;
   connect(options: { readonly sessionTimeoutMs: number }): Promise<Client>;
   dropConnections(client: Client): Promise<unknown>;
   partition(client: Client): Promise<unknown>;
@@ -61,8 +61,8 @@ export class EmbeddedCluster implements Servers {
     return client;
   }
 
-  readonly localReads: LocalReads = (client) =>
-    this.#links.get(client)!.host.context.localReads!(client);
+  readonly localTree: LocalTreeOf = (client) =>
+    this.#links.get(client)!.host.context.localTree!(client);
 
   async dropConnections(client: Client): Promise<void> {
     await this.partition(client);

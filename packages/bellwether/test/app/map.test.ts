@@ -73,6 +73,16 @@ describe('values', () => {
     expect((await replicas.join('b')).map('m').size).toBe(10);
   });
 
+  test('reads return the same object until the entry changes', async () => {
+    const map = (await replicas.join('a')).map('m');
+    await map.set('k', { n: 1 });
+    const first = map.get('k');
+    await map.set('k', { n: 1 });
+    await map.sync();
+    expect(map.get('k')).toBe(first);
+    expect([...map.values()][0]).toBe(first);
+  });
+
   test('a codec converts values', async () => {
     const app = await replicas.join('a');
     const codec = { encode: (date: Date) => date.getTime(), decode: (ms: number) => new Date(ms) };
@@ -102,6 +112,33 @@ describe('writes', () => {
     await times(200, (i) => app.map('m').set(`k${i % 50}`, i));
     expect(trace.filter((name) => name === 'multi')).toHaveLength(1);
     expect(app.map('m').get('k49')).toBe(199);
+  });
+
+  test('an update needs no sync, and no read from an embedded server', async () => {
+    const app = await replicas.join('a');
+    await app.map('m').set('k', 1);
+    const trace = traceRequests(app.client);
+    expect(await app.map<number>('m').update('k', (n) => n! + 1)).toBe(2);
+    expect(trace).not.toContain('sync');
+    expect(trace.includes('multiRead')).toBe(app.context.localTree === undefined);
+  });
+
+  test('a comparison that fails is confirmed with the latest state', async () => {
+    const app = await replicas.join('a');
+    await app.map('m').set('k', 1);
+    const trace = traceRequests(app.client);
+    expect(await app.map('m').compareAndSet('k', 2, 3)).toBe(false);
+    expect(trace).toContain('sync');
+  });
+
+  test('an entry is read with the permissions of the session', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    errorsOf(b);
+    await a.client.addAuth('digest', 'a:secret');
+    await a.map('m').set('k', 1);
+    await a.client.setAcl(`${a.root}/maps/m/k`, [{ perms: 31, scheme: 'auth', id: '' }]);
+    expect(await a.map('m').read('k')).toBe(1);
+    await expect(b.map('m').read('k')).rejects.toMatchObject({ code: 'noAuth' });
   });
 
   test('a write that fails does not fail its neighbours', async () => {

@@ -42,10 +42,10 @@ export function useReplicas(): Replicas {
       const client = await server.connect({ sessionTimeoutMs: 5_000 });
       const replica = { id: randomUUID(), name };
       const close = (): Promise<void> => client.close();
-      const { localReads } = server;
+      const { localTree } = server;
       const backend = {
         client,
-        localReads,
+        localTree,
         replica,
         problem: undefined,
         onError: undefined,

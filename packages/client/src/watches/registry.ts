@@ -52,8 +52,6 @@ export class WatchRegistry {
   #count = 0;
   /** Has the bit `length % 32` of each recursively watched path, which saves most lookups. */
   #recursiveLengths = 0;
-  /** The same for all paths that have been watched. */
-  #lengths = 0;
 
   /** @param onCancelled called when the owner cancels a watch on this path */
   constructor(chroot: Chroot, watchesMax: number, onCancelled: (path: string) => void) {
@@ -81,7 +79,6 @@ export class WatchRegistry {
     if (watches.has(watch)) return;
     watches.set(watch, signal && whenAborted(signal, () => this.cancel(kind, path, watch)));
     this.#count++;
-    this.#lengths |= 1 << path.length;
     if (kind === 'recursive') this.#recursiveLengths |= 1 << path.length;
   }
 
@@ -108,10 +105,9 @@ export class WatchRegistry {
     const name = EVENT_NAMES.get(type);
     const event = { type: name ?? 'removed', path: this.#chroot.inside(path) } as const;
     const ended = name === undefined ? (REMOVES.get(type) ?? []) : FIRES[name];
-    const mayBeWatched = (this.#lengths & (1 << path.length)) !== 0;
-    if (mayBeWatched) for (const kind of ended) this.#fire(kind, path, event);
+    for (const kind of ended) this.#fire(kind, path, event);
     if (name === undefined) return;
-    if (mayBeWatched) this.#notify('persistent', path, event);
+    this.#notify('persistent', path, event);
     // Recursive watches see child changes as events on the children themselves.
     if (name === 'childrenChanged' || this.#watches.recursive.size === 0) return;
     for (let { length } = path; length > 0; length--) {

@@ -1,8 +1,8 @@
 /* The two ways in which a map reads its znodes: by request, and from an embedded server's tree. */
 import { type Client, ClientError, type ReadAnswer } from '@bellwether/client';
 import { ErrorCode } from '@bellwether/protocol';
-import type { GetData } from '../../zookeeper/zookeeper-server.ts';
-import type { AppContext, LocalReads } from '../context.ts';
+import type { LocalTree } from '../../zookeeper/zookeeper-server.ts';
+import type { AppContext, LocalTreeOf } from '../context.ts';
 import { DATA_LIMITS } from './limits.ts';
 
 /** A znode as a read found it: absent, present, or unreadable. */
@@ -31,8 +31,8 @@ export interface MapReader {
   inOrder<Reply, Result>(reply: Promise<Reply>, apply: (reply: Reply) => Result): Promise<Result>;
 }
 
-export function readerOf({ client, localReads }: AppContext): MapReader {
-  return localReads === undefined ? requestReader(client) : treeReader(client, localReads);
+export function readerOf({ client, localTree }: AppContext): MapReader {
+  return localTree === undefined ? requestReader(client) : treeReader(client, localTree);
 }
 
 /** Applies replies in the order of the requests, in which servers execute them. */
@@ -68,16 +68,16 @@ function storedInAnswer(answer: ReadAnswer): Stored {
 }
 
 /** Reads the tree only while the session is connected: a restore, for one, disconnects it. */
-function treeReader(client: Client, localReads: LocalReads): MapReader {
+function treeReader(client: Client, localTree: LocalTreeOf): MapReader {
   return {
     isAheadOfReplies: true,
     inOrder: (reply, apply) => reply.then(apply),
     async read(paths, freshness, apply) {
       for (let isSynced = freshness === 'latest'; ; isSynced = true) {
         if (isSynced) await client.sync();
-        const getData = localReads(client);
-        if (getData === undefined) continue;
-        const znodes = paths.map((path) => storedInTree(path, getData(path)));
+        const tree = localTree(client);
+        if (tree === undefined) continue;
+        const znodes = paths.map((path) => storedInTree(path, tree.getData(path)));
         // A new connection may not have received the client's credentials yet.
         if (isSynced || !znodes.some((znode) => znode?.error)) return apply(znodes);
       }
@@ -85,7 +85,7 @@ function treeReader(client: Client, localReads: LocalReads): MapReader {
   };
 }
 
-function storedInTree(path: string, znode: ReturnType<GetData>): Stored {
+function storedInTree(path: string, znode: ReturnType<LocalTree['getData']>): Stored {
   if (znode === ErrorCode.noNode) return undefined;
   if (typeof znode === 'number') {
     return { error: new ClientError('noAuth', { operation: 'multiRead', path, number: znode }) };

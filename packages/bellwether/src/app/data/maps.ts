@@ -1,5 +1,5 @@
 import { NO_OPTIONS } from '@bellwether/basics';
-import { isClientError, type WatchEvent, type WatchStream } from '@bellwether/client';
+import { isClientError } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import { decodeName } from '../../common/app-znodes.ts';
 import type { AppContext } from '../context.ts';
@@ -7,6 +7,7 @@ import { NAME_LENGTH_MAX } from '../object-path.ts';
 import { settlesWithin } from '../within.ts';
 import { listChildren } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
+import { type ChangeListener, followChanges } from './map-changes.ts';
 import { MapState } from './map-state.ts';
 import { type MapOptions, SharedMap } from './shared-map.ts';
 
@@ -32,21 +33,18 @@ export async function openMaps(context: AppContext): Promise<Maps> {
   }
 }
 
-/** Follows all maps with one recursive watch. */
-class FollowedMaps implements Maps {
+class FollowedMaps implements Maps, ChangeListener {
   readonly #context: AppContext;
   readonly #path: string;
   readonly #maps = new Map<string, { readonly state: MapState; readonly plain: SharedMap }>();
   readonly #closed = new AbortController();
-  readonly #stream: WatchStream;
+
   /** Gaps in the watch since the last reload began, plus one while that runs. */
   #reloadsDue = 0;
 
   constructor(context: AppContext) {
     this.#context = context;
     this.#path = `${context.root}/maps`;
-    const { signal } = this.#closed;
-    this.#stream = context.client.watch(this.#path, { recursive: true, signal });
   }
 
   get<Value>(name: string, options?: MapOptions<Value>): SharedMap<Value> {
@@ -55,10 +53,7 @@ class FollowedMaps implements Maps {
   }
 
   async load(): Promise<void> {
-    await this.#stream.ready;
-    this.#stream
-      .forward((event) => this.#onEvent(event))
-      .catch((error: unknown) => this.#report(error));
+    await followChanges(this.#context, this.#path, this, this.#closed.signal);
     await this.reload();
   }
 
@@ -87,11 +82,11 @@ class FollowedMaps implements Maps {
     return name.length > NAME_LENGTH_MAX ? undefined : this.#open(name).state;
   }
 
-  #onEvent({ type, path }: WatchEvent): void {
-    if (type === 'gap') {
-      if (this.#reloadsDue++ === 0) void this.#reloadAfterGaps();
-      return;
-    }
+  onGap(): void {
+    if (this.#reloadsDue++ === 0) void this.#reloadAfterGaps();
+  }
+
+  onChange(path: string): void {
     const start = this.#path.length + 1;
     const slash = path.indexOf('/', start);
     if (slash === -1 || path.includes('/', slash + 1)) return;
@@ -101,7 +96,7 @@ class FollowedMaps implements Maps {
   async #reloadAfterGaps(): Promise<void> {
     do {
       this.#reloadsDue = 1;
-      await this.reload().catch((error: unknown) => this.#report(error));
+      await this.reload().catch((error: unknown) => this.onError(error));
     } while (--this.#reloadsDue > 0);
   }
 
@@ -118,7 +113,7 @@ class FollowedMaps implements Maps {
     return retry(client, attempt, this.#closed.signal);
   }
 
-  #report(error: unknown): void {
+  onError(error: unknown): void {
     if (!isClientError(error, 'closed', 'aborted')) this.#context.reportError(error, 'maps');
   }
 }

@@ -13,7 +13,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import { NODE_LIMITS } from '../../node/limits.ts';
 import { connectInProcess, innerRuntime } from '../../zookeeper/dashboard/inner-client.ts';
 import type { Backend, BackupFiles } from '../backend.ts';
-import type { LocalReads, ReplicaIdentity } from '../context.ts';
+import type { LocalTreeOf, ReplicaIdentity } from '../context.ts';
 import type { PeerHistory } from '../crash-gate.ts';
 import { CrashSigns } from '../crash-signs.ts';
 import { AppGroups } from '../groups/app-groups.ts';
@@ -135,8 +135,8 @@ export class EmbeddedBackend implements Backend {
     return this.#client!;
   }
 
-  readonly localReads: LocalReads = ({ state, sessionId }) =>
-    state === 'connected' ? this.#server?.replica.service.readerFor(Number(sessionId)) : undefined;
+  readonly localTree: LocalTreeOf = ({ state, sessionId }) =>
+    state === 'connected' ? this.#server?.replica.service.treeFor(Number(sessionId)) : undefined;
 
   get problem(): string | undefined {
     const isConnected = this.#client?.state === 'connected';
