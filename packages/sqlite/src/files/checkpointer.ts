@@ -46,18 +46,16 @@ export class Checkpointer {
     return undefined;
   }
 
-  /** Replaces `afterCommit` during a snapshot. The next checkpoint would flush all the WAL at once. */
+  /** Replaces `afterCommit` during a snapshot, so that no checkpoint has gigabytes to flush. */
   afterPinnedCommit(frames: number): void {
     // The WAL may have restarted since the last snapshot.
     const newFrames = frames < this.#flushedFrames ? frames : frames - this.#flushedFrames;
-    if (
-      this.#flushing !== undefined ||
-      newFrames < this.#framesIn(FILE_LIMITS.checkpointAfterBytes)
-    )
-      return;
+    const isDue = newFrames >= this.#framesIn(FILE_LIMITS.checkpointAfterBytes);
+    if (!isDue || this.#flushing !== undefined) return;
     this.#flushedFrames = frames;
     this.#flushing = flush([`${this.#files.path}-wal`])
       .catch((error: NodeJS.ErrnoException) => {
+        // Without a free descriptor, the flush is left to the checkpoint.
         if (error.syscall !== 'open') this.#onFailure(error);
       })
       .finally(() => (this.#flushing = undefined));

@@ -7,7 +7,7 @@ const PIECE_BYTES = 32 * 1024;
 let pieces: Buffer[] | undefined;
 
 /**
- * Keeps the part of a reused WAL that is written next in the page cache. Frames are not aligned with
+ * Keeps the next part of a reused WAL in the page cache. Frames are not aligned with
  * the system's pages, so a commit would otherwise wait for the disk to read what it overwrites.
  */
 export class ReadAhead {

@@ -140,7 +140,7 @@ async function moveIntoPlace(from: string, file: string): Promise<boolean> {
   return true;
 }
 
-/** Freeing gigabytes takes seconds. While the old file is open, its close does that, on a thread. */
+/** Freeing gigabytes takes seconds. Holding the old file open leaves that to a thread. */
 async function replace(from: string, file: string): Promise<boolean> {
   // Windows cannot replace an open file.
   const old = process.platform === 'win32' ? undefined : await open(file).catch(() => undefined);

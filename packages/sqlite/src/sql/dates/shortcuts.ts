@@ -18,7 +18,7 @@ type Output = (timeMs: number, hasSubseconds: boolean) => SqlValue | undefined;
 /** The Julian day of 1970, in ms. */
 const EPOCH_MS = 2_440_587.5 * DAY_MS;
 
-/** Each row passes new strings. Comparing one with the previous row's costs less than hashing it. */
+/** Each row passes new strings. Comparing them with the last row's is cheaper than hashing. */
 function byPosition<T>(parse: (text: string) => T): (text: string, position: number) => T {
   const cache = new SqlCache(parse);
   const latest: { readonly text: string; readonly value: T }[] = [];
@@ -116,7 +116,8 @@ const timediff: Shortcut = (args, nowMs) => {
   while (leftMs < 0) leftMs = sign * (toMs - addMonths(fromMs, sign * --months));
   // SQLite wraps this many days around.
   if (leftMs >= 31 * DAY_MS) return undefined;
-  const date = `${padded((months / 12) | 0, 4)}-${padded(months % 12, 2)}-${padded(dayOf(leftMs), 2)}`;
+  const years = padded((months / 12) | 0, 4);
+  const date = `${years}-${padded(months % 12, 2)}-${padded(dayOf(leftMs), 2)}`;
   return `${sign > 0 ? '+' : '-'}${date}${timeOfDay(leftMs)}`;
 };
 
