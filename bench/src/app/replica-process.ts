@@ -15,7 +15,7 @@ const { joinCluster } = (await import(pathToFileURL(process.argv[2]!).href)) as 
 
 /** Further replicas join one by one, because dozens of starts at once overload one machine. */
 const FOUNDERS = 3;
-const JOIN_GAP_MS = 1_200;
+const JOIN_GAP_MS = 2_500;
 const READS = 2_000_000;
 
 let app: Library.App;

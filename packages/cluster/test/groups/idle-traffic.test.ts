@@ -51,6 +51,18 @@ describe('two learners', () => {
     expect(other.groups.host.peers.get(learner.id)!.beat?.part).toBe('learner');
   });
 
+  it('send each other no more vitals without a leader', () => {
+    const { learner, other, pass } = cluster();
+    pass(200, [learner, other]);
+    for (const { node } of [learner, other]) node.driver.onDisconnected(1);
+    const onMessage = vi.spyOn(learner.node.driver, 'onMessage');
+    pass(100, [learner, other]);
+    const vitals = onMessage.mock.calls.filter(
+      ([it]) => it.type === 'Vitals' && it.from === other.id,
+    );
+    expect(vitals).toHaveLength(5);
+  });
+
   it('take a peer of an earlier release for a voter', () => {
     const writer = new ByteWriter();
     writeNotice(writer, cluster().peer.beat!);

@@ -131,7 +131,13 @@ export class VitalsExchange {
 
   #sendToAll(ticksMin: number): void {
     const { id, core } = this.#owner;
-    for (const peer of participants(core.membership)) if (peer !== id) this.#send(peer, ticksMin);
+    const { learners } = core.membership;
+    // Learners keep their usual rate among each other, or an election would flood a large cluster.
+    const isUsual = this.#tick % DETECTOR_LIMITS.vitalsTicks < this.#beatTicks;
+    const skipped = !isUsual && learners.includes(id) ? learners : [id];
+    for (const peer of participants(core.membership)) {
+      if (!skipped.includes(peer)) this.#send(peer, ticksMin);
+    }
   }
 
   #send(to: NodeId, ticksMin: number): void {
