@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { describe, expect, test } from 'vitest';
 import { openContext } from '../../src/app/context.ts';
-import { nextTurn } from '../../src/app/data/calls.ts';
+
 import { Counters } from '../../src/app/data/counters.ts';
 import {
   ascending,
@@ -116,9 +116,7 @@ describe('rate limit', () => {
       /^setData reply$/,
     ]) {
       await app.rateLimit('api', { limit: 1, windowMs }).consume('k');
-      // The keys are counted in the background.
-      await nextTurn();
-      await expect.poll(() => app.client.pendingRequests).toBe(0);
+
       expect(trace.splice(0).join(' ')).toMatch(expected);
     }
   });

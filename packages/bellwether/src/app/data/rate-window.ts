@@ -38,7 +38,10 @@ export class RateWindow {
       // A reset may have made room.
       if (isFull) void this.#countKeys();
       try {
-        return Math.max(1, hitsOf(await this.#client.setData(path, '')));
+        const stat = await this.#client.setData(path, '');
+        // The caller's next key must meet the new count.
+        if (creation !== undefined) await creation;
+        return Math.max(1, hitsOf(stat));
       } catch (error) {
         if (!isClientError(error, 'noNode')) throw error;
         this.#created.delete(path);
