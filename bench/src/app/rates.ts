@@ -22,7 +22,7 @@ function writerOn(replica: Replica, name: string): Writer {
   return { name, measure: (operation, ms) => replica.ask('write', ms, operation) };
 }
 
-export async function awaitEqualCopies(replicas: readonly Replica[]): Promise<void> {
+async function awaitEqualCopies(replicas: readonly Replica[]): Promise<void> {
   await poll('all copies of the map are equal', READY_TIMEOUT_MS, async () => {
     const digests = await Promise.all(replicas.map((one) => one.ask('digest')));
     return new Set(digests).size === 1 || undefined;

@@ -8,6 +8,7 @@ import { parseDiscovery } from '../../src/service/formation/discovery.ts';
 import type { FormationSettings } from '../../src/service/formation/environment.ts';
 import { PeerTable } from '../../src/service/formation/peer-table.ts';
 import { readReplicaFile, writeReplicaFile } from '../../src/service/formation/replica-file.ts';
+import { searchDelayMsOf } from '../../src/service/formation/standing.ts';
 import type { ProbeResult } from '../../src/internal.ts';
 import { temporaryDirectory } from '../support.ts';
 
@@ -178,5 +179,43 @@ describe('the replica file', () => {
       code: 'DATA_DIR_FAILED',
       message: expect.stringContaining(message) as string,
     });
+  });
+});
+
+describe('a search for the cluster', () => {
+  it.each([
+    [5, 25],
+    [16, 13],
+    [60, 10],
+  ])('among %d replicas probes each %d times in 10 s', (count, expected) => {
+    let [nowMs, probes] = [0, 0];
+    const table = new PeerTable({
+      settings: { name: announcement(1).name, address: at(100) },
+      nowMs: () => nowMs,
+      announce: () => announcement(100),
+      environment: {
+        lookUp: (onDone) => onDone(Array.from({ length: count }, (_, i) => at(i + 1))),
+        probe({ host }, _request, onDone) {
+          probes += 1;
+          onDone(announcement(Number(host.split('.')[3])));
+        },
+      },
+    });
+    for (; nowMs < 10_000; nowMs += 50) table.search(400);
+    expect([probes / count, table.announcements.length]).toEqual([expected, count]);
+  });
+
+  it('starts later only in a large cluster whose voters can still elect a leader', () => {
+    const delayMs = (count: number, lost: number): number => {
+      const peers = Array.from({ length: count }, (_, i) => ({
+        nodeId: i + 1,
+        connected: i >= lost,
+      }));
+      return searchDelayMsOf({
+        peers,
+        raft: { id: 100, membership: { voters: [1, 2, 3] } },
+      } as never);
+    };
+    expect([delayMs(4, 1), delayMs(30, 1), delayMs(30, 2)]).toEqual([400, 2_000, 400]);
   });
 });

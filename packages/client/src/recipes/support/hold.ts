@@ -84,9 +84,9 @@ export class Hold {
   }
 
   /** @internal Calls back when the hold has ended and its znode is gone. For one caller. */
-  static onReleased(hold: Hold, callback: () => void): void {
-    if (hold.#released === undefined) hold.#onReleased = callback;
-    else hold.#released.then(callback, callback);
+  static onReleased(hold: Hold, onEnd: () => void): void {
+    if (hold.#released === undefined) hold.#onReleased = onEnd;
+    else hold.#released.then(onEnd, onEnd);
   }
 
   /** Returns true if the hold's signal has aborted, without creating the signal. */

@@ -35,6 +35,7 @@ import {
   leaderOf,
   lostMajorityText,
   reachesMajority,
+  searchDelayMsOf,
   twinText,
   unplacedText,
   unreachedText,
@@ -377,9 +378,9 @@ export class Formation {
     if (target !== undefined) this.#table.probe(target, leaderProbeMs);
     const isReached = target !== undefined && this.#table.at(target)?.outcome === 'answered';
     if (isReached || leaderId === this.#id) return;
-    // An ordinary failover is over before this.
+
     const leaderlessMs = this.#nowMs - (run.leaderlessSinceMs ?? -Infinity);
-    if (run.hasBeenReady === true && leaderlessMs < searchMs) return;
+    if (run.hasBeenReady === true && leaderlessMs < searchDelayMsOf(status)) return;
     const { members = [], leaving = [] } = status.members ?? {};
     const voting = leaving.filter(({ id }) => allVoters(status.raft.membership).includes(id));
     for (const member of [...members, ...voting]) this.#table.mention(discoveryAddress(member));

@@ -23,6 +23,11 @@ export const FORMATION_LIMITS = {
   leaderProbeMs: 150,
   /** Interval between lookups, and probes of all addresses, by a replica without a leader. */
   searchMs: 400,
+  /** Each probe is a TLS handshake, so with more addresses than this the interval grows. */
+  searchedAtOnce: 8,
+  searchMsMax: 1_000,
+  /** The longest that a member of a large cluster leaves a failover to the voters before it searches. */
+  searchDelayMsMax: 2_000,
   /** The same for the leader, which looks for new replicas and for other clusters. */
   watchMs: 2_000,
   /** An announcement counts for this long. */
@@ -67,5 +72,13 @@ export const FORMATION_LIMITS = {
   recoverAfterMsMin: 5_000,
 } as const;
 
-const { settleMs, watchMs } = FORMATION_LIMITS;
+const { settleMs, watchMs, searchMsMax, searchDelayMsMax, probeTimeoutMs } = FORMATION_LIMITS;
+assert(
+  searchMsMax + probeTimeoutMs <= FORMATION_LIMITS.announcementMs,
+  'a replica that answers stays known',
+);
+assert(
+  searchDelayMsMax + probeTimeoutMs < FORMATION_LIMITS.recoverAfterMsMin,
+  'survivors know each other before one restarts the cluster',
+);
 assert(watchMs < settleMs, 'a leader finds a new replica before that bootstraps another cluster');

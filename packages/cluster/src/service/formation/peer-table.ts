@@ -119,7 +119,12 @@ export class PeerTable {
     const { siblings = [] } = this.#options.settings;
     this.lookUp(intervalMs);
     for (const address of siblings) this.mention(address);
-    for (const { address } of this.sightings) this.probe(address, intervalMs);
+    const share = this.#sightings.size / FORMATION_LIMITS.searchedAtOnce;
+    const eachMs = Math.max(intervalMs, Math.min(intervalMs * share, FORMATION_LIMITS.searchMsMax));
+    for (const { address, outcome } of this.sightings) {
+      // A replica that is still starting must be found soon, and its refusal costs no handshake.
+      this.probe(address, outcome === 'refused' || outcome === 'vacant' ? intervalMs : eachMs);
+    }
     if (siblings.length > 0) this.#scanHosts(siblings.map(({ port }) => port));
   }
 

@@ -131,3 +131,14 @@ export class CommittedCondition {
     return this.#index !== undefined && raft.commitIndex >= this.#index;
   }
 }
+
+/**
+ * The time without a leader after which a member probes all others. An ordinary failover is over by
+ * then. If dozens of replicas probe each other, that delays the election of their voters.
+ */
+export function searchDelayMsOf(status: NodeStatus): number {
+  const { searchedAtOnce, searchMs, searchDelayMsMax } = FORMATION_LIMITS;
+  return status.peers.length > searchedAtOnce && reachesMajority(status)
+    ? searchDelayMsMax
+    : searchMs;
+}
