@@ -6,6 +6,7 @@ import { askMode, poll, removeDirectory, ServerSet, TestServer } from '@bellweth
 import { builtFile, type Checkout } from '../checkout.ts';
 import { readCpuUs } from '../cpu.ts';
 import { say } from '../program.ts';
+import { median } from '../report.ts';
 import { residentMb } from '../size/measure.ts';
 import { formatTable, whole } from '../table.ts';
 
@@ -14,11 +15,15 @@ const CLIENT = { address: '127.0.61.1', port: 10_000 };
 const CREATION_MS_MAX = 3_600_000;
 /** V8 collects the garbage of the creation some time after it. */
 const SETTLE_MS = 60_000;
-const MEASURE_MS = 30_000;
+/** One such collection takes seconds, so the table has the median of these windows too. */
+const WINDOWS = 13;
+const WINDOW_MS = 5_000;
 
 /** The cost of one server that leads this many trees without clients. */
 export async function serverTable(checkouts: readonly Checkout[], count: number): Promise<string> {
-  const rows = [[`a server with ${whole(count)} idle groups`, '% of a core', 'resident MB']];
+  const rows = [
+    [`a server with ${whole(count)} idle groups`, '% of a core: median', 'mean', 'resident MB'],
+  ];
   for (const checkout of checkouts) {
     say(`${checkout.name}: creating ${count} groups`);
     const set = serverWith(checkout, count);
@@ -56,8 +61,12 @@ async function measure(set: ServerSet, count: number): Promise<string[]> {
   await poll('the last group serves', CREATION_MS_MAX, askLast, 500);
   await sleep(SETTLE_MS);
   const pid = set.servers[0]!.pid!;
-  const beforeUs = readCpuUs([pid])!;
-  await sleep(MEASURE_MS);
-  const percent = (readCpuUs([pid])! - beforeUs) / MEASURE_MS / 10;
-  return [percent.toFixed(1), whole(residentMb(pid))];
+  const percents: number[] = [];
+  while (percents.length < WINDOWS) {
+    const beforeUs = readCpuUs([pid])!;
+    await sleep(WINDOW_MS);
+    percents.push((readCpuUs([pid])! - beforeUs) / WINDOW_MS / 10);
+  }
+  const mean = percents.reduce((sum, each) => sum + each) / WINDOWS;
+  return [median(percents).toFixed(1), mean.toFixed(1), whole(residentMb(pid))];
 }
