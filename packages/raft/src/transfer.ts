@@ -37,16 +37,19 @@ export function tickTransfer(state: RaftState): void {
   if (state.transferElapsed >= state.config.electionTicksMin) state.transferTarget = NO_NODE;
 }
 
-/** A departing leader hands over to a voter that has its whole log, or else just steps down. */
+/**
+ * A departing leader hands over to the most advanced voter that has been sent its whole log, or else
+ * just steps down. Under load, none has acknowledged all of it.
+ */
 export function resign(state: RaftState): void {
-  const best = state.membership.voters.find(
-    (id) =>
-      id !== state.id &&
-      state.priorityOf(id) > 0 &&
-      state.tracker.get(id)?.match === state.log.lastIndex,
-  );
+  const { lastIndex } = state.log;
+  const [best] = state.membership.voters
+    .filter((id) => id !== state.id && state.priorityOf(id) > 0)
+    .flatMap((id) => state.tracker.get(id) ?? [])
+    .filter((it) => it.match === lastIndex || (it.state === 'replicate' && it.next > lastIndex))
+    .sort((one, other) => other.match - one.match);
   if (best === undefined) becomeFollower(state, state.term, NO_NODE);
-  else handOver(state, best);
+  else handOver(state, best.nodeId);
 }
 
 /**
