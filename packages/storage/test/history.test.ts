@@ -110,11 +110,12 @@ describe('the history of a log', () => {
   });
 
   it('is not pushed out by a snapshot that exceeds its size', async () => {
-    const node = new Node(50_000);
+    // Room for all segments, whose number depends on the timing.
+    const node = new Node(400_000);
     const log = LogStore.open(node.place());
     await write(log, 25);
     const large = log.beginSnapshot({ index: 25, term: 1, membership });
-    large.write(new Uint8Array(60_000));
+    large.write(new Uint8Array(500_000));
     await done((onDone) => large.commit(onDone));
     await write(log, 45);
     await close(log);
