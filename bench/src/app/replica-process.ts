@@ -109,8 +109,8 @@ const TASKS = {
   },
 
   async write(ms: number, operation: OperationName) {
-    const { onApp } = OPERATIONS[operation];
-    return runWrites((key, value) => onApp(app, key, value), ms);
+    const chosen = OPERATIONS[operation];
+    return runWrites((key, value) => chosen.onApp(app, key, value), ms);
   },
 
   /** Writes small objects under `count` keys. */

@@ -74,7 +74,8 @@ it.skipIf(process.platform === 'win32').each([
       [
         'sh',
         '-c',
-        'ulimit -n 256 && exec "$@"',
+        // Node.js opens hundreds of the checkout's modules at once.
+        'ulimit -n 1024 && exec "$@"',
         'sh',
         ...program,
         directory,
