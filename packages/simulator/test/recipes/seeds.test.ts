@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { simulateRecipes } from './recipe-simulation.ts';
 
 /** Seeds that finish quickly and include lost sessions. */
-const SEEDS = [3, 6];
+const SEEDS = [3, 6, 9];
 
 it(
   `${SEEDS.length} seeds pass with clients that use every recipe`,
