@@ -15,15 +15,16 @@ export class ReplicaCheck {
   readonly #watch: ReplicaWatch;
   readonly #options: ReplicaOptions;
   readonly #stats: ServerStats;
-  readonly #voters: () => readonly NodeId[];
+
   #reportedMs: number;
   /** The index of the last divergence that was logged. */
   #warnedIndex = 0;
   #isRebuilding = false;
 
   constructor({ options, members, messages }: Replica, tree: Coordinator, stats: ServerStats) {
-    this.#voters = () => members.configs.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    this.#watch = new ReplicaWatch(tree, this.#voters);
+    const voters = (): readonly NodeId[] =>
+      members.configs.filter(({ role }) => role === 'voter').map(({ id }) => id);
+    this.#watch = new ReplicaWatch(tree, voters);
     this.#options = options;
     this.#stats = stats;
     this.#reportedMs = options.nowMs();
@@ -41,16 +42,9 @@ export class ReplicaCheck {
     if (this.#isRebuilding || nowMs - this.#reportedMs < SERVER_LIMITS.digestReportMs) return;
     this.#reportedMs = nowMs;
     const report = this.#watch.report();
-    if (report !== undefined) this.#send(report);
+    // Only the voters' digests decide, so learners do not compare with each other.
+    if (report !== undefined) this.#options.consensus.sendToPeers(report, 'routine');
     this.#compare();
-  }
-
-  /** Only the voters' digests decide, so learners do not compare with each other. */
-  #send(report: Uint8Array): void {
-    const { consensus } = this.#options;
-    const voters = this.#voters();
-    if (voters.length === 0 || voters.includes(consensus.nodeId)) consensus.sendToPeers(report);
-    else for (const voter of voters) consensus.sendTo(voter, report);
   }
 
   #compare(): void {

@@ -54,7 +54,7 @@ export type ServiceRequest =
   | { readonly type: 'readIndex'; readonly requestId: RequestId; readonly basis: ReadBasis }
   | {
       readonly type: 'serviceMessage';
-      readonly to: 'leader' | 'peers' | NodeId;
+      readonly to: 'leader' | 'peers' | 'neighbours' | NodeId;
       readonly bytes: Uint8Array;
     }
   | {

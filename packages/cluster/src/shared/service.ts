@@ -206,8 +206,11 @@ export interface Consensus {
   readIndex(basis?: ReadBasis): RequestId;
   /** Sends to the leader's service, best effort. Dropped if there is no leader. */
   sendToLeader(bytes: Uint8Array): void;
-  /** Sends to the services of all other members, best effort. */
-  sendToPeers(bytes: Uint8Array): void;
+  /**
+   * Sends to the services of all other members, best effort. A `routine` message does not pass
+   * between two learners, because that traffic would grow with the square of their number.
+   */
+  sendToPeers(bytes: Uint8Array, kind?: 'news' | 'routine'): void;
   /** Sends to the service of one node, which may be this one, best effort. */
   sendTo(node: NodeId, bytes: Uint8Array): void;
   /**

@@ -74,7 +74,7 @@ describe('two learners', () => {
 it('only an idle follower without groups skips status reports, until it has news', () => {
   const { voter, learner, other, pass } = cluster();
   const paceOf = ({ node }: typeof voter) =>
-    new StatusPace(node.driver, { ...TIMING, hasRestingStatus: true });
+    new StatusPace(node.driver, { ...TIMING, restsWhenIdle: true });
   const perSecond = (pace: StatusPace, groups = 0): number =>
     Array.from({ length: 25 }, () => pace.isDue(groups))
       .slice(-5)

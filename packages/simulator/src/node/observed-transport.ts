@@ -46,6 +46,10 @@ export class ObservedTransport implements Transport {
     return this.#transport.linkTo?.(peer);
   }
 
+  allowRest(peer: NodeId, isAllowed: boolean): boolean {
+    return this.#transport.allowRest?.(peer, isAllowed) ?? false;
+  }
+
   breakOff(peer: NodeId, reason: string): void {
     this.#transport.breakOff?.(peer, reason);
   }

@@ -168,7 +168,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
     ...options.timing,
     // The leader's event loop renews all sessions, so it must not stay blocked for long.
     blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2),
-    hasRestingStatus: true,
+    restsWhenIdle: true,
     // The `lead` of a group relies on it.
     ...(setup.dataDir !== undefined && { doubtMsMin: holdMsOf(options) }),
   };

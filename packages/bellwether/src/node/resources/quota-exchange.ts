@@ -17,7 +17,8 @@ export class QuotaExchange {
   readonly #resources: NodeResources;
   readonly #consensus: Consensus;
   /** The peers that this node has asked since they connected. */
-  #asked: readonly NodeId[] = [];
+  #asked: ReadonlySet<NodeId> = new Set();
+  #peers: NodeStatus['peers'] | undefined;
   #announcedBytes = 0;
   #ticks = 0;
 
@@ -33,19 +34,29 @@ export class QuotaExchange {
   }
 
   tick({ peers }: NodeStatus): void {
-    const { usage, limits, peers: known } = this.#resources;
+    const { usage, limits } = this.#resources;
+    const isRepeat = ++this.#ticks % REPEAT_TICKS === 0;
+    if (isRepeat || peers !== this.#peers) this.#checkPeers(peers, isRepeat);
+    const hasChanged = Math.abs(usage.named - this.#announcedBytes) > limits.data * CHANGE_SHARE;
+    if (this.#asked.size === 0 || !(isRepeat || hasChanged)) return;
+    const kind = usage.named === this.#announcedBytes ? 'routine' : 'news';
+    this.#announcedBytes = usage.named;
+    this.#consensus.sendToPeers(this.#message(0), kind);
+  }
+
+  #checkPeers(peers: NodeStatus['peers'], isRepeat: boolean): void {
+    const { budgets, peers: known } = this.#resources;
+    this.#peers = peers;
     // A member that is down keeps its quota, because it has to hold the data when it returns.
-    const members = [...known].filter(([id]) => peers.some(({ nodeId }) => nodeId === id));
+    const ids = new Set(peers.map(({ nodeId }) => nodeId));
+    const members = [...known].filter(([id]) => ids.has(id));
     if (members.length < known.size) this.#resources.setPeers(new Map(members));
     const connected = peers.filter((peer) => peer.connected).map(({ nodeId }) => nodeId);
     for (const id of connected) {
-      if (!this.#asked.includes(id)) this.#consensus.sendTo(id, this.#message(1));
+      const isUnanswered = isRepeat && budgets.data < Infinity && !known.has(id);
+      if (isUnanswered || !this.#asked.has(id)) this.#consensus.sendTo(id, this.#message(1));
     }
-    this.#asked = connected;
-    const hasChanged = Math.abs(usage.named - this.#announcedBytes) > limits.data * CHANGE_SHARE;
-    if (connected.length === 0 || (++this.#ticks % REPEAT_TICKS !== 0 && !hasChanged)) return;
-    this.#announcedBytes = usage.named;
-    this.#consensus.sendToPeers(this.#message(0));
+    this.#asked = new Set(connected);
   }
 
   #message(wantsAnswer: 0 | 1): Uint8Array {

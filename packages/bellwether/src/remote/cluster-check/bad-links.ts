@@ -1,7 +1,7 @@
 import { nameOf } from '../ask-word.ts';
 import type { PeerView } from '../reports/node-view.ts';
 import { areForeign } from './data-problems.ts';
-import { type ExaminedNode, HEARD_MS_MAX } from './node-health.ts';
+import { type ExaminedNode, heardMsMaxOf } from './node-health.ts';
 import type { Problem } from './problem.ts';
 
 /** A network link that does not work, in one or both directions, between two running nodes. */
@@ -67,7 +67,7 @@ const answers = ({ health }: ExaminedNode): boolean =>
 
 /** A link that drops packets stays connected, so silence counts too. */
 const isUnheard = (peer: PeerView | undefined): boolean =>
-  peer !== undefined && (!peer.connected || (peer.silentMs ?? 0) > HEARD_MS_MAX);
+  peer !== undefined && (!peer.connected || (peer.silentMs ?? 0) > heardMsMaxOf(peer));
 
 export function linkProblem({ nodes, addresses, state, via }: BadLink): Problem {
   const link = `the link between nodes ${nodes.join(' and ')}`;

@@ -22,7 +22,7 @@ export class StatusPace {
 
   /** Call it every `LIMITS.statusIntervalMs`, with the number of named groups. */
   isDue(groups: number): boolean {
-    if (this.#timing.hasRestingStatus !== true) return true;
+    if (this.#timing.restsWhenIdle !== true) return true;
     const { statusIntervalMs, restingStatusMs, restAfterMs } = LIMITS;
     const { commitIndex, membershipIndex } = this.#driver.core;
     const isCalm = groups === 0 && membershipIndex === this.#membershipIndex && this.#isCalm;

@@ -1,6 +1,7 @@
 import type { Message, NodeId, RaftNode, Random, Role, Term } from '@bellwether/raft';
 import { campaign, extendElection, forgetLeader, NO_NODE } from '@bellwether/raft';
 import { LIMITS } from '../../shared/limits.ts';
+import { retryTicks } from '../../shared/ticks.ts';
 import type { PeerMessage } from '../../shared/wire/peer-message.ts';
 import { ElectionProgress, type ElectionEvidence } from './election-progress.ts';
 
@@ -69,8 +70,13 @@ export class CampaignPlan {
     this.#progress = new ElectionProgress(options.evidence, options.isConnected);
   }
 
+  /** The peer is reached by a new connection or route. */
+  onConnected(peer: NodeId): void {
+    this.#progress.onRouteEnded(peer);
+  }
+
   onDisconnected(peer: NodeId): void {
-    this.#progress.onDisconnected(peer);
+    this.#progress.onRouteEnded(peer);
     const { leaderId, awaitedLeaderId } = this.#core;
     if (peer === leaderId || peer === awaitedLeaderId) this.onLeaderMissed('connection closed');
   }
@@ -196,7 +202,9 @@ export class CampaignPlan {
   }
 
   #jittered(ticks: number): number {
-    return Math.ceil(ticks * (1 + this.#options.random()));
+    const { tickMs, random } = this.#options;
+    const { heartbeatTicks } = this.#core.state.config;
+    return Math.ceil(retryTicks(ticks, { tickMs, heartbeatTicks }) * (1 + random()));
   }
 
   #phaseNow(): Phase {

@@ -1,6 +1,8 @@
 /* Wires the parts of a driver that need nothing of its private state. */
 import type { NodeId } from '@bellwether/raft';
 import { commitAllowanceMs } from '../../shared/detection/stall.ts';
+import { LIMITS } from '../../shared/limits.ts';
+import { retryTicks } from '../../shared/ticks.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import type { DriverOptions } from './driver-options.ts';
 import type { DriverFailureDetector } from './failure-detector.ts';
@@ -52,7 +54,9 @@ export function waitsOf(driver: Driver, options: DriverOptions): Waits {
   const { service, clock, incarnation, detection } = options;
   const { core, health } = driver;
   const holds = new HoldRenewal(driver, clock, service);
-  const reads = new PendingReads(core, incarnation, (requestId, index) => {
+  const timing = { tickMs: detection.tickMs, heartbeatTicks: options.config.heartbeatTicks };
+  const readTicks = retryTicks(LIMITS.readIndexRetryTicks, timing);
+  const reads = new PendingReads(core, incarnation, readTicks, (requestId, index) => {
     if (requestId === RENEWAL_REQUEST) holds.onConfirmed();
     else service.post({ type: 'readIndex', requestId, index });
   });

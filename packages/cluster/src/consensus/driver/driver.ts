@@ -307,6 +307,7 @@ export class ConsensusDriver implements TransportHandler {
     if (this.isStopped) return;
     this.core.reportUnreachable(peer);
     this.history.onRerouted(peer);
+    this.#waits.reads.onRerouted(peer);
     this.health.onConnected(peer);
     this.#commands.onConnected(peer);
     this.#schedule();

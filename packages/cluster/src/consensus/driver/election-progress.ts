@@ -53,8 +53,8 @@ export class ElectionProgress {
     this.#roundTripsMs.set(from, this.#evidence.nowMs - askedMs);
   }
 
-  /** A request on a lost connection gets no answer. */
-  onDisconnected(peer: NodeId): void {
+  /** A request on a lost connection or route gets no answer. */
+  onRouteEnded(peer: NodeId): void {
     this.#askedMs.delete(peer);
   }
 

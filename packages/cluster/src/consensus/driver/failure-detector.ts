@@ -269,6 +269,7 @@ export class FailureDetector {
   /** Sends vitals at once, so that a new peer learns the cluster time before it can lead. */
   onConnected(peer: NodeId): void {
     this.#exchange.notify(peer);
+    this.#campaigns.onConnected(peer);
   }
 
   onDisconnected(peer: NodeId): void {

@@ -1,6 +1,5 @@
-import type { LogIndex, RaftNode, ReadBasis, ReadState, RequestId } from '@bellwether/raft';
+import type { LogIndex, NodeId, RaftNode, ReadBasis, ReadState, RequestId } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
-import { LIMITS } from '../../shared/limits.ts';
 
 /** Incarnations are below 2^32, so that numbers stay exact. */
 const REQUESTS_PER_INCARNATION = 2 ** 20;
@@ -23,15 +22,18 @@ export class PendingReads {
   readonly #onIndex: (requestId: RequestId, index: LogIndex) => void;
   /** By the number that was given to the core. */
   readonly #waiting = new Map<RequestId, WantedRead>();
+  readonly #retryTicks: number;
   #number: RequestId;
   #ticksToRetry = 0;
 
   constructor(
     core: RaftNode,
     incarnation: number,
+    retryTicks: number,
     onIndex: (requestId: RequestId, index: LogIndex) => void,
   ) {
     this.#core = core;
+    this.#retryTicks = retryTicks;
     this.#number = incarnation * REQUESTS_PER_INCARNATION;
     this.#onIndex = onIndex;
   }
@@ -43,7 +45,7 @@ export class PendingReads {
   add({ requestId, basis }: WantedRead): void {
     this.#number += 1;
     this.#waiting.set(this.#number, { requestId, basis });
-    if (this.#waiting.size === 1) this.#ticksToRetry = LIMITS.readIndexRetryTicks;
+    if (this.#waiting.size === 1) this.#ticksToRetry = this.#retryTicks;
     this.#core.readIndex(this.#number, basis);
   }
 
@@ -58,13 +60,18 @@ export class PendingReads {
     if (this.#core.leaderId !== NO_NODE) this.#retry();
   }
 
+  /** A request or its answer may have been lost with the old route. */
+  onRerouted(peer: NodeId): void {
+    if (peer === this.#core.leaderId) this.#retry();
+  }
+
   tick(): void {
     if (this.#waiting.size === 0 || --this.#ticksToRetry > 0) return;
     this.#retry();
   }
 
   #retry(): void {
-    this.#ticksToRetry = LIMITS.readIndexRetryTicks;
+    this.#ticksToRetry = this.#retryTicks;
     for (const [number, { basis }] of this.#waiting) this.#core.readIndex(number, basis);
   }
 }

@@ -18,7 +18,7 @@ import type { ServicePort } from './service-port.ts';
 import type { SnapshotTaker } from './snapshot-taker.ts';
 import type { Transfers } from './transfers.ts';
 import type { LocalNode } from './local-node.ts';
-import { participants } from '../../shared/membership/members.ts';
+import { allVoters, participants } from '../../shared/membership/members.ts';
 import type { NodeWitness } from '../witness/node-witness.ts';
 
 interface Owner extends LocalNode {
@@ -133,21 +133,23 @@ export class ServiceRequests {
 
 /**
  * Sends a service's message to the leader, all peers or one node. Dropped if there is no leader.
+ * A learner's neighbours are the voters, and a voter's are all peers.
  */
 function sendServiceMessage(
   owner: LocalNode,
   service: ServicePort,
-  whom: 'leader' | 'peers' | NodeId,
+  whom: 'leader' | 'peers' | 'neighbours' | NodeId,
   bytes: Uint8Array,
 ): void {
   const { leaderId, membership } = owner.core;
-  if (whom !== 'peers') {
+  if (whom !== 'peers' && whom !== 'neighbours') {
     const to = whom === 'leader' ? leaderId : whom;
     if (to === owner.id) service.post({ type: 'message', from: to, bytes: new Uint8Array(bytes) });
     else if (to !== NO_NODE) send(owner, to, bytes);
     return;
   }
-  for (const to of participants(membership)) {
+  const isLimited = whom === 'neighbours' && membership.learners.includes(owner.id);
+  for (const to of isLimited ? allVoters(membership) : participants(membership)) {
     if (to !== owner.id) send(owner, to, bytes);
   }
 }

@@ -1,6 +1,6 @@
 import { NO_NODE, type Message, type NodeId } from '@bellwether/raft';
 import { Deafness } from '../../shared/detection/deafness.ts';
-import { DETECTOR_LIMITS } from '../../shared/detection/limits.ts';
+import { DETECTOR_LIMITS, type DetectionTiming } from '../../shared/detection/limits.ts';
 import { quorumValue } from '../../shared/detection/quorum-value.ts';
 import { fasterOf } from '../../shared/detection/stall.ts';
 import type { Standing } from '../../shared/detection/standing.ts';
@@ -8,6 +8,7 @@ import type { PeerVitals, Vitals } from '../../shared/detection/vitals.ts';
 import { participants } from '../../shared/membership/members.ts';
 import type { VitalsMessage } from '../../shared/wire/peer-message.ts';
 import type { LocalNode } from './local-node.ts';
+import type { Standings } from './standings.ts';
 import type { PeerWitness } from '../../shared/witness/witness.ts';
 
 interface Owner extends LocalNode {
@@ -16,7 +17,8 @@ interface Owner extends LocalNode {
   /** Cluster time, if known. */
   readonly timeMs: number | undefined;
   readonly witnessReport?: PeerWitness | undefined;
-  readonly standings: { readonly own: Standing | undefined };
+  readonly standings: Pick<Standings, 'own' | 'standingOf'>;
+  readonly nowMs: number;
 }
 
 /**
@@ -31,14 +33,19 @@ export class VitalsExchange {
   readonly #sentTick = new Map<NodeId, number>();
   readonly #sentStanding = new Map<NodeId, Standing | undefined>();
   readonly #received = new Map<NodeId, { readonly vitals: Vitals; readonly atMs: number }>();
-  /** The last time at which each disconnected peer was heard. */
+  /** The last time at which each disconnected or resting peer was heard. */
   readonly #lastHeardMs = new Map<NodeId, number>();
   /** The arrival of each peer's last message of any kind, or part of one. */
   readonly #arrivedMs = new Map<NodeId, number>();
+  /** The peers whose links rest; undefined if this node never lets them. */
+  readonly #resting: Set<NodeId> | undefined;
+  /** The leader at the last check of those links. */
+  #leaderId = NO_NODE;
   #tick = 0;
 
-  constructor(owner: Owner, beatTicks: number, bounds: { readonly silenceMsMin: number }) {
-    this.deafness = new Deafness(bounds);
+  constructor(owner: Owner, beatTicks: number, timing: DetectionTiming) {
+    this.deafness = new Deafness(timing);
+    this.#resting = timing.restsWhenIdle === true ? new Set() : undefined;
     this.#owner = owner;
     this.#beatTicks = beatTicks;
   }
@@ -46,6 +53,8 @@ export class VitalsExchange {
   tick(): void {
     this.#tick += 1;
     const { core } = this.#owner;
+    if (this.#resting !== undefined && this.#tick % DETECTOR_LIMITS.vitalsTicks === 0)
+      this.#checkRest(this.#resting);
     // A candidate uses them to see whether votes are still being flushed.
     const ticks = core.leaderId === NO_NODE ? this.#beatTicks : DETECTOR_LIMITS.vitalsTicks;
     if (this.#tick % ticks === 0) this.#sendToAll(ticks);
@@ -129,6 +138,27 @@ export class VitalsExchange {
     return quorumValue(agesMs);
   }
 
+  /**
+   * Traffic among learners would grow with the square of their number. So one takes its leader's
+   * word that another is alive, and their link rests. A failover does not last two checks.
+   */
+  #checkRest(resting: Set<NodeId>): void {
+    const { id, core, transport, standings, nowMs } = this.#owner;
+    const { learners } = core.membership;
+    const leaderId = core.leaderId === NO_NODE ? this.#leaderId : core.leaderId;
+    const heard = learners.includes(id) ? standings.standingOf(leaderId)?.links : undefined;
+    this.#leaderId = core.leaderId;
+    resting.clear();
+    for (const peer of participants(core.membership)) {
+      const isAllowed = heard?.has(peer) === true && learners.includes(peer);
+      if (transport.allowRest?.(peer, isAllowed) !== true) continue;
+      resting.add(peer);
+      this.#received.delete(peer);
+      this.#lastHeardMs.set(peer, nowMs);
+      this.#arrivedMs.set(peer, nowMs);
+    }
+  }
+
   #sendToAll(ticksMin: number): void {
     const { id, core } = this.#owner;
     const { learners } = core.membership;
@@ -136,7 +166,7 @@ export class VitalsExchange {
     const isUsual = this.#tick % DETECTOR_LIMITS.vitalsTicks < this.#beatTicks;
     const skipped = !isUsual && learners.includes(id) ? learners : [id];
     for (const peer of participants(core.membership)) {
-      if (!skipped.includes(peer)) this.#send(peer, ticksMin);
+      if (!skipped.includes(peer) && this.#resting?.has(peer) !== true) this.#send(peer, ticksMin);
     }
   }
 

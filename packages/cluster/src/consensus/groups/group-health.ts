@@ -202,7 +202,8 @@ export class GroupHealth implements DriverFailureDetector {
   }
 
   /** A new group has no leader to wait for. */
-  onConnected(): void {
+  onConnected(peer: NodeId): void {
+    this.#campaigns.onConnected(peer);
     if (this.core.term > 0 || this.#transport.claimantOf(0) !== undefined) return;
     const { voters } = this.core.membership;
     if (this.#alive(voters).length === voters.length) this.#campaigns.onLeaderMissed('silence');

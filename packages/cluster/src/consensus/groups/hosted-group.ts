@@ -14,6 +14,7 @@ import type { Leadership, Recovered } from '../../shared/service.ts';
 import type { SnapshotSink, Transport } from '../../shared/transport/transport.ts';
 import { NO_COUNTS } from '../../shared/work/no-counts.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
+import { retryTicks } from '../../shared/ticks.ts';
 import type { GroupSettings, Place } from '../../shared/groups/control-messages.ts';
 import { GroupHealth } from './group-health.ts';
 import { GroupMembers } from './group-members.ts';
@@ -255,7 +256,7 @@ export class HostedGroup {
   }
 
   #needsTick(): boolean {
-    const { stuckTicks } = GROUP_LIMITS;
+    const stuckTicks = Math.ceil(retryTicks(GROUP_LIMITS.stuckTicks, this.#node.timing));
     if (this.#members.poll() || this.#ticksOwed > 0 || this.driver.waitsFor === 'time') return true;
     if (this.#health?.isTroubled === true || this.#stuckPolls >= stuckTicks) return true;
     // One follower or one read may be stuck while the others make progress.

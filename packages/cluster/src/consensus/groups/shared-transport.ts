@@ -73,6 +73,10 @@ export class SharedTransport implements Transport {
     return this.#inner.linkTo?.(peer);
   }
 
+  allowRest(peer: NodeId, isAllowed: boolean): boolean {
+    return this.#inner.allowRest?.(peer, isAllowed) ?? false;
+  }
+
   breakOff(peer: NodeId, reason: string): void {
     this.#inner.breakOff?.(peer, reason);
   }

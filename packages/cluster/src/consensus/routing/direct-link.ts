@@ -5,7 +5,7 @@ import { encodeReport, type LinkReport, type Reach } from './packets.ts';
 import type { RoutingNode } from './routing-node.ts';
 
 /** The part of a report that describes the route between the two nodes. */
-type RouteReport = Pick<LinkReport, 'directEpoch' | 'relayedEpoch' | 'isRecovered'>;
+type RouteReport = Pick<LinkReport, 'directEpoch' | 'relayedEpoch' | 'isRecovered' | 'mayRest'>;
 
 /** One direct connection to a peer: exchanges reports, and measures silence and round trips. */
 export class DirectLink {
@@ -17,12 +17,20 @@ export class DirectLink {
   reach: Reach | undefined;
   /** The part of `reach` that uses relays. */
   detours: NonNullable<LinkStatus['detours']> = [];
-  heardTick: number;
+
   /** True if heartbeats use the link, so that a short silence is unusual. */
   isBusy = false;
+  /** True while both ends agree that they do not need the link, so that silence is usual. */
+  isResting = false;
+  /** True if this node's latest report has agreed to that. */
+  offersRest = false;
   readonly #peer: NodeId;
   readonly #node: RoutingNode;
   readonly #roundTrips: number[] = [];
+  #heardTick: number;
+  #neededTick: number;
+  /** When a request was first sent since the peer was heard. */
+  #askedTick = Infinity;
   #reportedTick = 0;
   #reportedReach: Reach | undefined;
   /** When `report` arrived; undefined once it has been echoed. */
@@ -31,7 +39,8 @@ export class DirectLink {
   constructor(peer: NodeId, claim: string | undefined, node: RoutingNode) {
     this.claim = claim;
     this.isPlaintext = node.direct.peersInClear?.()?.includes(peer) ?? true;
-    this.heardTick = node.tick;
+    this.#heardTick = node.tick;
+    this.#neededTick = node.tick;
     this.#peer = peer;
     this.#node = node;
   }
@@ -42,7 +51,7 @@ export class DirectLink {
   }
 
   get silentTicks(): number {
-    return this.#node.tick - this.heardTick;
+    return this.isResting ? 0 : this.#node.tick - this.#heardTick;
   }
 
   get unreportedTicks(): number {
@@ -52,12 +61,35 @@ export class DirectLink {
   /** True if the peer should have been heard by now. */
   get isOverdue(): boolean {
     const { probeAfter, report } = this.#node.ticks;
+    if (this.#node.tick - this.#askedTick > probeAfter) return true;
     return this.silentTicks >= probeAfter + (this.isBusy ? 0 : report);
+  }
+
+  /** True if a resting peer has missed its report. */
+  get hasOverslept(): boolean {
+    const { tick, ticks } = this.#node;
+    return tick - this.#heardTick > 2 * ROUTING_LIMITS.reportsPerRest * ticks.report;
+  }
+
+  onHeard(): void {
+    this.#heardTick = this.#node.tick;
+    this.#askedTick = Infinity;
+  }
+
+  /** A message that the peer answers at once has been sent. */
+  onAsked(): void {
+    this.#askedTick = Math.min(this.#askedTick, this.#node.tick);
+  }
+
+  /** The next few reports do not offer to rest. */
+  onNeeded(): void {
+    this.#neededTick = this.#node.tick;
   }
 
   onReport(report: LinkReport): void {
     const nowMs = this.#node.clock.nowMs();
     this.report = report;
+    this.#checkRest();
     if (report.reach !== undefined) {
       this.reach = report.reach;
       this.detours = [...report.reach].flatMap(([to, via]) => (via.length > 0 ? { to, via } : []));
@@ -70,9 +102,12 @@ export class DirectLink {
     }
   }
 
-  sendReport({ directEpoch, relayedEpoch, isRecovered }: RouteReport): void {
-    const { id, run, tick, clock, histories, reach, direct } = this.#node;
+  sendReport({ directEpoch, relayedEpoch, isRecovered, mayRest }: RouteReport): void {
+    const { id, run, tick, ticks, clock, histories, reach, direct } = this.#node;
     const stampMs = clock.nowMs();
+    const isUnused = tick - this.#neededTick >= ROUTING_LIMITS.reportsToRest * ticks.report;
+    this.offersRest = mayRest && isUnused && !this.isOverdue;
+    this.#checkRest();
     const bytes = encodeReport({
       run,
       directEpoch,
@@ -83,10 +118,20 @@ export class DirectLink {
       heldMs: this.#receivedMs === undefined ? -1 : stampMs - this.#receivedMs,
       history: histories?.claim(),
       reach: reach === this.#reportedReach ? undefined : reach,
+      mayRest: this.offersRest,
     });
     this.#reportedReach = reach;
     this.#reportedTick = tick;
     this.#receivedMs = undefined;
     direct.send({ type: 'LinkReport', from: id, to: this.#peer, bytes });
+  }
+
+  #checkRest(): void {
+    const isResting = this.offersRest && this.report?.mayRest === true;
+    if (isResting === this.isResting) return;
+    this.isResting = isResting;
+    // The silence of a rest says nothing about the link.
+    this.onHeard();
+    this.#node.direct.expectSilence?.(this.#peer, isResting);
   }
 }

@@ -2,6 +2,7 @@ import { assert } from '../../shared/assert.ts';
 import { DETECTOR_LIMITS } from '../../shared/detection/limits.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
 import { LIMITS } from '../../shared/limits.ts';
+import { stretchOf } from '../../shared/ticks.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -27,6 +28,10 @@ export const ROUTING_LIMITS = {
   silentMsMax: LIMITS.linkChecksSilentMax * LIMITS.linkCheckMs,
   /** Measurements of a link's round trip that are kept. There are five per second. */
   roundTripSamples: 10,
+  /** A link that no node needs rests once it has been unused for this many reports. */
+  reportsToRest: 3,
+  /** It then carries only one in this many, which keeps it open in firewalls. */
+  reportsPerRest: 30,
   /** Changes of one route are logged at most this often. */
   logIntervalMs: 5_000,
   /** Largest relayed packet. Longer messages are split, so that a relay adds little delay. */
@@ -56,13 +61,9 @@ export function routingTicksFor(tickMs: number, heartbeatTicks: number): Routing
     report: Math.max(DETECTOR_LIMITS.vitalsTicks, heartbeatTicks),
     probeAfter: ROUTING_LIMITS.probeAfterBeats * heartbeatTicks,
     grace: ROUTING_LIMITS.graceBeats * heartbeatTicks,
-    // Rare heartbeats lengthen every wait.
-    of: (ms) => Math.ceil((ms / LIMITS.tickMs) * stretchOf(tickMs, heartbeatTicks)),
-  };
-}
 
-function stretchOf(tickMs: number, heartbeatTicks: number): number {
-  return Math.max(LIMITS.tickMs / tickMs, heartbeatTicks / LIMITS.heartbeatTicks);
+    of: (ms) => Math.ceil((ms / LIMITS.tickMs) * stretchOf({ tickMs, heartbeatTicks })),
+  };
 }
 
 const { probeAfterBeats, graceBeats, relayQueueBytesMax } = ROUTING_LIMITS;

@@ -5,6 +5,7 @@
  *     LinkReport: run f64 | directEpoch f64 | relayedEpoch f64 | isRecovered u8
  *                 | stampMs f64 | echoMs f64 | heldMs f64 | history text
  *                 | hasReach u8 [| count u32 | { peer u32 | count u8 | relay u32 ... } ...]
+ *                 [| mayRest u8]
  *
  *     Relayed:    kind u8 | originRun f64 | targetRun f64 | then, by kind:
  *       1 probe   round f64 | history text
@@ -43,6 +44,8 @@ export interface LinkReport {
   readonly history: string | undefined;
   /** Undefined if it has not changed since the last report on this connection. */
   readonly reach: Reach | undefined;
+  /** The sender needs no regular traffic on this link. False from older releases. */
+  readonly mayRest: boolean;
 }
 
 interface Ends {
@@ -105,6 +108,7 @@ export function encodeReport(report: LinkReport): Uint8Array {
   writer.text(report.history ?? '');
   writer.u8(report.reach === undefined ? 0 : 1);
   if (report.reach !== undefined) writeReach(writer, report.reach);
+  if (report.mayRest) writer.u8(1);
   return writer.view().slice();
 }
 
@@ -129,6 +133,7 @@ export function decodeReport(bytes: Uint8Array): LinkReport {
     heldMs: reader.f64(),
     history: readHistory(reader),
     reach: reader.u8() === 1 ? readReach(reader) : undefined,
+    mayRest: reader.remaining > 0 && reader.u8() === 1,
   };
 }
 

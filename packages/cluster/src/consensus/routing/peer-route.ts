@@ -13,6 +13,10 @@ import type { Relays, RoutingNode } from './routing-node.ts';
 
 const NO_RELAYS: Relays = [];
 
+/** Messages that are answered at once, so that even an idle link soon proves bad. */
+const isRequest = ({ type }: PeerMessage): boolean =>
+  type === 'Heartbeat' || type === 'RequestPreVote' || type === 'LeaseRenewal';
+
 /**
  * The route to one peer: its direct link, a circuit through other nodes, or none.
  *
@@ -39,6 +43,7 @@ export class PeerRoute {
   #directEpoch: Epoch = 0;
   #relayedEpoch: Epoch = 0;
   #connects = 0;
+  #mayRest = false;
   #lostTick = 0;
   /** Since when the neighbours have been connected to the peer. */
   #offeredTick: number;
@@ -71,9 +76,26 @@ export class PeerRoute {
     const { link } = this;
     if (this.#directEpoch === 0 || link === undefined) return this.circuit?.send(message);
     this.#node.direct.send(message);
+    if (message.type !== 'Vitals') {
+      this.#wake(link);
+      if (isRequest(message)) link.onAsked();
+      return;
+    }
     // Reports share a write with the vitals, so they cause no extra wake-ups.
     const { report, beat } = this.#node.ticks;
-    if (message.type === 'Vitals' && link.unreportedTicks > report - beat) this.sendReport();
+    if (link.unreportedTicks > report - beat) this.sendReport();
+  }
+
+  /** See Transport.allowRest. */
+  allowRest(isAllowed: boolean): boolean {
+    this.#mayRest = isAllowed;
+    if (!isAllowed && this.link !== undefined) this.#wake(this.link);
+    return this.link?.isResting === true;
+  }
+
+  #wake(link: DirectLink): void {
+    link.onNeeded();
+    if (link.offersRest) this.sendReport();
   }
 
   sendReport(): void {
@@ -81,6 +103,7 @@ export class PeerRoute {
       directEpoch: this.#directEpoch,
       relayedEpoch: this.#relayedEpoch,
       isRecovered: this.#recovery.isRecovered,
+      mayRest: this.#mayRest && this.#directEpoch > 0,
     });
   }
 
@@ -191,6 +214,7 @@ export class PeerRoute {
   tick(): void {
     const { link, circuit } = this;
     const { ticks } = this.#node;
+    if (link?.isResting === true) return this.#tickAtRest(link);
     if (circuit !== undefined) this.#tickCircuit(circuit);
     // An unused link is tested at the rate of heartbeats. An older release gets one report.
     const interval = this.#directEpoch > 0 ? ticks.report + ticks.beat : ticks.beat;
@@ -198,6 +222,12 @@ export class PeerRoute {
     if (this.#isOverdue()) this.#continueSearch();
     else this.#endSearch();
     this.#log.note(this.#state, this.relays ?? NO_RELAYS);
+  }
+
+  #tickAtRest(link: DirectLink): void {
+    const interval = ROUTING_LIMITS.reportsPerRest * this.#node.ticks.report;
+    if (this.#directEpoch === 0 || link.hasOverslept) this.#wake(link);
+    else if (link.unreportedTicks >= interval) this.sendReport();
   }
 
   #tickCircuit(circuit: Circuit): void {

@@ -143,6 +143,10 @@ export class RoutedTransport implements Transport, RoutingNode {
     return route?.isOld === true ? undefined : (route?.status ?? NO_LINK);
   }
 
+  allowRest(peer: NodeId, isAllowed: boolean): boolean {
+    return this.#routes.get(peer)?.allowRest(isAllowed) ?? false;
+  }
+
   breakOff(peer: NodeId, reason: string): void {
     const route = this.#routes.get(peer);
     const circuit = route?.circuit;
@@ -209,7 +213,7 @@ export class RoutedTransport implements Transport, RoutingNode {
   #onMessage(message: PeerMessage): void {
     const route = this.#routes.get(message.from);
     if (route?.link === undefined || this.#isClosed) return;
-    route.link.heardTick = this.tick;
+    route.link.onHeard();
     if (message.type === 'Relayed') this.#onRelayed(message);
     else if (message.type === 'LinkReport') this.#onReport(route, decodeReport(message.bytes));
     else if (route.admits(message)) this.handler.onMessage(message);
@@ -218,7 +222,7 @@ export class RoutedTransport implements Transport, RoutingNode {
   #onPart(peer: NodeId): void {
     const route = this.#routes.get(peer);
     if (route?.link === undefined) return;
-    route.link.heardTick = this.tick;
+    route.link.onHeard();
     if (route.circuit === undefined) this.handler.onPart?.(peer);
   }
 

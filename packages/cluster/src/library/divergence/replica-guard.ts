@@ -223,13 +223,15 @@ export class ReplicaGuard {
       part ? [[index, part.contents, part.outcomes] as const] : [],
     );
     const isOpen = this.#status !== undefined || this.#copy.pendingAmong(this.#members).length > 0;
+    // Only the voters' hashes decide, until replicas differ or have run different engines.
+    const kind = hasChanged || isOpen || this.#isMixed ? 'news' : 'routine';
     if (hasChanged || isOpen || parts.length > 0) {
       const isCopying = this.#copy.isCopying || consensus.status.repair?.cause === 'diverged';
       const notice: Notice = { ...this.#record, startIndex: this.#startIndex!, isCopying, parts };
-      consensus.sendToPeers(jsonMessage(JSON_KINDS.replicaNotice, notice));
+      consensus.sendToPeers(jsonMessage(JSON_KINDS.replicaNotice, notice), kind);
     }
     const report = comparison.report();
-    if (report !== undefined) consensus.sendToPeers(report);
+    if (report !== undefined) consensus.sendToPeers(report, kind);
   }
 
   #judge(): void {

@@ -180,8 +180,9 @@ export class ConsensusClient implements Consensus {
     this.#post({ type: 'serviceMessage', to: 'leader', bytes });
   }
 
-  sendToPeers(bytes: Uint8Array): void {
-    this.#post({ type: 'serviceMessage', to: 'peers', bytes });
+  sendToPeers(bytes: Uint8Array, kind?: 'news' | 'routine'): void {
+    const to = kind === 'routine' ? 'neighbours' : 'peers';
+    this.#post({ type: 'serviceMessage', to, bytes });
   }
 
   sendTo(node: NodeId, bytes: Uint8Array): void {

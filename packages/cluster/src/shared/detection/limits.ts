@@ -52,8 +52,8 @@ export interface DetectionTiming {
   readonly doubtMsMin?: number;
   /** Time for which the service may block its event loop before the stall limit starts to count. */
   readonly blockMsMax?: number;
-  /** An idle follower reports its status less often: see StatusPace. */
-  readonly hasRestingStatus?: boolean;
+  /** An idle follower reports its status less often, and the links between learners rest. */
+  readonly restsWhenIdle?: boolean;
 }
 
 /** Returns the default bounds, widened if the heartbeat interval requires it. */

@@ -20,6 +20,8 @@ export class PeerLink {
   readonly failures = new LoggedOnce();
   /** True if this node keeps dialling the peer. */
   isDialled = false;
+  /** See DirectTransport.expectSilence. */
+  isSilenceExpected = false;
   /** When a handshake that this node began was last refused; undefined once one succeeds. */
   refusedMs: number | undefined;
   /** The connections on which snapshots are being sent to the peer. */
@@ -121,6 +123,7 @@ export class PeerLink {
     this.#socket = socket;
     this.#remote = remote;
     this.#isRegular = false;
+    this.isSilenceExpected = false;
     this.#silentChecks = 0;
     socket.handler = {
       onFrame: (body) => {
@@ -146,7 +149,8 @@ export class PeerLink {
    */
   checkSilence(): void {
     if (!this.#isRegular) return;
-    this.#silentChecks = this.#heard > this.#heardAtCheck ? 0 : this.#silentChecks + 1;
+    const isWell = this.isSilenceExpected || this.#heard > this.#heardAtCheck;
+    this.#silentChecks = isWell ? 0 : this.#silentChecks + 1;
     this.#heardAtCheck = this.#heard;
     if (this.#silentChecks < LIMITS.linkChecksSilentMax) return;
     this.breakOff(new Error('the connection is silent'));

@@ -182,6 +182,11 @@ export class TcpTransport implements DirectTransport {
     return refusedMs !== undefined && systemClock.nowMs() - refusedMs < LIMITS.refusedPeerMs;
   }
 
+  expectSilence(peer: NodeId, isExpected: boolean): void {
+    const link = this.#links.get(peer);
+    if (link !== undefined) link.isSilenceExpected = isExpected;
+  }
+
   abortSnapshots(peer: NodeId): void {
     for (const socket of this.#links.get(peer)?.snapshotSockets ?? []) socket.destroy();
   }

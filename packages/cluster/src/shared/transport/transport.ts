@@ -106,6 +106,13 @@ export interface Transport {
   isConnected(peer: NodeId): boolean;
   /** Undefined for a peer of a release that does not report on its links. */
   linkTo?(peer: NodeId): LinkStatus | undefined;
+  /**
+   * Says whether this node can do without hearing the peer. If the peer can too, and only vitals
+   * are sent, their link rests: its silence is no fault. Any other message ends that.
+   *
+   * @returns true if the link rests
+   */
+  allowRest?(peer: NodeId, isAllowed: boolean): boolean;
   /** Closes the connection. The handler is notified later, as for any other loss. */
   breakOff?(peer: NodeId, reason: string): void;
   /** Bytes flushed for the peer but not yet accepted by the kernel. */
@@ -119,6 +126,8 @@ export interface Transport {
 export interface DirectTransport extends Transport {
   /** True if either side has recently refused the other's handshake. */
   isRefused?(peer: NodeId): boolean;
+  /** While this is set, the current connection is not closed for being silent. */
+  expectSilence?(peer: NodeId, isExpected: boolean): void;
   /** Ends the snapshot streams to the peer, which then fail. */
   abortSnapshots?(peer: NodeId): void;
 }

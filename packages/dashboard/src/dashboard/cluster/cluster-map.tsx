@@ -3,7 +3,7 @@ import { Detour, Lane, laneBetween, placesFor, sizesFor, Tag, useWidth } from '.
 import { count } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeSeen } from '../link/messages.ts';
 import { useNaming } from '../naming.ts';
-import { HEARD_MS_MAX } from './connectivity-table.tsx';
+import { isLate } from './connectivity-table.tsx';
 import { roleOf, rowsOf, toneOf } from './nodes-table.tsx';
 
 interface MapProps {
@@ -80,5 +80,5 @@ function linkState(
   }
   const peer = receiver.view.peers.find(({ node }) => node === from);
   if (peer?.connected !== true) return 'cut';
-  return peer.silentMs === null || peer.silentMs > HEARD_MS_MAX ? 'slow' : 'up';
+  return isLate(peer) ? 'slow' : 'up';
 }

@@ -61,6 +61,8 @@ export class BackupSchedule {
   readonly #stopTicking: () => void;
   #record: BackupRecord;
   #announcedMs = -Infinity;
+  /** When the leader was last known to take the backups. Until then, learners need not agree. */
+  #ledMs = -Infinity;
   /** The start of this node's current uninterrupted period of serving. */
   #servingSinceMs: number | undefined;
   /** A stuck attempt cannot be cancelled, so this node starts no other until it ends. */
@@ -110,9 +112,13 @@ export class BackupSchedule {
 
   #tick(): void {
     const nowMs = this.#parts.nowMs();
-    const { isServing } = this.#parts.consensus.status.leadership;
+    const { isServing, leaderId } = this.#parts.consensus.status.leadership;
+    if (this.#ablePeers(nowMs).some(([id]) => id === leaderId)) this.#ledMs = nowMs;
     this.#servingSinceMs = isServing ? (this.#servingSinceMs ?? nowMs) : undefined;
-    if (nowMs - this.#announcedMs >= SCHEDULE_LIMITS.announceEveryMs) this.#announce();
+    if (nowMs - this.#announcedMs >= SCHEDULE_LIMITS.announceEveryMs) {
+      const isLed = nowMs - this.#ledMs < SCHEDULE_LIMITS.announceEveryMs;
+      this.#announce(isLed ? 'routine' : 'news');
+    }
     const hasListened = nowMs - (this.#servingSinceMs ?? nowMs) >= SCHEDULE_LIMITS.heardForMs;
     if (isServing) this.#predecessor.tick(this.#record.sinceMs, this.#timeMs);
     if (this.#attempt !== undefined) return this.#checkDeadline(this.#attempt, nowMs);
@@ -154,6 +160,8 @@ export class BackupSchedule {
     const { nodeId, status } = this.#parts.consensus;
     const peers = this.#ablePeers(nowMs);
     if (peers.some(([, { state }]) => state === 'taking')) return false;
+    const isLearner = status.raft.membership.learners.includes(nodeId);
+    if (isLearner && nowMs - this.#ledMs < SCHEDULE_LIMITS.heardForMs) return false;
     const able = [nodeId, ...peers.map(([id]) => id)];
     const { leaderId } = status.leadership;
     return nodeId === (able.includes(leaderId) ? leaderId : Math.min(...able));
@@ -206,7 +214,7 @@ export class BackupSchedule {
     if (!isSame) void this.#store.saveRecord(this.#record);
   }
 
-  #announce(): void {
+  #announce(kind?: 'news' | 'routine'): void {
     const idle = this.#servingSinceMs === undefined ? 'unable' : 'able';
     const busy = this.#attempt?.isStuck === true ? 'unable' : 'taking';
     const announcement: Announcement = {
@@ -214,7 +222,7 @@ export class BackupSchedule {
       state: this.#attempt === undefined ? idle : busy,
       hasPredecessor: this.#predecessor.found !== undefined,
     };
-    this.#parts.consensus.sendToPeers(jsonMessage(JSON_KINDS.backupRecord, announcement));
+    this.#parts.consensus.sendToPeers(jsonMessage(JSON_KINDS.backupRecord, announcement), kind);
     this.#announcedMs = this.#parts.nowMs();
   }
 }
