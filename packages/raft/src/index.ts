@@ -25,6 +25,7 @@ export {
   extendElection,
   forgetLeader,
   hastenElection,
+  hastenHeartbeats,
   skipTerms,
 } from './leader-loss.ts';
 export { MEMBERS_MAX, NODE_ID_MAX, READS_PENDING_MAX, TERM_MAX } from './limits.ts';

@@ -49,6 +49,11 @@ export function hastenElection({ state }: Node, ticks: number): void {
   state.electionElapsed = Math.max(state.electionElapsed, state.config.electionTicksMin - ticks);
 }
 
+/** Sends the next heartbeats at once, because the last may be lost. No-op unless it leads. */
+export function hastenHeartbeats({ state }: Node): void {
+  if (state.isLeader) state.roundDue = true;
+}
+
 /** Enters a later term, as if a peer had sent it, and campaigns. A leader steps down. */
 export function skipTerms(node: Node, term: number): void {
   if (term <= node.state.term) return;

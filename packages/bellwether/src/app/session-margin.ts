@@ -8,6 +8,12 @@ import type { AppContext } from './context.ts';
 const INTERVAL_SHARE = 0.085;
 /** A holder confirms its session when less than this share of the timeout is certain to remain. */
 const MARGIN_SHARE = 0.64;
+/** A timer may fire this much early by the wall clock. */
+const EARLY_MS = 5;
+
+/** All replicas use the same moments, so that their writes share batches however many they are. */
+const untilNextMs = (intervalMs: number): number =>
+  Math.ceil(intervalMs + EARLY_MS - ((realTime.wallMs() + EARLY_MS) % intervalMs));
 
 /**
  * Lets holds outlast an event loop that is blocked for 40 % of the session timeout: 2 s of 5 s.
@@ -33,7 +39,9 @@ export function keepSessionMargin(context: AppContext, isHolding: () => boolean)
   const onTime = (): void => {
     if (client.state === 'connected') send();
     if (client.state === 'closed') return;
-    timer = realTime.setTimeout(onTime, client.sessionTimeoutMs * INTERVAL_SHARE).unref();
+    timer = realTime
+      .setTimeout(onTime, untilNextMs(client.sessionTimeoutMs * INTERVAL_SHARE))
+      .unref();
   };
   onTime();
   context.onClose(() => realTime.clearTimeout(timer));

@@ -3,6 +3,8 @@ import { DETECTOR_LIMITS, type DetectionTiming } from '../../shared/detection/li
 import { LIMITS } from '../../shared/limits.ts';
 import type { ConsensusDriver } from '../driver/driver.ts';
 
+const PEERS_PER_REPORT = 6;
+
 /**
  * Spares an idle follower the status reports that have no news. The leader's service, a witness
  * and named groups are paced by the reports, so a node with any of these sends them all.
@@ -29,7 +31,10 @@ export class StatusPace {
     this.#membershipIndex = membershipIndex;
     this.#calmMs = isCalm ? this.#calmMs + statusIntervalMs : 0;
     this.#unreportedMs += statusIntervalMs;
-    const hasNews = this.#calmMs < restAfterMs || commitIndex !== this.#commitIndex;
+    // A report grows with the peers, so among many it follows the commits less closely.
+    const gapMs = (statusIntervalMs * this.#driver.membership.peers.length) / PEERS_PER_REPORT;
+    const hasProgress = commitIndex !== this.#commitIndex && this.#unreportedMs >= gapMs;
+    const hasNews = this.#calmMs < restAfterMs || hasProgress;
     if (!hasNews && this.#unreportedMs < restingStatusMs) return false;
     this.#commitIndex = commitIndex;
     this.#unreportedMs = 0;

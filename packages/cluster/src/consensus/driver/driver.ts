@@ -1,6 +1,7 @@
 import {
   campaign,
   type HandOver,
+  hastenHeartbeats,
   type InstallSnapshot,
   type Message,
   NO_NODE,
@@ -306,8 +307,10 @@ export class ConsensusDriver implements TransportHandler {
   onRerouted(peer: NodeId): void {
     if (this.isStopped) return;
     this.core.reportUnreachable(peer);
+    hastenHeartbeats(this.core);
     this.history.onRerouted(peer);
     this.#waits.reads.onRerouted(peer);
+    this.leases.own.onRerouted(peer);
     this.health.onConnected(peer);
     this.#commands.onConnected(peer);
     this.#schedule();

@@ -91,6 +91,11 @@ export class LeaseHolder {
     this.#renewAfter(0.9 * LEASE_LIMITS.renewMs);
   }
 
+  /** The last renewals may have been lost with the old route. */
+  onRerouted(peer: NodeId): void {
+    if (allVoters(this.#owner.core.membership).includes(peer)) this.#renewAfter(0);
+  }
+
   onGrant({ from, key, sentMs, term, isLeader }: LeaseGrant): void {
     const round = this.#rounds.find((it) => it.sentMs === sentMs);
     if (round === undefined || key !== this.#lease?.key) return;

@@ -39,7 +39,9 @@ export class RouteSearch {
   continue(candidates: () => readonly Relays[]): FoundRoute | undefined {
     const { tick, ticks } = this.#node;
     const found = this.#found;
-    if (found !== undefined) return tick - found.tick > ticks.grace ? found : undefined;
+    // Two ticks span at least one whole tick, in which the input is read.
+    if (found !== undefined)
+      return tick - found.tick >= Math.max(2, ticks.grace) ? found : undefined;
     if (tick - (this.#probedTick ?? -Infinity) >= ticks.probeAfter) this.#probe(candidates());
     return undefined;
   }

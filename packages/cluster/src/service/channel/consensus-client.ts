@@ -79,7 +79,8 @@ export class ConsensusClient implements Consensus {
   #unreportedBytes = 0;
   /** Buffers of applied batches, returned with the next report. */
   #emptied: ArrayBuffer[] = [];
-  #stopReporting = (): void => undefined;
+  /** Set while there are batches to report: an idle node has no timer. */
+  #stopReporting: (() => void) | undefined;
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
   readonly #rebuilds = new RebuildBudget();
   #status: NodeStatus | undefined;
@@ -130,8 +131,6 @@ export class ConsensusClient implements Consensus {
       const addresses = this.#earlyAddresses ?? [];
       this.#earlyAddresses = undefined;
       if (addresses.length > 0) this.setAddresses(addresses);
-      const { statusIntervalMs } = LIMITS;
-      this.#stopReporting = this.#channel.every(statusIntervalMs, () => this.#reportApplied());
     });
   }
 
@@ -440,8 +439,17 @@ export class ConsensusClient implements Consensus {
     assert(!batch.next(), 'the service takes all of a batch');
     this.#appliedIndex = batch.index;
     this.#unreportedBytes += bytes.length;
+    this.#stopReporting ??= this.#channel.every(LIMITS.statusIntervalMs, () => {
+      this.#endReports();
+      this.#reportApplied();
+    });
     if (isPooled(bytes.buffer)) this.#emptied.push(bytes.buffer);
     if (this.#unreportedBytes >= LIMITS.appliedReportBytes) this.#reportApplied();
+  }
+
+  #endReports(): void {
+    this.#stopReporting?.();
+    this.#stopReporting = undefined;
   }
 
   /**
@@ -458,7 +466,7 @@ export class ConsensusClient implements Consensus {
 
   #onExit(): void {
     this.#witness?.stop.abort();
-    this.#stopReporting();
+    this.#endReports();
     this.#settleStopped?.();
   }
 }
