@@ -57,6 +57,14 @@ export const OPERATIONS = {
     onApp: (app, key, value) => app.map('load').set(key, value),
     onRedis: ({ write }, key, value) => write('set', key, value),
   },
+  'set-floor': {
+    title: 'its write, without the map',
+    onApp({ client }, key, value) {
+      const path = `/floor-${key}`;
+      return client.setData(path, value).catch(() => client.create(path, value));
+    },
+    onRedis: ({ write }, key, value) => write('set', key, value),
+  },
   update: {
     title: '`map.update`',
     onApp: (app, key, value) => app.map('load').update(key, () => value),
@@ -84,6 +92,14 @@ export const OPERATIONS = {
   counters: {
     title: '`counter.add`, one per caller',
     onApp: (app, key) => app.counter(key.slice(-2)).add(),
+    onRedis: ({ write }, key) => write('incr', `counter:${key.slice(-2)}`),
+  },
+  'counters-floor': {
+    title: 'its two writes, without the listing',
+    async onApp({ client }, key) {
+      const { path } = await client.create(`/floor-${key}_`, '', { sequential: true });
+      void client.delete(path);
+    },
     onRedis: ({ write }, key) => write('incr', `counter:${key.slice(-2)}`),
   },
   lock: {

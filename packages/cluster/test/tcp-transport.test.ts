@@ -142,6 +142,23 @@ describe('the transport between two nodes', () => {
     expect(two.recorder.connections).toEqual(['+1', '-1', '+1']);
   });
 
+  it('keeps a silent connection only while that is expected', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { one, two, signal } = await connected();
+    two.transport.expectSilence(1, true);
+    for (const count of [1, 2]) {
+      one.transport.send({ type: 'Vitals', from: 1, to: 2, vitals: vitals({}) });
+      one.transport.flush();
+      await signal.until(() => two.recorder.messages.length === count);
+      vi.advanceTimersByTime(LIMITS.linkCheckMs * 100);
+    }
+    expect(two.recorder.connections).toEqual(['+1']);
+    two.transport.expectSilence(1, false);
+    vi.advanceTimersByTime(LIMITS.linkCheckMs * LIMITS.linkChecksSilentMax);
+    await signal.until(() => two.recorder.connections.includes('-1'));
+  });
+
   it('keeps a connection on which no traffic is expected', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());

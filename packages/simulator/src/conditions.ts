@@ -1,3 +1,4 @@
+import type { ConsensusOptions } from '@bellwether/cluster/internal';
 import type { RandomSource } from './random.ts';
 
 /** The baseline latencies of a world, to which faults add. All in ms. */
@@ -10,6 +11,11 @@ export interface Conditions {
   readonly startStepMsMax: number;
   /** Nodes use the default timeouts and windows, instead of small ones drawn from the seed. */
   readonly hasDefaults?: boolean;
+  /** With `hasDefaults`: these replace the default timeouts. */
+  readonly timing?: Pick<
+    ConsensusOptions['timing'],
+    'tickMs' | 'heartbeatTicks' | 'electionTicksMin' | 'electionTicksSpread'
+  >;
 }
 
 /** No latency beyond the few hundred microseconds of a good disk and link. */

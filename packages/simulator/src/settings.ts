@@ -66,7 +66,7 @@ export function drawSettings(
   return {
     nodeIds,
     updated: nodeIds.filter(() => random.chance(share)),
-    tickMs: LIMITS.tickMs,
+    tickMs: (conditions.timing ?? LIMITS).tickMs,
     storageLimits: {
       segmentBytes,
       cacheBytesMax: random.pick([0, 1024, 65_536]),
@@ -129,7 +129,10 @@ export function drawConfig(
     priorities: new Map<NodeId, number>(),
     ...(commitMsOf(conditions) > SLOW_COMMIT_MS.timeouts && productionTimeouts()),
     ...(commitMsOf(conditions) > SLOW_COMMIT_MS.windows && productionWindows()),
-    ...(conditions.hasDefaults === true && { ...productionTimeouts(), ...productionWindows() }),
+    ...(conditions.hasDefaults === true && {
+      ...productionTimeouts(conditions.timing),
+      ...productionWindows(),
+    }),
   };
   // As during an upgrade, one node may wait for the leader's commit index.
   const waiting = random.fork('commits').pick([0, 0, 0, 1, 2]);
@@ -147,8 +150,8 @@ export function drawConfig(
   });
 }
 
-function productionTimeouts(): Partial<RaftConfig> {
-  const { heartbeatTicks, electionTicksMin, electionTicksSpread } = LIMITS;
+function productionTimeouts(timing: Conditions['timing'] = LIMITS): Partial<RaftConfig> {
+  const { heartbeatTicks, electionTicksMin, electionTicksSpread } = timing;
   return { heartbeatTicks, electionTicksMin, electionTicksSpread };
 }
 

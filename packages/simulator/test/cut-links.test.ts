@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { IDEAL_CONDITIONS } from '../src/conditions.ts';
+import { LIBRARY_TUNING } from '../src/formation/simulated-cluster.ts';
 import { APPLICATIONS, registerApplication } from '../src/index.ts';
 import { leaderOf, type Victim } from '../src/nemesis/cluster.ts';
 import { once } from './support/once.ts';
@@ -29,7 +30,10 @@ function watchPauses(victim: Victim, onPause: (ms: number) => void): void {
   }
 }
 
-describe('no node waits long while links stay cut', () => {
+describe.each([
+  { name: 'node', tuning: {}, seeds: 2 },
+  { name: 'replica of an application', tuning: LIBRARY_TUNING, seeds: 6 },
+])('no $name waits long while links stay cut', ({ tuning, seeds }) => {
   it.each<[string, number, IsCut, number]>([
     ['between the leader and a follower', 3, (from, to) => from + to === 1, 400],
     ['from the leader to a follower', 3, (from, to) => from === 0 && to === 1, 400],
@@ -46,9 +50,9 @@ describe('no node waits long while links stay cut', () => {
       }
       watchPauses(victim, (ms) => pausesMs.push(ms));
     });
-    const conditions = { ...IDEAL_CONDITIONS, hasDefaults: true };
+    const conditions = { ...IDEAL_CONDITIONS, hasDefaults: true, ...tuning };
     const options = { nodes, conditions, safetyMs: 3_000, faults: [cut] };
-    expectSeedsToPass({ first: 1, last: 2 }, options, registerApplication);
+    expectSeedsToPass({ first: 1, last: seeds }, options, registerApplication);
     expect(Math.max(...pausesMs)).toBeGreaterThan(100);
     expect(Math.max(...pausesMs)).toBeLessThan(pauseMsMax);
   });

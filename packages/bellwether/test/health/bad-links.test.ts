@@ -67,6 +67,12 @@ describe('a bad link', () => {
     expect((await healthOf([relay!])).badLinks).toMatchObject([{ nodes: [1, 3], via: [2] }]);
   });
 
+  test("is not reported between two heartbeats of an application's followers", async () => {
+    const link = { state: 'direct', via: [], roundTripMs: 1 } as const;
+    const health = await healthOf(answersOf(3, { '2>3': { link, silentMs: 1_040 } }));
+    expect(health.badLinks).toEqual([]);
+  });
+
   test('is not reported for a node that has failed', async () => {
     const answers = answersOf(3, { '1>3': { ...via(2), silentMs: 9_000 } });
     expect((await healthOf(answers.with(2, silence(3)))).badLinks).toEqual([]);

@@ -28,6 +28,8 @@ class Nodes {
   /** The node of each attempt. */
   readonly attempts: number[] = [];
   leaderId = 1;
+  learners: readonly number[] = [];
+  messagesAmongLearners = 0;
   identity = 'first';
   timeMs = 1_800_000_000_000;
   /** While it is set, a backup neither ends nor fails. */
@@ -48,7 +50,10 @@ class Nodes {
     const dataDir = join(this.#root, String(nodeId));
     if (!existsSync(dataDir)) mkdirSync(dataDir);
     writeIdentity(new RealFileSystem(), dataDir, { id: this.identity, origin: 'bootstrap' });
-    const status = () => ({ leadership: { leaderId: this.leaderId, isServing: true } });
+    const status = () => ({
+      leadership: { leaderId: this.leaderId, isServing: true },
+      raft: { membership: { learners: this.learners } },
+    });
     const contents = () => this.contents;
     const messages = new PeerMessages();
     this.#messages.set(nodeId, messages);
@@ -70,9 +75,12 @@ class Nodes {
           get status() {
             return status() as NodeStatus;
           },
-          sendToPeers: (bytes) => {
+          sendToPeers: (bytes, kind) => {
             for (const id of this.schedules.keys()) {
-              if (id !== nodeId) this.#messages.get(id)!.dispatch(nodeId, bytes);
+              const isAmongLearners = [id, nodeId].every((it) => this.learners.includes(it));
+              if (id === nodeId || (isAmongLearners && kind === 'routine')) continue;
+              this.messagesAmongLearners += Number(isAmongLearners);
+              this.#messages.get(id)!.dispatch(nodeId, bytes);
             }
           },
         },
@@ -155,6 +163,16 @@ describe('scheduled backups', () => {
     const nodes = new Nodes(3, 2);
     await nodes.pass(10_000);
     expect(nodes.attempts).toEqual([2]);
+  });
+
+  it('concern learners only once the leader has no schedule', async () => {
+    const nodes = new Nodes(1, 3, 2);
+    nodes.learners = [2, 3];
+    await nodes.pass(EVERY_MS + 2_000);
+    expect([nodes.attempts, nodes.messagesAmongLearners]).toEqual([[1], 0]);
+    await nodes.schedules.get(1)!.stop();
+    await nodes.pass(10_000);
+    expect(nodes.attempts).toEqual([1, 2]);
   });
 
   it('wait for the former leader to finish, and count as overdue meanwhile', async () => {

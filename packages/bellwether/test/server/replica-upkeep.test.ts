@@ -146,9 +146,9 @@ it('a learner sends its digests only to the voters', async () => {
   const members = MEMBERS.map((it) => (it.id === 2 ? it : { ...it, role: 'learner' as const }));
   const node = await TestServer.start({ members });
   onTestFinished(() => node.stop());
-  const sendTo = vi.spyOn(node.consensus, 'sendTo');
+  const send = vi.spyOn(node.consensus, 'sendToPeers');
   node.pass(1_000);
-  expect([sendTo.mock.calls.map(([to]) => to), node.consensus.toPeers]).toEqual([[2], []]);
+  expect(send.mock.calls).toEqual([[expect.any(Uint8Array), 'routine']]);
 });
 
 it('a node checks its contact with the leader five times in the shortest session timeout', async () => {

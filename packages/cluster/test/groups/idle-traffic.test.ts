@@ -63,6 +63,16 @@ describe('two learners', () => {
     expect(vitals).toHaveLength(5);
   });
 
+  it("do not pass their services' routine messages to each other", () => {
+    const { voter, learner } = cluster();
+    const receiversOf = ({ node: { driver } }: typeof voter): number[] => {
+      const send = vi.spyOn(driver.transport, 'send');
+      driver.onRequest({ type: 'serviceMessage', to: 'neighbours', bytes: Uint8Array.of(7) });
+      return send.mock.calls.map(([{ to }]) => to);
+    };
+    expect([voter, learner].map(receiversOf)).toEqual([[2, 3], [1]]);
+  });
+
   it('take a peer of an earlier release for a voter', () => {
     const writer = new ByteWriter();
     writeNotice(writer, cluster().peer.beat!);

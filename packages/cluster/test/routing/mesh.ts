@@ -99,6 +99,7 @@ const isOfRouting = ({ type }: PeerMessage): boolean => type === 'LinkReport' ||
 export class Mesh {
   readonly ids: readonly NodeId[];
   readonly time = new VirtualTime();
+  hasBeats: (from: NodeId, to: NodeId) => boolean = () => true;
   readonly #nodes = new Map<NodeId, MeshNode>();
   readonly #pipes = new Map<string, Pipe>();
   #ticks = 0;
@@ -203,7 +204,8 @@ export class Mesh {
 
   #tick({ id: from, transport }: MeshNode): void {
     for (const to of this.#ticks % HEARTBEAT_TICKS === 0 ? this.ids : []) {
-      transport.send({ type: 'Heartbeat', from, to, term: 1, commit: 0, round: 0 });
+      if (this.hasBeats(from, to))
+        transport.send({ type: 'Heartbeat', from, to, term: 1, commit: 0, round: 0 });
     }
     transport.onTimer();
   }

@@ -82,7 +82,7 @@ export class MapCopy {
   written(commit: Promise<unknown>, changes: readonly Written[]): Promise<unknown> {
     if (this.reader.isAheadOfReplies) return commit.then(() => this.#readWritten(changes));
     return this.reader.inOrder(commit, () => {
-      for (const { key, after } of changes) this.#put(key, after);
+      for (const { key, after } of changes) this.#put(key, after, this.entries.peek(key));
     });
   }
 
@@ -107,23 +107,24 @@ export class MapCopy {
    *
    * @param likely an entry that saves parsing if the znode holds it
    */
-  onRead(key: string, znode: Stored, likely = this.entries.peek(key)): Found {
+  onRead(key: string, znode: Stored, likely?: Entry): Found {
     if (znode === undefined || znode.error !== undefined) {
-      this.#put(key, undefined);
+      this.#put(key, undefined, this.entries.peek(key));
       if (znode !== undefined) this.#context.reportError(znode.error, this.source);
       return znode;
     }
+    const before = this.entries.peek(key);
+    likely ??= before;
     const entry = likely?.text === znode.text ? likely : parseEntry(znode.text);
     if (entry === NOT_JSON) {
       const message = `${this.pathOf(key)} does not hold JSON, so the map omits it`;
       this.#context.reportError(new ClusterError('BAD_COMMAND', message), this.source);
     }
-    this.#put(key, entry === NOT_JSON ? undefined : entry);
+    this.#put(key, entry === NOT_JSON ? undefined : entry, before);
     return { entry, version: znode.version };
   }
 
-  #put(key: string, entry: Entry | undefined): void {
-    const before = this.entries.peek(key);
+  #put(key: string, entry: Entry | undefined, before: Entry | undefined): void {
     if (before?.text === entry?.text) return;
     this.entries.set(key, entry);
     this.#onChange(key, entry, before);
