@@ -254,14 +254,20 @@ export class RoutedTransport implements Transport, RoutingNode {
       const isBroken = route.circuit?.end.relays[0] === relay && reach?.has(route.id) !== true;
       if (isBroken) route.onRelayLost();
     }
-    const isRelaying = this.tick - this.#relayedTick < this.ticks.report;
-    if (this.#isReportDue && isRelaying) this.#report();
+    if (this.#isReportDue && this.#isRelaying) this.#report();
     this.flush();
   }
 
+  get #isRelaying(): boolean {
+    return this.tick - this.#relayedTick < this.ticks.report;
+  }
+
+  /** A resting peer needs the news only if a route of its own passes through this node. */
   #report(): void {
     this.#isReportDue = false;
-    for (const route of this.#routes.values()) if (!route.isOld) route.sendReport();
+    for (const route of this.#routes.values()) {
+      if (!route.isOld && (route.link?.isResting !== true || this.#isRelaying)) route.sendReport();
+    }
   }
 
   // --- packets ---
