@@ -162,3 +162,13 @@ it('a node checks its contact with the leader five times in the shortest session
   };
   expect([await questionsWith(40_000), await questionsWith(5_000)]).toEqual([2, 4]);
 });
+
+it('a node soon repeats a question that the leader has not answered', async () => {
+  const node = await TestServer.start({ contactAskMs: 2_000 });
+  onTestFinished(() => node.stop());
+  await node.client({ timeoutMs: 40_000 });
+  const send = vi.spyOn(node.consensus, 'sendToLeader').mockReturnValue();
+  node.pass(3_000);
+  const kinds = send.mock.calls.map(([it]) => Buffer.from(it).readInt32BE());
+  expect(kinds.filter((kind) => kind === MessageKind.contactQuestion).length).toBeGreaterThan(2);
+});

@@ -255,6 +255,7 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
   it.for<[object, string]>([
     [{ id: 1 }, 'id: cannot be used with discovery'],
     [{ secret: 'short' }, 'secret: must have at least 16 characters'],
+    [{ secret: ['long enough for a secret', 'short'] }, 'commas separate secrets'],
     [{ maxVoters: 4 }, 'maxVoters: must be 3 or 5'],
     [{ minCopies: 3, maxVoters: 3 }, 'minCopies: must be an integer from 1 to 2'],
     [{ probationMs: -1 }, 'probationMs: must be a number of at least 0'],

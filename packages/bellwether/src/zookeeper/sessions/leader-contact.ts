@@ -27,7 +27,7 @@ export class LeaderContact {
 
   /**
    * @param isLeader whether this node is the one that expires sessions
-   * @param askMs the interval between questions
+   * @param askMs the interval between questions, while they are answered
    */
   constructor(
     { options: { consensus, nowMs }, messages }: Replica,
@@ -71,7 +71,8 @@ export class LeaderContact {
     this.#tickedMs = nowMs;
     this.#isAsking = dependants > 0;
     if (!this.#isAsking) return;
-    if (nowMs - this.#askedMs < this.#askMs()) return;
+    const askMs = this.#questionsMs.length > 0 ? SERVER_LIMITS.contactAskMs : this.#askMs();
+    if (nowMs - this.#askedMs < askMs) return;
     this.#askedMs = nowMs;
     this.#number += 1;
     this.#questionsMs.push(nowMs);

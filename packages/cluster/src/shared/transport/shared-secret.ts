@@ -57,8 +57,12 @@ export function problemsInSecrets(secrets: unknown, name = 'secret'): readonly s
   return secrets.flatMap((secret: unknown) => {
     if (typeof secret !== 'string') return [`${name}: must be a string, but is ${kindOf(secret)}`];
     if (secret.length >= secretCharactersMin) return [];
+    const which =
+      secrets.length > 1
+        ? ` (one of ${secrets.length}: in a variable, commas separate secrets)`
+        : '';
     return [
-      `${name}: must have at least ${secretCharactersMin} characters, but has ${secret.length}: ` +
+      `${name}: must have at least ${secretCharactersMin} characters, but has ${secret.length}${which}: ` +
         'generate one with "openssl rand -hex 32"',
     ];
   });
