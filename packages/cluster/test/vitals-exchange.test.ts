@@ -28,7 +28,7 @@ function learner(restsWhenIdle = true) {
     receivers.clear();
     owner.nowMs += 1_000;
     for (let tick = 0; tick < DETECTOR_LIMITS.vitalsTicks; tick += 1) exchange.tick();
-    return [...receivers].filter((id) => id !== owner.id).toSorted();
+    return [...receivers].filter((id) => id !== owner.id).toSorted((a, b) => a - b);
   };
   pass();
   return {
