@@ -5,7 +5,7 @@ import { leaderOf } from '../src/nemesis/cluster.ts';
 import { healAll, linksOf, transferTo } from '../src/nemesis/steps.ts';
 import { expectSeedsToPass } from './support/run-seeds.ts';
 
-const SEEDS = 6;
+const SEEDS = 8;
 const CUT_MS = 1_000;
 /** The interval between faults. */
 const APART_MS = 3_000;

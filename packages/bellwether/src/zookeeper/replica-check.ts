@@ -15,7 +15,6 @@ export class ReplicaCheck {
   readonly #watch: ReplicaWatch;
   readonly #options: ReplicaOptions;
   readonly #stats: ServerStats;
-
   #reportedMs: number;
   /** The index of the last divergence that was logged. */
   #warnedIndex = 0;

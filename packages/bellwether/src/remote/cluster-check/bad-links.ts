@@ -1,7 +1,7 @@
 import { nameOf } from '../ask-word.ts';
 import type { PeerView } from '../reports/node-view.ts';
 import { areForeign } from './data-problems.ts';
-import { type ExaminedNode, heardMsMaxOf } from './node-health.ts';
+import { type ExaminedNode, HEARD_MS_MAX } from './node-health.ts';
 import type { Problem } from './problem.ts';
 
 /** A network link that does not work, in one or both directions, between two running nodes. */
@@ -64,6 +64,10 @@ function reportedRelays(
 
 const answers = ({ health }: ExaminedNode): boolean =>
   health.state === 'serving' || health.state === 'waiting';
+
+/** An application's followers send one heartbeat a second, which the link's state allows for. */
+const heardMsMaxOf = ({ link }: PeerView): number =>
+  link === undefined || link.state === 'down' ? HEARD_MS_MAX : 3 * HEARD_MS_MAX;
 
 /** A link that drops packets stays connected, so silence counts too. */
 const isUnheard = (peer: PeerView | undefined): boolean =>

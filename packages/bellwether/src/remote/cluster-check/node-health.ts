@@ -1,5 +1,5 @@
 import { nameOf } from '../ask-word.ts';
-import type { PeerView, RepairView } from '../reports/node-view.ts';
+import type { RepairView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import type { FoundNode } from './found-nodes.ts';
 import { behind, layoutAmong, leaderAmong, informantAmong } from './observation.ts';
@@ -106,10 +106,6 @@ export function lagByHearsay(newest: number, committed: number): number {
 /** Nodes hear from each other many times a second. */
 export const HEARD_MS_MAX = 1_000;
 
-/** An application's followers send one heartbeat a second, which the link's state allows for. */
-export const heardMsMaxOf = ({ link }: PeerView): number =>
-  link === undefined || link.state === 'down' ? HEARD_MS_MAX : 3 * HEARD_MS_MAX;
-
 function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): NodeState {
   if (answer !== undefined && answer.state !== 'silent') return answer.state;
   const informant = informantAmong(answers);
@@ -118,7 +114,7 @@ function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]
   const seen = (informant === undefined ? answers : [informant])
     .flatMap(({ view }) => view?.peers ?? [])
     .filter(({ node }) => node === member?.id);
-  if (seen.some((peer) => peer.connected && (peer.silentMs ?? Infinity) <= heardMsMaxOf(peer))) {
+  if (seen.some(({ connected, silentMs }) => connected && (silentMs ?? Infinity) <= HEARD_MS_MAX)) {
     return 'heard';
   }
   return answer === undefined && seen.length === 0 ? 'unknown' : 'silent';

@@ -17,7 +17,6 @@ export class DirectLink {
   reach: Reach | undefined;
   /** The part of `reach` that uses relays. */
   detours: NonNullable<LinkStatus['detours']> = [];
-
   /** True if heartbeats use the link, so that a short silence is unusual. */
   isBusy = false;
   /** True while both ends agree that they do not need the link, so that silence is usual. */

@@ -61,7 +61,6 @@ export function routingTicksFor(tickMs: number, heartbeatTicks: number): Routing
     report: Math.max(DETECTOR_LIMITS.vitalsTicks, heartbeatTicks),
     probeAfter: ROUTING_LIMITS.probeAfterBeats * heartbeatTicks,
     grace: ROUTING_LIMITS.graceBeats * heartbeatTicks,
-
     of: (ms) => Math.ceil((ms / LIMITS.tickMs) * stretchOf({ tickMs, heartbeatTicks })),
   };
 }
