@@ -8,7 +8,6 @@ export type InvariantName =
   | 'leaderCompleteness'
   | 'commitOfOwnTerm'
   | 'durableQuorum'
-  | 'completeRepairs'
   | 'exactSnapshots'
   | 'jointChanges'
   | 'stableLeader'
