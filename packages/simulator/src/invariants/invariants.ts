@@ -17,6 +17,7 @@ import type { AppliedEntry, Observer, ProcessId } from '../node/observer.ts';
 import { hashBytes, hashText } from '../random.ts';
 import { CommitOfOwnTerm } from './commit-of-own-term.ts';
 import { CommittedLog } from './committed-log.ts';
+import { CompleteRepairs } from './complete-repairs.ts';
 import { diskLeftBy, diskUnder, DurableQuorum } from './durable-quorum.ts';
 import { ElectionSafety } from './election-safety.ts';
 import { ExactSnapshots } from './exact-snapshots.ts';
@@ -68,6 +69,7 @@ export class Invariants implements Observer {
   readonly #replicas = new ReplicasAgree();
   readonly #time = new TimeNeverDecreases();
   readonly #quorums = new DurableQuorum();
+  readonly #repairs = new CompleteRepairs();
   readonly #snapshots = new ExactSnapshots();
   readonly #disturbances: Disturbances;
   readonly #tenure: StableLeader;
@@ -123,6 +125,7 @@ export class Invariants implements Observer {
     this.#quorums.onEnded(nodeId, isUnseen ? undefined : diskLeftBy(log, mirror));
     this.#watched.delete(nodeId);
     this.#repairing.delete(nodeId);
+    this.#repairs.onEnded(nodeId);
     this.#leases.onEnded(nodeId);
     this.#tenure.onNotLeader(nodeId);
     this.commands.onEnded(nodeId, incarnation);
@@ -136,6 +139,7 @@ export class Invariants implements Observer {
     if (core.state.amnesia !== undefined && core.lastIndex === 0) this.#promises.onDiskLost(nodeId);
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
+    this.#repairs.onState(nodeId, core);
     this.#leases.onState(nodeId, core);
     this.#watchTenure(watched, core);
     // Until the pending Ready is processed, the log may lag behind the core.

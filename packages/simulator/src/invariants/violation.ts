@@ -8,6 +8,7 @@ export type InvariantName =
   | 'leaderCompleteness'
   | 'commitOfOwnTerm'
   | 'durableQuorum'
+  | 'completeRepairs'
   | 'exactSnapshots'
   | 'jointChanges'
   | 'stableLeader'

@@ -55,7 +55,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   inDisasters(
     'repair-ends-early',
     'a node counts as repaired before it has copied anything',
-    400,
+    30,
     patch('raft/src/amnesia.ts', 'state.log.reaches(floor) ? undefined : { floor };', 'undefined;'),
   ),
 ];
