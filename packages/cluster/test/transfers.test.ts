@@ -28,7 +28,11 @@ class Fixture {
   readonly ranking = { isAvoided: () => false };
   readonly successors: NodeId[] = [];
   readonly outcomes: TransferOutcome[] = [];
-  readonly transfers = new Transfers(this, new Succession(this), () => this.commitAllowanceTicks);
+  readonly transfers = new Transfers(
+    this,
+    new Succession(this),
+    () => LIMITS.transferTicksMax + this.commitAllowanceTicks,
+  );
 
   get core(): RaftNode {
     return this as unknown as RaftNode;

@@ -10,7 +10,7 @@ export function stretchOf({ tickMs, heartbeatTicks }: TickTiming): number {
   return Math.max(LIMITS.tickMs / tickMs, heartbeatTicks / LIMITS.heartbeatTicks);
 }
 
-/** Converts a wait that pauses writes. It grows with the heartbeat interval, not with the tick. */
+/** Converts a wait that callers notice. It grows with the heartbeat interval, not with the tick. */
 export function retryTicks(defaultTicks: number, timing: TickTiming): number {
   return defaultTicks * Math.min(1, stretchOf(timing));
 }

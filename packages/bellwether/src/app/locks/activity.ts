@@ -80,7 +80,7 @@ export class Activity {
 }
 
 /** Resolves when the owner has released `held`, or has lost it. Never rejects. */
-export async function untilReleased(client: Client, held: Held): Promise<void> {
+export async function untilGivenUp(client: Client, held: Held): Promise<void> {
   if (!held.signal.aborted) {
     await new Promise<void>((resolve) => void onceAborted(held.signal, resolve));
   }

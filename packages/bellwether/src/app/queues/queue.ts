@@ -17,7 +17,7 @@ import type { QueueStatus } from '../../zookeeper/queues/queue-status.ts';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { call, inAnySession } from '../data/calls.ts';
 import { encodeJson } from '../json.ts';
-import { type Activity, untilReleased } from '../locks/activity.ts';
+import { type Activity, untilGivenUp } from '../locks/activity.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
 import type { Claim } from './claim.ts';
@@ -306,7 +306,7 @@ export class AppQueue<T = unknown> {
     );
     if (claim === undefined) return undefined;
     const item = new TakenItem<T>(client, claim);
-    void activity.track(untilReleased(client, item));
+    void activity.track(untilGivenUp(client, item));
     return item;
   }
 

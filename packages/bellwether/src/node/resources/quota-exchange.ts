@@ -5,7 +5,7 @@ import { MessageKind, numbersIn, numbersMessage, type PeerMessages } from '../pe
 import type { NodeResources } from './node-resources.ts';
 
 /** Messages can be lost, so an unchanged quota is repeated this often. */
-const REPEAT_TICKS = 50;
+export const REPEAT_TICKS = 50;
 /** A change of the named groups by this share of the quota is announced at once. */
 const CHANGE_SHARE = 1 / 256;
 

@@ -60,6 +60,7 @@ export function waitsOf(driver: Driver, options: DriverOptions): Waits {
     if (requestId === RENEWAL_REQUEST) holds.onConfirmed();
     else service.post({ type: 'readIndex', requestId, index });
   });
-  const allowanceTicks = (): number => commitAllowanceMs(health.vitals) / detection.tickMs;
-  return { holds, reads, transfers: new Transfers(driver, health.succession, allowanceTicks) };
+  const transferTicks = (): number =>
+    retryTicks(LIMITS.transferTicksMax, timing) + commitAllowanceMs(health.vitals) / timing.tickMs;
+  return { holds, reads, transfers: new Transfers(driver, health.succession, transferTicks) };
 }

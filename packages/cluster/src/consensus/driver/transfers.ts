@@ -1,5 +1,4 @@
 import { NO_NODE, type NodeId, type RaftNode } from '@bellwether/raft';
-import { LIMITS } from '../../shared/limits.ts';
 import type { Leadership, TransferOutcome } from '../../shared/service.ts';
 import type { Succession } from './succession.ts';
 
@@ -14,7 +13,7 @@ export interface TransferAttempt {
 
 interface Pending {
   readonly request: TransferAttempt;
-  ticksLeft: number;
+  ticks: number;
 }
 
 interface Owner {
@@ -26,12 +25,12 @@ interface Owner {
 export class Transfers {
   readonly #owner: Owner;
   readonly #succession: Succession;
-  readonly #allowanceTicks: () => number;
+  readonly #timeoutTicks: () => number;
   #pending: readonly Pending[] = [];
 
-  /** @param allowanceTicks the ticks to add to a timeout that spans a commit */
-  constructor(owner: Owner, succession: Succession, allowanceTicks: () => number) {
-    this.#allowanceTicks = allowanceTicks;
+  /** @param timeoutTicks asked on each tick, because it grows while commits are slow */
+  constructor(owner: Owner, succession: Succession, timeoutTicks: () => number) {
+    this.#timeoutTicks = timeoutTicks;
     this.#owner = owner;
     this.#succession = succession;
   }
@@ -43,15 +42,14 @@ export class Transfers {
   add(request: TransferAttempt): void {
     const outcome = this.#refusalOf(request) ?? this.#pursue(request);
     if (outcome !== undefined) return request.onOutcome(outcome);
-    this.#pending = [...this.#pending, { request, ticksLeft: LIMITS.transferTicksMax }];
+    this.#pending = [...this.#pending, { request, ticks: 0 }];
   }
 
   /** Retries with another successor if the first is gone or too slow. */
   tick(): void {
     if (this.#pending.length === 0) return;
     this.#settle((pending) => {
-      pending.ticksLeft -= 1;
-      const isLate = pending.ticksLeft + this.#allowanceTicks() <= 0;
+      const isLate = ++pending.ticks >= this.#timeoutTicks();
       return isLate ? 'tookTooLong' : this.#pursue(pending.request);
     });
   }

@@ -3,6 +3,7 @@ import type { ConsensusDriver } from '../driver/driver.ts';
 import { participants, type Member, type Members } from '../../shared/membership/members.ts';
 import { isReached, nextStep } from '../../shared/membership/next-step.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
+import { retryTicks, type TickTiming } from '../../shared/ticks.ts';
 import type { Place } from '../../shared/groups/control-messages.ts';
 import { awaitsSuccessor, type GroupView, openedMembers } from './opened-members.ts';
 
@@ -15,6 +16,7 @@ const textOf = (members: readonly Member[]): string =>
 /** Reconciles a group's members with its target placement. */
 export class GroupMembers {
   readonly #driver: ConsensusDriver;
+  readonly #retryTicks: number;
   readonly #onPlaced: (version: number) => void;
   readonly #stateOf: GroupView['stateOf'];
   #place: Place | undefined;
@@ -31,10 +33,12 @@ export class GroupMembers {
   /** @param onPlaced called when this node leads and the members have reached that version */
   constructor(
     driver: ConsensusDriver,
+    timing: TickTiming,
     stateOf: GroupView['stateOf'],
     onPlaced: (version: number) => void,
   ) {
     this.#driver = driver;
+    this.#retryTicks = retryTicks(GROUP_LIMITS.placeRetryTicks, timing);
     this.#stateOf = stateOf;
     this.#onPlaced = onPlaced;
   }
@@ -114,7 +118,7 @@ export class GroupMembers {
     if (this.#driver.membership.isWaiting) return true;
     if (--this.#ticksToAsk > 0 && current.version === this.#askedVersion) return true;
     this.#askedVersion = current.version;
-    this.#ticksToAsk = GROUP_LIMITS.placeRetryTicks;
+    this.#ticksToAsk = this.#retryTicks;
     const change = { ifVersion: current.version, members };
     const requestId = this.#requestId++;
     this.#driver.onRequest({ type: 'changeMembers', requestId, change });

@@ -122,6 +122,7 @@ export class HostedGroup {
     });
     this.#members = new GroupMembers(
       this.driver,
+      node.timing,
       (id) => this.#stateOf(id),
       (version) => options.onPlaced?.(version),
     );

@@ -64,8 +64,7 @@ export class DirectLink {
     return this.silentTicks >= probeAfter + (this.isBusy ? 0 : report);
   }
 
-  /** True if a resting peer has missed its report. */
-  get hasOverslept(): boolean {
+  get hasMissedRestReport(): boolean {
     const { tick, ticks } = this.#node;
     return tick - this.#heardTick > 2 * ROUTING_LIMITS.reportsPerRest * ticks.report;
   }

@@ -226,7 +226,7 @@ export class PeerRoute {
 
   #tickAtRest(link: DirectLink): void {
     const interval = ROUTING_LIMITS.reportsPerRest * this.#node.ticks.report;
-    if (this.#directEpoch === 0 || link.hasOverslept) this.#wake(link);
+    if (this.#directEpoch === 0 || link.hasMissedRestReport) this.#wake(link);
     else if (link.unreportedTicks >= interval) this.sendReport();
   }
 
