@@ -1,4 +1,6 @@
 // The cost of writes, and the pause after a crash, as the number of replicas grows.
+import { readdirSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readCpuUs } from '../cpu.ts';
 import { say } from '../program.ts';
@@ -35,6 +37,17 @@ async function pauseAfterFreeze(replicas: readonly Replica[]): Promise<string> {
   );
 }
 
+/** Separates the failover from the wait for cores that all replicas share. It cannot be undone. */
+async function pauseWithoutContention(replicas: readonly Replica[]): Promise<string> {
+  const modes = await Promise.all(replicas.map(modeOf));
+  const [writer, ...bystanders] = replicas.filter((_, at) => modes[at] === 'observer');
+  if (writer === undefined) return '';
+  for (const thread of bystanders.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`))) {
+    setPriority(Number(thread), constants.priority.PRIORITY_LOW);
+  }
+  return pauseAfter(writer, () => replicas[modes.indexOf('leader')]!.kill());
+}
+
 async function measure(replicas: readonly Replica[]): Promise<string[]> {
   const [leader, follower, writer] = [replicas[0]!, replicas[1]!, replicas.at(-1)!];
   const learner = replicas.at(-2)!;
@@ -51,14 +64,14 @@ async function measure(replicas: readonly Replica[]): Promise<string[]> {
     await pauseAfter(writer, () => leader.kill()),
     await pauseAfter(writer, () => leader.open()),
     await pauseAfterFreeze(replicas),
+    await pauseWithoutContention(replicas),
   ];
 }
 
 export async function measureScale(counts: readonly number[]): Promise<string> {
   const cpu = ['leader, % of a core', 'follower', 'learner'];
-  const rows = [
-    ['replicas', ...cpu, 'longest write, ms', 'leader killed', 'replica joins', 'leader frozen'],
-  ];
+  const faults = ['leader killed', 'replica joins', 'leader frozen', 'killed, low contention'];
+  const rows = [['replicas', ...cpu, 'longest write, ms', ...faults]];
   for (const count of counts) {
     rows.push([String(count), ...(await withReplicaCount(count, measure))]);
     say(rows.at(-1)!.join(', '));

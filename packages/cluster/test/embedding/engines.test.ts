@@ -40,6 +40,15 @@ class Versioned extends Accounts {
   }
 }
 
+const sumsOf = (all: readonly Branch[]) =>
+  Promise.all(all.map(({ cluster }) => cluster.read({ sumOf: 'all' })));
+
+/** Causes a comparison, and returns what the replicas wait for. */
+async function waitsOf(all: readonly Branch[]) {
+  await all[0]!.cluster.propose(deposit('check'));
+  return [...new Set(all.map(({ cluster }) => cluster.status.divergence?.waitsFor))];
+}
+
 describe('replicas with different engines', { timeout: 90_000 }, () => {
   it('copy once after an upgrade, but wait for an operator if outcomes differ', async () => {
     let version = 1;
@@ -53,12 +62,9 @@ describe('replicas with different engines', { timeout: 90_000 }, () => {
       await all[id - 1]!.cluster.stop();
       all[id - 1] = await start(id);
     };
-    const sums = () => Promise.all(all.map(({ cluster }) => cluster.read({ sumOf: 'all' })));
+    const sums = () => sumsOf(all);
     const copies = () => all.reduce((sum, it) => sum + it.cluster.status.repairs!.diverged, 0);
-    const waits = async () => {
-      await all[0]!.cluster.propose(deposit('check'));
-      return [...new Set(all.map(({ cluster }) => cluster.status.divergence?.waitsFor))];
-    };
+    const waits = () => waitsOf(all);
     version = 2;
     for (const id of [1, 2]) {
       await restart(id);
@@ -85,5 +91,37 @@ describe('replicas with different engines', { timeout: 90_000 }, () => {
     all[1] = await start(2);
     await expect.poll(waits, PATIENT).toEqual([undefined]);
     for (const { cluster } of all) expect(await cluster.read({ account: 'outcomes' })).toBe(3);
+  });
+
+  it('include learners, which exchange no hashes with each other while all agree', async () => {
+    const versions = [1, 1, 1, 1, 1];
+    const executed = versions.map(() => new Map<number, number>());
+    const { start, peers } = await bank(5, {
+      createAccounts: (id) => new Versioned(versions[id - 1]!, executed[id - 1]!),
+      more: { checkSnapshots: false, onDivergence: () => undefined },
+    });
+    const all = await Promise.all(peers.map(({ id }) => start(id)));
+    for (const peer of peers.slice(3)) await all[0]!.cluster.addNode({ ...peer, role: 'learner' });
+    await expect
+      .poll(() => all[4]!.cluster.status.raft.membership.learners, PATIENT)
+      .toEqual([4, 5]);
+    const upgrade = async (id: number): Promise<void> => {
+      await all[id - 1]!.cluster.stop();
+      versions[id - 1]! += 1;
+      all[id - 1] = await start(id);
+    };
+
+    await upgrade(5);
+    await all[0]!.cluster.propose(deposit('contents'));
+    await expect.poll(() => waitsOf(all), PATIENT).toEqual(['upgrade']);
+    for (const id of [4, 3, 2, 1]) await upgrade(id);
+    await expect.poll(() => waitsOf(all), PATIENT).toEqual([undefined]);
+    expect(await sumsOf(all)).toEqual([1, 1, 1, 1, 1]);
+
+    await upgrade(5);
+    await all[0]!.cluster.propose(deposit('outcomes'));
+    await expect.poll(() => waitsOf(all), PATIENT).toEqual(['operator']);
+    expect(await all[3]!.cluster.keepReplica(5)).toEqual({ copied: [1, 2, 3, 4], pending: [] });
+    expect(await sumsOf(all)).toEqual([4, 4, 4, 4, 4]);
   });
 });
