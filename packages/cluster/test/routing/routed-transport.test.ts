@@ -25,6 +25,14 @@ function relaying(): Mesh {
   return mesh;
 }
 
+/** The link between 1 and 2 is silent for long enough to be probed, but not to be replaced. */
+function stall(mesh: Mesh, thenMs: number): void {
+  mesh.cut(1, 2);
+  mesh.pass(130);
+  mesh.heal(1, 2);
+  mesh.pass(thenMs);
+}
+
 describe('a bad link', () => {
   it.each(['1>2', '2>1', 'both'])('is bypassed before a leader is suspected: %s', (cut) => {
     const mesh = new Mesh(3);
@@ -45,6 +53,26 @@ describe('a bad link', () => {
     const mesh = new Mesh(3);
     mesh.close(1, 2);
     expect(mesh.msUntil(() => stateOf(mesh, 1, 2) === 'relayed 3')).toBeLessThan(200);
+  });
+
+  it.each([
+    [120, 'relayed 3'],
+    [1_020, 'direct'],
+  ])('with two short stalls, %d ms apart, is then %s', (apartMs, state) => {
+    const mesh = new Mesh(3);
+    stall(mesh, apartMs);
+    expect(stateOf(mesh, 1, 2)).toBe('direct');
+    stall(mesh, 20);
+    expect([stateOf(mesh, 1, 2), stateOf(mesh, 2, 1)]).toEqual([state, state]);
+  });
+
+  it('is bypassed as quickly if it fails right after a stall', () => {
+    const mesh = new Mesh(3);
+    mesh.hasBeats = (from) => from === 1;
+    stall(mesh, 0);
+    mesh.deliver();
+    mesh.pipe(1, 2).isCut = true;
+    expect(mesh.msUntil(() => stateOf(mesh, 2, 1) === 'relayed 3')).toBeLessThan(200);
   });
 
   it('is bypassed over several nodes', () => {

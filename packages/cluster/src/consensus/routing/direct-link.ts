@@ -17,8 +17,6 @@ export class DirectLink {
   reach: Reach | undefined;
   /** The part of `reach` that uses relays. */
   detours: NonNullable<LinkStatus['detours']> = [];
-  /** True if heartbeats use the link, so that a short silence is unusual. */
-  isBusy = false;
   /** True while both ends agree that they do not need the link, so that silence is usual. */
   isResting = false;
   /** True if this node's latest report has agreed to that. */
@@ -27,6 +25,8 @@ export class DirectLink {
   readonly #node: RoutingNode;
   readonly #roundTrips: number[] = [];
   #heardTick: number;
+  /** The last heartbeat, while heartbeats use the link and a short silence is thus unusual. */
+  #beatTick: number | undefined;
   #neededTick: number;
   /** When a request was first sent since the peer was heard. */
   #askedTick = Infinity;
@@ -61,7 +61,7 @@ export class DirectLink {
   get isOverdue(): boolean {
     const { probeAfter, report } = this.#node.ticks;
     if (this.#node.tick - this.#askedTick > probeAfter) return true;
-    return this.silentTicks >= probeAfter + (this.isBusy ? 0 : report);
+    return this.silentTicks >= probeAfter + (this.#beatTick === undefined ? report : 0);
   }
 
   get hasMissedRestReport(): boolean {
@@ -72,6 +72,16 @@ export class DirectLink {
   onHeard(): void {
     this.#heardTick = this.#node.tick;
     this.#askedTick = Infinity;
+  }
+
+  onBeat(): void {
+    this.#beatTick = this.#node.tick;
+  }
+
+  /** If no heartbeat has ended the silence, the link is idle from now on. */
+  onSilenceEnded(): void {
+    const { tick, ticks } = this.#node;
+    if (tick - (this.#beatTick ?? tick) >= ticks.probeAfter) this.#beatTick = undefined;
   }
 
   /** A message that the peer answers at once has been sent. */

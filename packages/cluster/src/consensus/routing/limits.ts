@@ -13,6 +13,8 @@ export const ROUTING_LIMITS = {
   probeAfterBeats: 2,
   /** Further intervals for which a path that has answered waits for the current one. */
   graceBeats: 1,
+  /** A link that falls behind another path twice within this time gets no such wait. */
+  repeatedLagMs: 500,
   /** Paths that are probed at once. */
   probesMax: 4,
   /** Nodes between the ends of a path: enough for nine nodes in a chain. */

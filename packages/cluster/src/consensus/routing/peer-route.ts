@@ -51,7 +51,7 @@ export class PeerRoute {
   constructor(id: NodeId, node: RoutingNode) {
     this.id = id;
     this.#node = node;
-    this.#search = new RouteSearch(id, node);
+    this.#search = new RouteSearch(id, node, () => this.#directEpoch > 0 && this.#isOverdue());
     this.#recovery = new LinkRecovery(node);
     this.#log = new RouteLog(id, node);
     this.#offeredTick = node.tick;
@@ -126,9 +126,7 @@ export class PeerRoute {
   admits({ type }: PeerMessage): boolean {
     const { link } = this;
     if (link === undefined) return false;
-    if (type === 'Heartbeat' || type === 'HeartbeatResponse' || type === 'Groups') {
-      link.isBusy = true;
-    }
+    if (type === 'Heartbeat' || type === 'HeartbeatResponse' || type === 'Groups') link.onBeat();
     if (link.report !== undefined) return link.report.directEpoch > this.#relayedEpoch;
     // Every release that can relay starts with a report.
     if (!this.isOld) this.#node.onRouteChanged();
@@ -190,6 +188,8 @@ export class PeerRoute {
     const { run, histories } = this.#node;
     if (this.circuit === undefined) this.sendReport();
     else this.circuit.ping();
+    // The current route gets a head start, even if this thread is preempted.
+    this.#node.direct.flush();
     this.#node.sendPacket(this.id, relays, {
       kind: 'reply',
       originRun: run,
@@ -219,7 +219,7 @@ export class PeerRoute {
     // An unused link is tested at the rate of heartbeats. An older release gets one report.
     const interval = this.#directEpoch > 0 ? ticks.report + ticks.beat : ticks.beat;
     if (link !== undefined && !this.isOld && link.unreportedTicks >= interval) this.sendReport();
-    if (this.#isOverdue()) this.#continueSearch();
+    if (this.#isOverdue() || this.#search.isDecided) this.#continueSearch();
     else this.#endSearch();
     this.#log.note(this.#state, this.relays ?? NO_RELAYS);
   }
@@ -262,9 +262,8 @@ export class PeerRoute {
     if (found !== undefined) this.#switchTo(found);
   }
 
-  /** If the silence was the end of the heartbeats, the link is idle from now on. */
   #endSearch(): void {
-    if (this.#search.isActive && this.link !== undefined) this.link.isBusy = false;
+    if (this.#search.isActive) this.link?.onSilenceEnded();
     this.#search.end();
   }
 

@@ -17,12 +17,18 @@ export interface FoundRoute {
 export class RouteSearch {
   readonly #peer: NodeId;
   readonly #node: RoutingNode;
+  readonly #isLinkSilent: () => boolean;
   /** Replies to the probes of an earlier silence are ignored. */
   #round = 0;
   #probedTick: number | undefined;
   #found: (FoundRoute & { readonly tick: number }) | undefined;
+  /** When another path last answered while the link stayed silent. */
+  #lagTick = -Infinity;
+  #isDecided = false;
 
-  constructor(peer: NodeId, node: RoutingNode) {
+  /** @param isLinkSilent true while the route is the direct link, and that is overdue */
+  constructor(peer: NodeId, node: RoutingNode, isLinkSilent: () => boolean) {
+    this.#isLinkSilent = isLinkSilent;
     this.#peer = peer;
     this.#node = node;
   }
@@ -31,14 +37,20 @@ export class RouteSearch {
     return this.#probedTick !== undefined;
   }
 
+  /** True if the link is to be replaced even if its silence ends. */
+  get isDecided(): boolean {
+    return this.#isDecided;
+  }
+
   /**
-   * Call this on every tick of a silence.
+   * Call this on every tick of a silence, and while `isDecided`.
    *
    * @returns the path that answered first, once the current route has had its chance
    */
   continue(candidates: () => readonly Relays[]): FoundRoute | undefined {
     const { tick, ticks } = this.#node;
     const found = this.#found;
+    if (this.#isDecided) return found;
     // Two ticks span at least one whole tick, in which the input is read.
     if (found !== undefined)
       return tick - found.tick >= Math.max(2, ticks.grace) ? found : undefined;
@@ -47,8 +59,11 @@ export class RouteSearch {
   }
 
   onReply(relays: Relays, reply: Reply): void {
-    if (reply.round !== this.#round || !this.isActive) return;
-    this.#found ??= { relays, reply, tick: this.#node.tick };
+    if (reply.round !== this.#round || !this.isActive || this.#found !== undefined) return;
+    const { tick, clock } = this.#node;
+    this.#found = { relays, reply, tick };
+    // Between two such calls, every socket is polled.
+    clock.soon(() => clock.soon(() => this.#checkLag(reply.round)));
   }
 
   end(): void {
@@ -56,6 +71,15 @@ export class RouteSearch {
     this.#round += 1;
     this.#probedTick = undefined;
     this.#found = undefined;
+    this.#isDecided = false;
+  }
+
+  /** A link that drops packets stalls again and again, and each stall may end within the grace. */
+  #checkLag(round: number): void {
+    if (round !== this.#round || !this.#isLinkSilent()) return;
+    const { tick, ticks } = this.#node;
+    this.#isDecided = tick - this.#lagTick <= ticks.of(ROUTING_LIMITS.repeatedLagMs);
+    this.#lagTick = tick;
   }
 
   /** Picks at random among many paths, so that each is tried sooner or later. */
