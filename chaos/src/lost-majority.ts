@@ -1,5 +1,5 @@
 /* A cluster's final test: it permanently loses a majority, and `bellwether recover` rebuilds it. */
-import { Client } from '@bellwether/client';
+import { Client, isClientError } from '@bellwether/client';
 import type { RandomSource } from '@bellwether/simulator';
 import type { Checker } from './checker.ts';
 import { LIVENESS_MS } from './limits.ts';
@@ -11,6 +11,7 @@ import type { Failure } from './round.ts';
 const ROOT = '/before-recovery';
 const WRITES_MIN = 20;
 const WRITES_MAX = 80;
+const ATTEMPTS_MAX = 3;
 
 interface RecoveryReport {
   readonly groups: readonly { readonly isComplete: boolean }[];
@@ -31,8 +32,8 @@ class Writer {
   }
 
   async begin(count: number, survivor: ChaosNode): Promise<void> {
-    await this.#client.create(ROOT);
-    await this.#client.create(`${ROOT}-session`, '', { kind: 'ephemeral' });
+    await create(this.#client, ROOT);
+    await create(this.#client, `${ROOT}-session`, 'ephemeral');
     while (this.#sent < count) await this.#write();
     this.seen = (await read(survivor.addressAt(this.port))).numbers.length;
     void (async () => {
@@ -57,7 +58,24 @@ class Writer {
   }
 
   async #write(): Promise<void> {
-    this.#zxid = (await this.#client.create(`${ROOT}/${this.#sent++}`)).stat.czxid;
+    this.#zxid = await create(this.#client, `${ROOT}/${this.#sent++}`);
+  }
+}
+
+/**
+ * Returns the zxid of the creation. Even between faults, a slow flush can make the client change
+ * its server, which leaves the outcome of a write unknown.
+ */
+async function create(client: Client, path: string, kind?: 'ephemeral'): Promise<number> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return (await client.create(path, '', kind && { kind })).stat.czxid;
+    } catch (error) {
+      if (attempt > 1 && isClientError(error, 'nodeExists')) {
+        return (await client.getData(path)).stat.czxid;
+      }
+      if (attempt === ATTEMPTS_MAX || !isClientError(error, 'connectionLoss')) throw error;
+    }
   }
 }
 
@@ -69,7 +87,7 @@ async function read(servers: string, then?: 'andWrite') {
     const hasSession = (await client.getChildren('/')).children.includes(
       `${ROOT.slice(1)}-session`,
     );
-    const zxid = then === undefined ? 0 : (await client.setData(ROOT, 'recovered')).mzxid;
+    const zxid = then === undefined ? 0 : await create(client, '/after-recovery');
     return { numbers: children.map(Number).sort((a, b) => a - b), hasSession, zxid };
   } finally {
     await client.close();
