@@ -16,6 +16,7 @@ export {
   lookUpAddresses,
   lookUpNames,
   lookUpService,
+  mayBePartialAnswer,
 } from './name-servers.ts';
 export { closest, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';

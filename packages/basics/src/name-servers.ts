@@ -10,6 +10,9 @@ const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 };
 /** Attempts of a query that gets SERVFAIL, which an overloaded DNS server returns. */
 const ATTEMPTS_MAX = 3;
 
+/** libuv's error number, which is the same on all platforms. */
+const EAI_NODATA = -3007;
+
 /** An SRV record (RFC 2782). */
 export interface ServiceRecord {
   readonly host: string;
@@ -29,11 +32,19 @@ export function isUnknownName(error: unknown): boolean {
   return code === 'ENOTFOUND' || code === 'ENODATA';
 }
 
+/**
+ * True if the system resolver knows the name but has no address for it. glibc also reports this if
+ * the A query gets SERVFAIL and the AAAA query an empty answer. The `code` is ENOTFOUND.
+ */
+export function mayBePartialAnswer(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).errno === EAI_NODATA;
+}
+
 /** The addresses of a name, in any order. */
 export async function lookUpAddresses(host: string): Promise<readonly string[]> {
   const resolver = host === 'localhost' || isIP(host) !== 0 ? undefined : chosenResolver();
   if (resolver === undefined) {
-    return (await dns.lookup(host, { all: true })).map(({ address }) => address);
+    return (await retried(() => dns.lookup(host, { all: true }))).map(({ address }) => address);
   }
   const [v4, v6] = await Promise.allSettled([
     retried(() => resolver.resolve4(host)),
@@ -80,13 +91,14 @@ export async function lookUpNames(address: string): Promise<readonly string[]> {
   }
 }
 
-/** The system resolver retries after SERVFAIL; Node.js's does not. */
+/** Node.js's resolver never retries after SERVFAIL, and the system's only if both queries fail. */
 async function retried<T>(ask: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await ask();
     } catch (error) {
-      const isTransient = (error as NodeJS.ErrnoException).code === 'ESERVFAIL';
+      const isTransient =
+        (error as NodeJS.ErrnoException).code === 'ESERVFAIL' || mayBePartialAnswer(error);
       if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
     }
   }

@@ -13,6 +13,7 @@ it('listens at the address that its name servers give, also after their outage',
     .fn<(host: string) => Promise<string[]>>()
     .mockRejectedValueOnce(Object.assign(new Error('try again'), { code: 'EAI_AGAIN' }))
     .mockRejectedValueOnce(Object.assign(new Error('no answer'), { code: 'ETIMEOUT' }))
+    .mockRejectedValueOnce(Object.assign(new Error('no data'), { code: 'ENOTFOUND', errno: -3007 }))
     .mockResolvedValue(['127.0.0.1']);
   const listenOn = { host: 'db1.test', port };
   const onEvent = vi.fn<OnEvent>();
@@ -23,7 +24,7 @@ it('listens at the address that its name servers give, also after their outage',
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.destroy();
-  expect(lookup.mock.calls).toEqual([['db1.test'], ['db1.test'], ['db1.test']]);
+  expect(lookup.mock.calls).toEqual([['db1.test'], ['db1.test'], ['db1.test'], ['db1.test']]);
   expect(onEvent.mock.calls).toEqual([
     [expect.stringContaining('db1.test'), { event: 'waitingForName' }],
   ]);

@@ -1,4 +1,4 @@
-import { realTime, sleep } from '@bellwether/basics';
+import { mayBePartialAnswer, realTime, sleep } from '@bellwether/basics';
 import { NODE_LIMITS } from './limits.ts';
 
 const RETRY_MS = 20;
@@ -15,7 +15,8 @@ export async function listenWithRetry<T>(listen: () => T): Promise<Awaited<T>> {
       return await listen();
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      const isTemporary = code === 'EADDRINUSE' || code === 'EAI_AGAIN';
+      const isTemporary =
+        code === 'EADDRINUSE' || code === 'EAI_AGAIN' || mayBePartialAnswer(error);
       if (!isTemporary || realTime.nowMs() > untilMs) throw error;
       await sleep(RETRY_MS);
     }

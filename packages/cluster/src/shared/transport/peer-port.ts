@@ -1,6 +1,6 @@
 import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isUnknownName, type Lookup } from '@bellwether/basics';
+import { isUnknownName, type Lookup, mayBePartialAnswer } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -92,10 +92,11 @@ export class PeerPort {
         const [address = host] = await this.#options.lookup(host);
         return address;
       } catch (error) {
-        // With custom DNS servers, the hosts file may still have the name.
-        if (isUnknownName(error)) return host;
         const { code = '' } = error as NodeJS.ErrnoException;
-        if (!OUTAGES.includes(code) || performance.now() > untilMs || this.#isClosed) throw error;
+        const isOutage = OUTAGES.includes(code) || mayBePartialAnswer(error);
+        // With custom DNS servers, the hosts file may still have the name.
+        if (!isOutage && isUnknownName(error)) return host;
+        if (!isOutage || performance.now() > untilMs || this.#isClosed) throw error;
         const text = `waiting for the name servers to resolve ${host} (${code})`;
         if (attempt === 2) this.#options.onEvent(text, { event: 'waitingForName' });
         await sleep(LOOKUP_PAUSE_MS);
