@@ -42,26 +42,33 @@ export function useDataReplicas(): Replicas {
 }
 
 interface Sender {
-  request(subject: { operation: { name: string } }, ...rest: unknown[]): Promise<unknown>;
+  request(
+    subject: { operation: { name: string }; path?: string },
+    ...rest: unknown[]
+  ): Promise<unknown>;
 }
 
 /** Passes each request of a client through `around`, which receives the operation's name. */
 function intercept(
   client: Client,
-  around: (name: string, send: () => Promise<unknown>) => Promise<unknown>,
+  around: (name: string, send: () => Promise<unknown>, path?: string) => Promise<unknown>,
 ): void {
   // Every operation goes through this protected method.
   const sender = client as unknown as Sender;
   const request = sender.request.bind(client);
   vi.spyOn(sender, 'request').mockImplementation((subject, ...rest) =>
-    around(subject.operation.name, () => request(subject, ...rest)),
+    around(subject.operation.name, () => request(subject, ...rest), subject.path),
   );
 }
 
-/** Records the names of a client's requests, and `reply` for each reply. */
+/** A replica registers its clock and sweeps old windows at times that no test controls. */
+const BACKGROUND = /\/clocks(\/|$)|^getChildren .*\/rate-limits$/;
+
+/** Records the names of a client's foreground requests, and `reply` for each reply. */
 export function traceRequests(client: Client): string[] {
   const trace: string[] = [];
-  intercept(client, (name, send) => {
+  intercept(client, (name, send, path) => {
+    if (BACKGROUND.test(`${name} ${path}`)) return send();
     trace.push(name);
     return send().finally(() => trace.push('reply'));
   });
