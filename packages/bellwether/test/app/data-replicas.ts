@@ -61,8 +61,8 @@ function intercept(
   );
 }
 
-/** A replica registers its clock and sweeps old windows at times that no test controls. */
-const BACKGROUND = /\/clocks(\/|$)|^getChildren .*\/rate-limits$/;
+/** A replica probes its session and sweeps old windows at times that no test controls. */
+const BACKGROUND = /^exists \/apps\/[^/]+$|^getChildren .*\/rate-limits$/;
 
 /** Records the names of a client's foreground requests, and `reply` for each reply. */
 export function traceRequests(client: Client): string[] {
