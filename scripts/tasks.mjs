@@ -8,7 +8,6 @@
  * @property {{ suite: string, filters: readonly string[] }} [tests] The test files that it runs.
  */
 
-const INSTALL = ['scripts/prepare.mjs', '--install-only'];
 const BUILD = ['scripts/prepare.mjs'];
 const BUNDLE = ['scripts/prepare.mjs', '--one-piece'];
 const SQLITE_DRIVER = ['scripts/sqlite-driver.mjs'];
@@ -162,7 +161,7 @@ const GROUPS = {
     ),
   },
   generate: {
-    api: task('the API reference, as HTML in docs/api', [INSTALL], 'scripts/docs-api.mjs'),
+    api: task('the API reference in docs/api', [BUILD], 'scripts/dist/api/write.js'),
     playground: task('the playground, in docs/playground', [BUILD], 'scripts/docs-playground.mjs'),
     golden: task(
       'golden captures of the wire protocol',

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { checkApiPages } from './api/reference.ts';
 import { checkCiCoverage, type Inventory } from './ci-coverage.ts';
 import { checkCircles } from './circles.ts';
 import { checkLinks } from './links.ts';
@@ -81,6 +82,11 @@ const STEPS: readonly Step[] = [
     name: 'circles',
     advice: 'move the shared type into its own file',
     run: check(checkCircles),
+  },
+  {
+    name: 'API reference',
+    advice: 'npm run generate -- api',
+    run: check(checkApiPages),
   },
   {
     name: 'links of pages',

@@ -4,11 +4,11 @@ import { dirname, join, posix } from 'node:path';
 import { ROOT } from './layout.mjs';
 
 const MANUAL = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'deploy'];
-/** The output of `npm run generate`. */
-const GENERATED = new Set(['docs/api', 'docs/playground']);
+/** The output of `npm run generate -- playground`. */
+const PLAYGROUND = 'docs/playground';
 
 function filesAt(path) {
-  if (GENERATED.has(path)) return [];
+  if (path === PLAYGROUND) return [];
   if (!statSync(join(ROOT, path)).isDirectory()) return [path];
   return readdirSync(join(ROOT, path)).flatMap((name) => filesAt(`${path}/${name}`));
 }
