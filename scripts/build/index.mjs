@@ -1,4 +1,4 @@
-// The published build, made from the compiler's output: see docs/internals/package.md. Each step
+// The published build, made from the compiler's output: see README.md. Each step
 // runs only if it is out of date, and only then loads its tools. Plain JavaScript, as prepare.mjs.
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

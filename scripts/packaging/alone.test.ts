@@ -32,7 +32,7 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
   });
 
   it('is a command, and a cluster that its client can use', async () => {
-    expect(await output(command, ['--version'], directory)).toMatch(/^0\.3\.0/);
+    expect(await output(command, ['--version'], directory)).toMatch(/^0\.4\.0/);
     const port = String(await freePort());
     const args = ['dev', '--nodes', '1', '--port', port, '--data', 'data'];
     const [, pages = ''] = await serve(command, args, directory, /^dashboard: (\S+) /m);

@@ -37,7 +37,7 @@ export function testContents(project: EmptyProject): void {
     const sizes = filesIn(home).map((file) => statSync(join(home, file)).size);
     expect(sizes.length).toBeLessThanOrEqual(FILES_MAX);
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(BYTES_MAX);
-    expect(await output(project.command, ['--version'], project.directory)).toMatch(/^0\.3\.0/);
+    expect(await output(project.command, ['--version'], project.directory)).toMatch(/^0\.4\.0/);
   });
 
   it('has every page and deployment file that it cites, and no broken link', () => {
@@ -84,7 +84,7 @@ export function testPrograms(project: EmptyProject): void {
     const program = "console.log(new URL('cli.js', import.meta.resolve('bellwether')).pathname)";
     project.write('resolves.mjs', program);
     const command = (await project.run('resolves.mjs')).trim();
-    expect(await output(process.execPath, [command, '--version'], ROOT)).toMatch(/^0\.3\.0/);
+    expect(await output(process.execPath, [command, '--version'], ROOT)).toMatch(/^0\.4\.0/);
   });
 
   it.each(CONSUMERS)('has types by the rules of $name', async (consumer) => {

@@ -16,6 +16,8 @@ export interface HostPort {
 /**
  * `host:port,host:port/chroot`, or a list of servers. The port defaults to 2181. A host may be an
  * SRV name, such as `_zookeeper._tcp.example.com`, or resolve to the addresses of several servers.
+ * IPv6 addresses need brackets, the prefix `zk://` is allowed, and the chroot may be repeated after
+ * each server.
  */
 export type Servers =
   string | readonly (string | (Pick<HostPort, 'host'> & Partial<Pick<HostPort, 'port'>>))[];

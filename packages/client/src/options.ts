@@ -41,7 +41,8 @@ export interface ClientOptions {
   readonly sessionTimeoutMs?: number;
   /**
    * The servers' `tickTime`. It only matters for sessions shorter than two ticks, which ZooKeeper
-   * grants if its `minSessionTimeout` was lowered. Default: 2,000 ms, as in ZooKeeper.
+   * grants if its `minSessionTimeout` was lowered. There, a session must be longer than one tick to
+   * hold anything. Default: 2,000 ms, as in ZooKeeper.
    */
   readonly tickMs?: number;
   /**
@@ -55,6 +56,12 @@ export interface ClientOptions {
    * Time within which the client replaces a server that has stopped responding, if another server
    * is serving. Raise it for servers that pause for half a second or more; `Infinity` leaves only
    * the check that the session timeout sets. Default: 1,000 ms.
+   *
+   * After 150 ms of silence the client pings. After 450 ms it holds back new requests, and asks the
+   * other servers with `srvr`. After 700 ms it moves, unless its own server answers on a second
+   * connection. An idle client with watches and several servers pings every 350 ms; a thousand of
+   * them cost the servers a tenth of a core. These times scale with the option, and grow for a
+   * server that is over 80 ms away.
    */
   readonly failoverTimeoutMs?: number;
   /** Allows connecting to a server without a quorum, which serves only reads. Default: false. */

@@ -4,7 +4,14 @@ import { ClientError } from './errors.ts';
 import { throwBadArguments } from './arguments.ts';
 import { TlsSessions } from './tls-sessions.ts';
 
-/** Options of `node:tls`: `ca`, `cert`, `key`, `passphrase`, `servername`, ... */
+/**
+ * Options of `node:tls`: `ca`, `cert`, `key`, `passphrase`, `servername`, ...
+ *
+ * `ca` may be an intermediate CA, unless `crl` is set, which needs a list of each CA in the
+ * server's chain. The certificates in `cert` may be in any order. A TLS session is resumed while
+ * the options are unchanged and nothing in it has expired; Bellwether allows that only on ports
+ * that request no client certificate.
+ */
 export type TlsOptions = Omit<ConnectionOptions, 'host' | 'port' | 'socket' | 'path' | 'lookup'>;
 
 /**

@@ -80,14 +80,20 @@ export interface TimeLimits {
   readonly transactionTimeoutMs?: number | undefined;
 }
 
-/** The database inside an interactive transaction. It sees its own writes. */
+/**
+ * The database inside an interactive transaction. It sees its own writes. If a call fails after the
+ * callback has returned, the transaction rolls back.
+ */
 export interface InteractiveTransaction
   extends Omit<Queries, 'transaction' | 'begin' | 'with'>, Pick<Transaction, 'timeMs'> {
   /** Runs the callback in a savepoint. If it throws, only its own writes are rolled back. */
   transaction<R>(callback: (tx: InteractiveTransaction) => R): Promise<Awaited<R>>;
 }
 
-/** A transaction that its caller ends. Disposing of it rolls it back, unless it has ended. */
+/**
+ * A transaction that its caller ends. Disposing of it rolls it back, unless it has ended. A write
+ * on the database itself waits for it.
+ */
 export interface OpenTransaction extends InteractiveTransaction {
   commit(): Promise<void>;
   /** Does nothing after the end. @throws SqlError TRANSACTION_CONFLICT if its reads were outdated */
@@ -191,7 +197,11 @@ export interface SqliteOptions<T extends Transactions = Transactions> extends Ti
 
 type NodeSettings = Omit<ClusterOptions, 'stateMachine' | 'checkSnapshots'>;
 
-/** All other settings of the node are the host's. */
+/**
+ * All other settings of the node are the host's. Give the host what `openDatabase` would otherwise
+ * set: `compareReplicas: 'results'`, `history: {}` and `retention: { entriesKept: 5_000_000 }`. On
+ * shutdown, call `host.stop()`: a closed database cannot hand over its vote.
+ */
 interface GroupSettings {
   readonly clusterHost: ClusterHost;
   /** The name of the group, which is created if it does not exist. */

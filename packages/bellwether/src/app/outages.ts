@@ -17,6 +17,11 @@ export interface AppCallOptions extends CallOptions {
   /**
    * Rejects with NO_MAJORITY, instead of waiting, while this process knows that it cannot reach a
    * majority. Default: the option `failFast` of `joinCluster`.
+   *
+   * A replica knows that about half a second after its connections have closed, or after 2 s
+   * without a leader. With `servers` or in a script, it takes 2 s without a connection, which a
+   * server without a leader first keeps for up to `sessionTimeoutMs`. A write that was already
+   * waiting is `indeterminate`.
    */
   readonly failFast?: boolean | undefined;
 }

@@ -45,7 +45,14 @@ export type TestReplica<Parts = unknown> = (Parts extends object ? Parts : unkno
   readonly app: App;
 };
 
-/** The replicas of an application, with their databases. */
+/**
+ * The replicas of an application, with their databases. They ignore the environment variables.
+ *
+ * For a deploy, call a replica's `app.close()`, and then `restart`. Operations wait for the
+ * databases' leaders, but not for locks and singletons to move. A killed replica's signals abort
+ * and its calls reject; end the servers and timers of `setup` in `app.once('close')`. Background
+ * errors go to `app.on('error')`, and do not fail the test.
+ */
 export interface TestApp<Parts = unknown> extends TestNodes<TestReplica<Parts>> {
   /** The options with which a script connects to these replicas. */
   readonly connectOptions: Pick<JoinOptions, 'name' | 'discovery' | 'secret' | 'tls'>;

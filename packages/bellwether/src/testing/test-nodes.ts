@@ -11,7 +11,9 @@ export type NodeRef = number | { readonly id: number };
  * The nodes of a test, and the faults that servers, clusters and applications have in common.
  *
  * Each operation resolves when the nodes have settled: a majority, if there is one, follows one
- * leader and has caught up with it, and the other nodes know that they have no leader.
+ * leader and has caught up with it, and the other nodes know that they have no leader. Operations
+ * run in the order of their calls, and reject after 30 s. If a node fails, later ones reject with
+ * its error, unless it has `onFatal`.
  */
 export interface TestNodes<Node> {
   /** The nodes that are running, in the order of their IDs. */

@@ -35,7 +35,7 @@ const ELSEWHERE: readonly (readonly [page: string, language: string, begin: RegE
   ['docs/operating/recovery.md', 'sh', /^/],
   ['docs/operating/security.md', 'sh', /^curl --cacert/],
   ['docs/start.md', 'js', /^\/\/ (?:app|worker)\.js\n/],
-  ['docs/start.md', 'sh', /^(?:node worker\.js|LEADER=)/],
+  ['docs/start.md', 'sh', /^(?:node worker\.js|LEADER=|BELLWETHER_DISCOVERY=)/],
   ['docs/guides/testing.md', 'js', /^\/\/ \S+js\n/],
   ['docs/guides/testing.md', 'ts', /^\/\/ \S+\.ts\n/],
 ];

@@ -16,8 +16,12 @@ function literalsOf(file: string, type: string): readonly string[] {
 
 describe('docs/reference/errors.md', () => {
   const page = read('docs/reference/errors.md');
+  // The page refers to this list for the library's codes.
+  const explained = (read('docs/api/library.md').match(/(?<=^- )[A-Z_, ]+(?=: )/gm) ?? []).flatMap(
+    (codes) => codes.split(', '),
+  );
   const missing = (codes: readonly string[]): readonly string[] =>
-    codes.filter((code) => !page.includes(`\`${code}\``));
+    codes.filter((code) => !page.includes(`\`${code}\``) && !explained.includes(code));
 
   it.each([
     ['packages/cluster/src/shared/errors.ts', 'ClusterErrorCode'],

@@ -1,4 +1,5 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
@@ -8,6 +9,7 @@ import { blockOf } from './blocks.ts';
 import { installBellwether } from './installation.ts';
 
 const PAGE = 'docs/start.md';
+const CLI = 'node_modules/bellwether/dist/cli.js';
 /** Well above the session timeout of 10 s. */
 const WAIT = { timeout: 30_000 };
 
@@ -33,7 +35,7 @@ const tokenOf = (worker: Worker): number => Number(/with token (\d+)/.exec(worke
 const countsOf = (worker: Worker): number[] =>
   (worker.output().match(/(?<=counted )\d+/g) ?? []).map(Number);
 
-it(`the job of ${PAGE} continues on another replica after a crash`, async () => {
+it(`the job of ${PAGE} continues after a crash of the leader`, async () => {
   const directory = scratchDirectory({
     'package.json': '{ "type": "module" }',
     'app.js': blockOf(PAGE, '// app.js'),
@@ -46,10 +48,17 @@ it(`the job of ${PAGE} continues on another replica after a crash`, async () => 
   const next = counts().length + 1;
   await expect.poll(counts, WAIT).toContain(next);
 
-  const runner = replicas.find((replica) => countsOf(replica).includes(next))!;
-  runner.child.kill('SIGKILL');
-  const others = replicas.filter((replica) => replica !== runner);
-  await expect.poll(() => Math.max(...others.flatMap(countsOf)), WAIT).toBeGreaterThan(next);
+  const command = blockOf(PAGE, 'BELLWETHER_DISCOVERY=').replace('npx bellwether', `node ${CLI}`);
+  let report = '';
+  const health = (): string =>
+    (report = spawnSync('sh', ['-c', command], { cwd: directory, env, encoding: 'utf8' }).stdout);
+  await expect.poll(health, WAIT).toMatch(/^healthy: .*\n3 of 3 voters up/);
+  const leader = replicas.find(({ child }) => report.includes(`replica pid-${child.pid} leads`))!;
+  leader.child.kill('SIGKILL');
+  await once(leader.child, 'close');
+  const last = Math.max(...counts());
+  await expect.poll(() => Math.max(...counts()), WAIT).toBeGreaterThan(last + 1);
+  await expect.poll(health, WAIT).toMatch(new RegExp(`pid-(?!${leader.child.pid})\\d+ leads`));
   expect(new Set(counts()).size).toBe(counts().length);
 }, 90_000);
 

@@ -29,7 +29,7 @@ const OPTIONS: KnownOptions<DoubleBarrierOptions> = { id: true };
  *
  * Waiting continues while the client is suspended. If the session is lost, `enter` and `leave`
  * reject with `lost`, because the others no longer see this member. Compatible with kazoo's
- * DoubleBarrier.
+ * DoubleBarrier. If all members die inside, the barrier stays open until one leaves.
  */
 export class DoubleBarrier {
   readonly #client: Client;

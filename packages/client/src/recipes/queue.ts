@@ -46,6 +46,9 @@ const PUT_OPTIONS: KnownOptions<PutOptions> = { ...REQUEST_OPTIONS, priority: tr
  * While the client is suspended, an item is held for as long as the session is certain to be alive
  * (with `stop`, it is given up immediately), and its signal aborts shortly before. Consumers keep
  * waiting. Compatible with kazoo's LockingQueue.
+ *
+ * The first `take` lists the whole queue. The object then caches its first eighth, and at least
+ * 10,000 names, so the cost of an item does not grow with the backlog.
  */
 export class PriorityQueue {
   readonly #client: Client;

@@ -66,7 +66,8 @@ export class ServiceDirectory {
 
   /**
    * Picks an instance and runs `work` with it. If `work` rejects, the instance is skipped for a
-   * while. Rejects with `lost` if no instance is available.
+   * while. Rejects with `lost` if no instance is available. The instance is skipped for a second at
+   * first, and longer after repeated failures.
    */
   async call<T>(
     work: (instance: ServiceInstance) => Promise<T>,

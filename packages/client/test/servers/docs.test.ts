@@ -29,10 +29,9 @@ function programsIn(file: string): readonly Program[] {
   return programs;
 }
 
-/** Formats a default as in the options table. */
-function writtenAs(value: unknown): string {
-  if (typeof value === 'number') return value.toLocaleString('en');
-  return typeof value === 'boolean' ? `\`${value}\`` : 'none';
+/** Formats a default as in the API reference. */
+function writtenAs(value: number | boolean): string {
+  return value === 2 ** 30 ? '1 GiB' : value.toLocaleString('en');
 }
 
 /** Runs a program with its imports provided as variables. Resolves with its output. */
@@ -101,11 +100,13 @@ describe.skipIf(SYSTEMS[0]!.missing !== undefined)('the documentation', () => {
   });
 
   it('shows the defaults of all options', () => {
-    const page = readFileSync(join(ROOT, 'docs/guides/client.md'), 'utf8');
-    const rows = page.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
+    const page = readFileSync(join(ROOT, 'docs/api/client.md'), 'utf8');
+    const lines = page.slice(page.indexOf('### ClientOptions')).split('\n');
     for (const [name, value] of Object.entries(clientModule.CLIENT_DEFAULTS)) {
-      const shown = rows.find(([, names]) => names?.includes(`\`${name}\``))?.[2];
-      expect(shown, name).toBe(writtenAs(value));
+      const line = lines.find((each) => each.startsWith(`- \`${name}?:`));
+      expect(line, name).toBeDefined();
+      if (typeof value !== 'number' && typeof value !== 'boolean') continue;
+      expect(line).toMatch(new RegExp(`Default: ${writtenAs(value)}(?!,?\\d)`));
     }
   });
 

@@ -51,7 +51,8 @@ type SharedOptions = Omit<ClusterOptions, 'stateMachine'>;
 /**
  * A node that hosts many groups. Each group is a `Cluster` with its own leader, log and state
  * machine. The groups share one consensus thread, one connection per peer and one flush. Creating,
- * opening, moving or removing a group requires a majority of the hosts.
+ * opening, moving or removing a group requires a majority of the hosts. A state machine that throws
+ * stops only its own replica. A group refuses `addNode` and `removeNode`: call them on the host.
  */
 export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #options: HostOptions;
@@ -159,7 +160,8 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   /**
    * Opens this node's replica of a group, creating the group if it does not exist. The group elects
-   * a leader once a majority of its nodes has opened it.
+   * a leader once a majority of its nodes has opened it. To open an existing group for the first
+   * time, a node must reach its leader or all of its nodes.
    *
    * @param stateMachine a new instance; omit it if the host has `stateMachineFor`
    * @param options `nodes` applies only if the group is created

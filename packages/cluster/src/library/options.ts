@@ -14,7 +14,10 @@ import type { HistoryBounds } from '@bellwether/storage';
 import { historyBoundsOf, type RecoveryOptions } from '../service/backup/settings.ts';
 import { databaseFactsOf } from './database-facts.ts';
 
-/** Options for starting a node of an embedded cluster. */
+/**
+ * Options for starting a node of an embedded cluster. `nodeId` and `join: true` are aliases for
+ * `id` and `start: 'joins'`.
+ */
 export interface ClusterOptions<
   Command = Uint8Array,
   Result = unknown,
@@ -65,6 +68,11 @@ export interface ClusterOptions<
    * Tests `snapshot` and `restore` at startup and a few times during the first commands of a new
    * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production. Durable
    * state machines are not checked.
+   *
+   * It tries the empty state, and that after 1, 4, 16 and up to 1,024 commands while a snapshot is
+   * at most 1 MiB. It compares the snapshot or `digest`, and the answers to the latest queries. A
+   * difference stops the node with STATE_MACHINE_FAILED, and leaves the log intact. A changed
+   * public field, or 16 commands without effect on the snapshot, causes a `SnapshotWarning`.
    */
   readonly checkSnapshots?: boolean | undefined;
   /**
@@ -93,7 +101,11 @@ export interface ClusterOptions<
   readonly onLeadership?: (leadership: Leadership) => void;
   /** Called when replicas differ. Default: emits a process warning. */
   readonly onDivergence?: (divergence: Divergence) => void;
-  /** Receives log messages. */
+  /**
+   * Receives log messages. Without it, the process gets a `ClusterDataWarning` for damage at
+   * startup, a blocked repair, a peer with another history, or a lack of disk space or file
+   * descriptors.
+   */
   readonly onEvent?: ((text: string) => void) | undefined;
   /**
    * Called when a fatal error has stopped the node and rejected its promises. The process should

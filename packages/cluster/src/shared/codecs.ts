@@ -60,7 +60,8 @@ export function valueRestore<T>(
  *
  * `encode` throws a TypeError with the path of a value whose content JSON would lose, such as a
  * Map, a Set, a Uint8Array or NaN; `valueCodec` keeps these. `decode` also reads the commands of
- * `valueCodec`, so a cluster can switch to it in one rolling deployment.
+ * `valueCodec`, so a cluster can switch to it in one rolling deployment. It also refuses an
+ * instance that has methods but no public fields.
  */
 export function jsonCodec<T>(): Codec<T> {
   return {

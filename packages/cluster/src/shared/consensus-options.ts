@@ -101,7 +101,8 @@ export interface ConsensusTiming {
   readonly electionTicksSpread: number;
   /**
    * Bounds in ms of the silence after which a leader is suspected. The actual timeout adapts to how
-   * regularly the leader's messages have been arriving.
+   * regularly the leader's messages have been arriving. `Infinity` means never. Default: 200 and
+   * 800.
    */
   readonly silenceMsMin: number;
   readonly silenceMsMax: number;

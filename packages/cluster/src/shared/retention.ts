@@ -3,11 +3,14 @@ import { LIMITS } from './limits.ts';
 
 /** Snapshot frequency and log retention. */
 export interface LogRetention {
-  /** Bytes of entries since the last snapshot after which the next is taken. */
+  /** Bytes of entries since the last snapshot after which the next is taken. Default: 64 MiB. */
   readonly snapshotAfterBytes: number;
-  /** Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot. */
+  /**
+   * Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot.
+   * Default: 20,000.
+   */
   readonly entriesKept: number;
-  /** Size of a log segment. The log is released in whole segments. */
+  /** Size of a log segment. The log is released in whole segments. Default: 16 MiB. */
   readonly segmentBytes: number;
 }
 

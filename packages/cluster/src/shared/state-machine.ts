@@ -56,7 +56,10 @@ export interface StateMachine<
    * A positive integer; raise it for each new kind of command. Used only with `requiredVersion`.
    */
   readonly version?: number;
-  /** Without a codec, commands are Uint8Arrays. */
+  /**
+   * Without a codec, commands are Uint8Arrays. If `encode` or `requiredVersion` throws, `propose`
+   * rejects with BAD_COMMAND. If `decode` or `digest` throws, the node stops.
+   */
   readonly codec?: Codec<Command>;
   /**
    * Returns the lowest `version` that can execute this command (default: 1). `propose` rejects the
@@ -119,7 +122,8 @@ export interface DurableStateMachine<
   /**
    * Stores the changes since the last commit together with `index`, atomically: after a crash or a
    * power cut, `open` must find both or neither. They need not be flushed. Callers get their
-   * results after this. `apply` may also commit early, with `context.index`.
+   * results after this. `apply` may also commit early, with `context.index`. A long commit should
+   * end when `context.signal` aborts.
    *
    * @param context absent after a restore, and while a log is replayed without a node
    */
@@ -156,7 +160,10 @@ export interface DurableStateMachine<
   hasLostFiles?(): boolean;
   /** Closes the files, and discards uncommitted changes. Also called after `open` has thrown. */
   close(): void | Promise<void>;
-  /** Selects the commands whose results `compareReplicas` compares. Default: all. */
+  /**
+   * Selects the commands whose results `compareReplicas` compares. Comparing states needs `digest`.
+   * Default: all.
+   */
   shouldCompare?(command: Command): boolean;
   /** @internal True for a member that has never run, and whose version therefore does not count. */
   isNewcomer?(id: NodeId): boolean;

@@ -30,6 +30,10 @@ export interface KeyvStore {
  * Returns a Keyv store that keeps its entries in a shared map:
  *
  *     const cache = new Keyv({ store: keyvStore(app.map('cache')) });
+ *
+ * In Keyv 5, `clear()` deletes the keys with the namespace's prefix; with `useKeyPrefix: false`,
+ * clear the map instead. To enable `iterator()`, set `cache.iterator =
+ * cache.generateIterator(cache.store.iterator)`.
  */
 export function keyvStore(map: SharedMap, options: AdapterOptions = {}): KeyvStore {
   if (typeof (map as Partial<SharedMap> | undefined)?.compareAndSet !== 'function') {

@@ -50,7 +50,11 @@ const KEY = /^(.+):(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/s;
  *     cron.setRunCoordinator(nodeCronCoordinator(app));
  *
  * A claim never expires, so no clock can repeat a tick. node-cron follows the local clock, so a
- * replica whose clock is wrong leaves the ticks to the others.
+ * replica whose clock is wrong leaves the ticks to the others. It skips a tick whose claim fails.
+ *
+ * After a crash during a run, the task skips its ticks until the replica is replaced, for at most
+ * `restartTimeoutMs` from the run's start. With `servers` or in a script, a crash after the
+ * function has returned is not detected.
  */
 export function nodeCronCoordinator(
   app: Pick<AppContext, 'client' | 'root'>,

@@ -17,7 +17,10 @@ export interface RateLimitOptions {
   readonly limit: number;
   /** The length of a window, at least 100. Windows start at its multiples, counted from 1970. */
   readonly windowMs: number;
-  /** Keys in one window, above which new keys reject with OVERLOADED. Default: 100,000. */
+  /**
+   * Keys in one window, above which new keys reject with OVERLOADED. Simultaneous hits can exceed
+   * it slightly. Default: 100,000.
+   */
   readonly keysMax?: number | undefined;
 }
 const OPTIONS: KnownOptions<RateLimitOptions> = {
@@ -38,7 +41,11 @@ export interface RateLimitResult {
   readonly resetAtMs: number;
 }
 
-/** Limits the hits per key in fixed windows, exactly, across all replicas. */
+/**
+ * Limits the hits per key in fixed windows, exactly, across all replicas. Limits with the same name
+ * and `windowMs` share their counts. A key takes one znode. A window is deleted about 6 s after its
+ * end, or at the next use of any rate limit.
+ */
 export interface RateLimit {
   /** Counts a hit, in one round trip. If the error is `indeterminate`, it may have counted. */
   consume(key: string, options?: AppCallOptions): Promise<RateLimitResult>;

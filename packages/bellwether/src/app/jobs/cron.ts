@@ -32,7 +32,10 @@ import { SINGLETON_DEFAULTS } from './singleton.ts';
 
 /** The options of `app.cron`. */
 export interface CronOptions {
-  /** An IANA name, such as `Europe/Berlin`. Default: `UTC`, so that all replicas agree. */
+  /**
+   * An IANA name, such as `Europe/Berlin`. A fixed time of day runs once on the days when the
+   * clocks change. Default: `UTC`, so that all replicas agree.
+   */
   readonly timeZone?: string | undefined;
   /**
    * For ticks that are due while a run is in progress. `skip` drops them. `wait` runs the latest of
@@ -224,7 +227,11 @@ export class CronJob {
     return this.#control(runCronNow, options);
   }
 
-  /** Drops all ticks until `resume`, on every replica. A run in progress continues. */
+  /**
+   * Drops all ticks until `resume`, on every replica. A run in progress continues. The pause
+   * outlasts deploys. While a release without this method schedules the job, it ignores pauses and
+   * requested runs, and counts nothing.
+   */
   pause(options?: AppCallOptions): Promise<void> {
     return this.#control(pauseCron, options);
   }

@@ -9,15 +9,23 @@ import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** The options of `app.queue`. They apply to the calls of this process. */
+/**
+ * The options of `app.queue`. They apply to the calls of this process. Give every process the same.
+ */
 export interface AppQueueOptions {
-  /** With this many items, failed ones included, puts reject with QUEUE_FULL. Default: 1,000,000. */
+  /**
+   * With this many items, failed ones included, puts reject with QUEUE_FULL. Simultaneous puts of
+   * several processes can exceed it. Default: 1,000,000.
+   */
   readonly itemsMax?: number | undefined;
   /** How long an item stays in the failed set. Default: 14 days. */
   readonly keepFailedMs?: number | undefined;
   /** How long a key is remembered after its item is done. It may be 0. Default: 24 hours. */
   readonly keepKeysMs?: number | undefined;
-  /** Beyond this many such keys, the oldest are forgotten after 10 minutes. Default: 10,000. */
+  /**
+   * Beyond this many such keys, the oldest are forgotten after 10 minutes. Each takes about 300
+   * bytes. Default: 10,000.
+   */
   readonly keysMax?: number | undefined;
 }
 export type QueueSettings = { -readonly [Name in keyof AppQueueOptions]-?: number };
@@ -99,15 +107,24 @@ export interface QueueWorkOptions {
   readonly concurrency?: number | undefined;
   /** Items that all workers run at once. Give each the same number. Default: no limit. */
   readonly clusterConcurrency?: number | undefined;
-  /** Runs of an item, however they end, before it enters the failed set. Default: 5. */
+  /**
+   * Runs of an item, however they end, before it enters the failed set. It may be Infinity.
+   * Default: 5.
+   */
   readonly attempts?: number | undefined;
-  /** The wait after an item's first failure. It doubles with each further one. Default: 1,000. */
+  /**
+   * The wait after an item's first failure. It doubles with each further one. Up to 10 % is added
+   * at random. Default: 1,000.
+   */
   readonly backoffMs?: number | undefined;
   /** The longest such wait. Default: one hour, or `backoffMs` if that is more. */
   readonly backoffMaxMs?: number | undefined;
   /** If it returns false for what the function threw, the item gets no further attempt. */
   readonly retryIf?: ((error: unknown) => boolean) | undefined;
-  /** A run that lasts this long has failed, and its signal aborts. Default: 15 minutes. */
+  /**
+   * A run that lasts this long has failed, and its signal aborts. It may be Infinity. Default: 15
+   * minutes.
+   */
   readonly timeoutMs?: number | undefined;
   /** The time that runs get when the worker stops. Default: the application's `drainTimeoutMs`. */
   readonly stopTimeoutMs?: number | undefined;

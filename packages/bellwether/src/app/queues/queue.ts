@@ -225,7 +225,10 @@ export class AppQueue<T = unknown> {
     return this.#write(options, () => this.#admin.removeFailed(ids));
   }
 
-  /** Deletes the item with this key, and the key. False if it runs, is done or has failed. */
+  /**
+   * Deletes the item with this key, and the key. False if it runs, is done or has failed. Unless
+   * the item still has its first delay, this lists the whole queue.
+   */
   async cancel(key: string, options: AppCallOptions = NO_OPTIONS): Promise<boolean> {
     checkKey(key, this.#scope.source);
     return this.#write(options, () => this.#admin.cancel(key));

@@ -14,7 +14,10 @@ const AFTERMATH_MS = 50;
 /** What a worker's function receives for each run of an item. */
 export interface QueueRun<T = unknown> {
   readonly value: T;
-  /** Identifies the item in its queue, and is the same in all its runs. */
+  /**
+   * Identifies the item in its queue, and is the same in all its runs. A later item may get it
+   * again.
+   */
   readonly id: string;
   readonly key: string | undefined;
   /** 1 for the first run. */

@@ -26,6 +26,10 @@ const nodes = new WeakMap<Inspected, StandaloneNode>();
  * Creates the probes, metrics and dashboard of a node that is not part of an application, as
  * `app.handler` serves them. Call it on every node: their dashboards ask each other.
  *
+ * `ready` is 503 from the call of `close` or `stop`, while the node catches up or rebuilds its copy,
+ * and after 2 s without a leader (3 s with `discovery`). Pass a ClusterHost itself, not its groups:
+ * it stays ready while one of them is down, and `ready?group=NAME` checks one.
+ *
  * @throws ClusterError BAD_OPTIONS
  */
 export function createHandler(

@@ -48,6 +48,11 @@ export type Departure = Extract<HandOverReason, 'crash' | 'shutdown' | 'disk fai
  * - transfer: the leader gave up its leadership as planned; `reason` says why.
  * - lost quorum: the leader, which may be this node, stopped hearing a majority.
  * - campaign: another node started an election; this one had noticed nothing.
+ *
+ * A leader that had missed two heartbeats is recorded as `silence`, whose `suspect` phase counts
+ * from its last message. One that stops without a hand-over, as in `Cluster.stop`, is a `connection
+ * closed`. A `transfer` has no reason if the old leader's message did not arrive within a second;
+ * it may then have been a crash or a stall. Unconfirmed suspicions are not recorded.
  */
 export type FailoverCause = 'start' | (typeof FAILOVER_CAUSES)[number];
 
