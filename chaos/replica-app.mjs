@@ -1,6 +1,7 @@
 // The application of `npm run proof -- replicas`. It runs next to the installed package, and gets
 // its cluster settings from BELLWETHER_* variables. src/replicas/events.ts describes its records.
 import { spawnSync } from 'node:child_process';
+import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFileSync, existsSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -61,8 +62,8 @@ record({ kind: 'started', service: SERVICE_NAME, pid: process.pid, release });
 process.on('exit', (code) => record({ kind: 'exit', code }));
 
 const options = JSON.parse(JOIN_OPTIONS);
-// An earlier release may not know this option.
-if (release === 'earlier') delete options.restartTimeoutMs;
+// An earlier release may not know these options.
+if (release === 'earlier') for (const name of ['restartTimeoutMs', 'history']) delete options[name];
 const app = await joinCluster({ name: 'shop', log: 'info', ...options });
 app.on('error', recordError);
 record({ kind: 'joined' });
@@ -89,6 +90,7 @@ const shop = new URL('shop/shop.js', import.meta.url);
 const db = existsSync(shop) ? await (await import(shop)).addShop(server, app) : undefined;
 const SEATS = 1e9;
 if (db && !(await db.stale.get('SELECT 1 FROM shows WHERE id = 3'))) {
+  await db.run('CREATE TABLE IF NOT EXISTS uploads (slot INTEGER PRIMARY KEY, text)');
   await db.run("INSERT OR IGNORE INTO shows VALUES (3, 'Proof', ?)", SEATS);
 }
 
@@ -180,6 +182,18 @@ server.post('/items', async ({ body: item }) => {
   const options = hasWorkers ? { attempts, delayMs, key: hasKey ? id : undefined } : {};
   await queues[queue].put(item, options);
   if (options.key) await queues[queue].put({ ...item, isDuplicate: true }, options);
+  return {};
+});
+server.post('/uploads', async () => {
+  const [slot, text] = [randomInt(8), randomBytes(32_768).toString('hex')];
+  await app.map('uploads').set(String(slot), text);
+  await db?.run('REPLACE INTO uploads VALUES (?, ?)', slot, text);
+  return {};
+});
+server.post('/prune', async ({ body }) => {
+  await Promise.all(body.orders.map((key) => orders.delete(key)));
+  const ids = JSON.stringify(body.bookings);
+  await db?.run('DELETE FROM bookings WHERE id IN (SELECT value FROM json_each(?))', ids);
   return {};
 });
 server.get('/failed', async () => {

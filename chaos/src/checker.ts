@@ -44,6 +44,8 @@ export class Checker {
         const { data, stat } = await client.getData(path);
         this.#settled.set(path, { port, value: data.toString(), version: stat.version });
       }
+      // A long run's tree would grow with these.
+      await client.deleteTree(paths.queue);
       return undefined;
     } finally {
       await client.close();

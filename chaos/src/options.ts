@@ -18,6 +18,10 @@ export interface ChaosOptions {
   readonly faults: readonly FaultName[];
   /** Each cluster ends with the loss of its majority, and a recovery. */
   readonly losesMajority: boolean;
+  /** One cluster runs throughout, and one of its nodes is never restarted. */
+  readonly endures: boolean;
+  /** The commit with which each cluster starts. */
+  readonly from: string | undefined;
   /** The traits of every cluster's environment; undefined draws them per cluster. */
   readonly traits: readonly Trait[] | undefined;
   readonly jsonFile: string | undefined;
@@ -46,6 +50,8 @@ usage: npm run proof -- chaos [options]
   --nodes N         from 3 to 9 (default ${NODES})
   --only FAULT,...  only these faults (below)
   --with TRAIT,...  the environment (below), or all, or none (default: random every ${ROUNDS_PER_CLUSTER} rounds)
+  --endure          one cluster throughout; one node is never restarted, and must not grow
+  --from COMMIT     start with this release, and upgrade node by node
   --data DIR        parent of the run's directory (default ${tmpdir()})
   --keep            always keep that directory (default: only after a failure)
   --json FILE       write the summary to FILE too
@@ -71,6 +77,8 @@ const DEFINITIONS = {
   nodes: { type: 'string', default: String(NODES) },
   only: { type: 'string' },
   with: { type: 'string' },
+  endure: { type: 'boolean', default: false },
+  from: { type: 'string' },
   data: { type: 'string' },
   keep: { type: 'boolean', default: false },
   json: { type: 'string' },
@@ -94,6 +102,8 @@ export function parseOptions(args: readonly string[]): ChaosOptions | 'help' {
     nodes: parseWhole('--nodes', values.nodes, 3, 9),
     faults: FAULT_NAMES.filter((name) => chosen.includes(name)),
     losesMajority: chosen.includes(LOST_MAJORITY),
+    endures: values.endure,
+    from: values.from,
     traits: selectTraits(values.with),
     jsonFile: values.json === undefined ? undefined : checkParent('--json', values.json),
     directory: checkThere('--data', values.data ?? tmpdir()),

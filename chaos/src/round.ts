@@ -23,6 +23,8 @@ export interface RoundOptions {
   /** Length of the fault phase. */
   readonly roundMs: number;
   readonly onStrike: (strike: Strike, node: ChaosNode) => void;
+  /** Runs under the clients' load, before the faults. */
+  readonly opening: () => Promise<void>;
 }
 
 /** A safety or liveness failure. */
@@ -62,6 +64,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
   try {
     await clients.start();
     await sleep(SETTLE_MS);
+    await options.opening();
     await nemesis.run(schedule, roundMs);
     clients.settle();
     const overMs = performance.now();

@@ -4,10 +4,11 @@ import { RandomSource } from '@bellwether/simulator';
 import {
   describeEnvironment,
   environmentWith,
+  installCommit,
   installPackage,
   whyNoNetworks,
 } from '@bellwether/testbed';
-import type { Environment } from '@bellwether/testbed';
+import type { Command, Environment } from '@bellwether/testbed';
 import { Artefacts, readHistory } from './artefacts.ts';
 import { Checker } from './checker.ts';
 import { ROUNDS_PER_CLUSTER, TRAIT_CHANCE } from './limits.ts';
@@ -18,6 +19,7 @@ import type { Strike } from './nemesis/schedule.ts';
 import { ChaosCluster } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
 import { parseOptions, USAGE, UsageError, type ChaosOptions } from './options.ts';
+import { watchResources } from './resources.ts';
 import { brokenPromises, runRound, type RoundResult } from './round.ts';
 import { formatSummary, Tally } from './summary.ts';
 
@@ -61,6 +63,7 @@ interface Run {
   readonly tally: Tally;
   readonly random: RandomSource;
   readonly untilMs: number;
+  readonly earlier: Command | undefined;
 }
 
 /** Draws an environment. The trait `installed` applies only to this checkout's build. */
@@ -83,25 +86,49 @@ function faultsOf(cluster: ChaosCluster, options: ChaosOptions): readonly FaultN
   return faults;
 }
 
+function keepRunning(node: ChaosNode, { directory }: Artefacts): () => readonly string[] {
+  node.isLasting = true;
+  return watchResources(node.pid!, node.dataDirectory, join(directory, 'resources.jsonl'));
+}
+
 /** Runs rounds until the cluster's limit is reached, the time is up, or one fails. */
 async function runRounds(cluster: ChaosCluster, run: Run, firstRound: number): Promise<boolean> {
   const { options, artefacts, tally, untilMs } = run;
   const { roundMs } = options;
   const faults = faultsOf(cluster, options);
   const checker = new Checker();
-  for (let round = firstRound; round < firstRound + ROUNDS_PER_CLUSTER; round += 1) {
+  let judgeResources: (() => readonly string[]) | undefined;
+  for (
+    let round = firstRound;
+    options.endures || round < firstRound + ROUNDS_PER_CLUSTER;
+    round += 1
+  ) {
     if (round > firstRound && performance.now() >= untilMs) break;
     say(`round ${round}`);
     const random = run.random.fork(`round ${round}`);
+    const opening = async (): Promise<void> => {
+      if (round !== firstRound) return;
+      if (options.from !== undefined) await cluster.upgrade();
+      if (options.endures) judgeResources = keepRunning(cluster.nodes[0]!, artefacts);
+    };
     const onStrike = showStrike;
-    const result = await runRound({ round, cluster, checker, random, faults, roundMs, onStrike });
+    const result = await runRound({
+      round,
+      cluster,
+      checker,
+      random,
+      faults,
+      roundMs,
+      onStrike,
+      opening,
+    });
     tally.add(result);
     showRound(result);
     if (options.keep || result.failures.length > 0) artefacts.addRound(result);
     if (result.failures.length > 0) return false;
   }
   const asked = cluster.ports.map((port) => checker.findChanges(cluster.nodes, port));
-  const changes = (await Promise.all(asked)).flat();
+  const changes = [...(await Promise.all(asked)).flat(), ...(judgeResources?.() ?? [])];
   tally.fail(
     0,
     changes.map((what) => ({ kind: 'broken promise', what })),
@@ -123,7 +150,13 @@ async function runCluster(run: Run, firstRound: number): Promise<boolean> {
   const directory = artefacts.addCluster(firstRound);
   const environment = drawEnvironment(run, firstRound);
   const cli = findCli(options);
-  const cluster = await ChaosCluster.start({ nodes: options.nodes, directory, environment, cli });
+  const cluster = await ChaosCluster.start({
+    nodes: options.nodes,
+    directory,
+    environment,
+    cli,
+    earlier: run.earlier,
+  });
   try {
     say(`environment: ${describeEnvironment(cluster.deployment.environment)}`);
     const isFine = await runRounds(cluster, run, firstRound);
@@ -148,6 +181,8 @@ async function prove(options: ChaosOptions): Promise<number> {
     return EXIT.impossible;
   }
   if (findCli(options) === undefined) installPackage();
+  const old = options.from === undefined ? undefined : installCommit(options.from);
+  const earlier: Command | undefined = old && [old.node, old.program];
   const artefacts = new Artefacts(options.directory);
   const tally = new Tally();
   let isFine = false;
@@ -155,7 +190,7 @@ async function prove(options: ChaosOptions): Promise<number> {
     say(`seed ${options.seed}, ${options.nodes} nodes, in ${artefacts.directory}`);
     const random = new RandomSource(options.seed, 'chaos');
     const untilMs = performance.now() + options.minutes * 60_000;
-    isFine = await runClusters({ options, artefacts, tally, random, untilMs });
+    isFine = await runClusters({ options, artefacts, tally, random, untilMs, earlier });
   } finally {
     if (!isFine || options.keep) {
       artefacts.keep();

@@ -22,6 +22,9 @@ const BEGIN: Readonly<Record<FaultName, Begin>> = {
 /** These destroy a node's data, so they are limited to a minority at a time. */
 const HARMFUL: ReadonlySet<FaultName> = new Set(['diskWiped', 'bitFlip', 'members']);
 
+/** These may end their victim's processes. */
+const FATAL: ReadonlySet<FaultName> = new Set([...HARMFUL, 'kill', 'killOne', 'stop', 'diskFails']);
+
 /** Returns the faults that are unavailable here, each with the reason. */
 export function missingFaults({
   clocks,
@@ -99,10 +102,12 @@ export class Nemesis {
   }
 
   /** Picks a running node: the intended target, or else the first other one. */
-  async #victimOf({ target, order }: Strike): Promise<ChaosNode | undefined> {
+  async #victimOf({ fault, target, order }: Strike): Promise<ChaosNode | undefined> {
+    const isEligible = ({ isActive, isLasting }: ChaosNode): boolean =>
+      isActive && !(isLasting && FATAL.has(fault));
     const meant =
       target === 'leader' ? await this.#cluster.findLeader(this.#port) : this.#cluster.node(target);
-    if (meant?.isActive === true) return meant;
-    return order.map((id) => this.#cluster.node(id)).find(({ isActive }) => isActive);
+    if (meant !== undefined && isEligible(meant)) return meant;
+    return order.map((id) => this.#cluster.node(id)).find(isEligible);
   }
 }

@@ -17,7 +17,7 @@ export const killOne: Begin = async ({ node, strike }) => {
 };
 
 export const killAll: Begin = async ({ cluster }) => {
-  const running = cluster.nodes.filter(({ isRunning }) => isRunning);
+  const running = cluster.nodes.filter(({ isRunning, isLasting }) => isRunning && !isLasting);
   await Promise.all(running.map((node) => node.kill()));
   return () => Promise.resolve(running.forEach((node) => node.start()));
 };
@@ -31,7 +31,7 @@ export const rolling: Begin = async ({ cluster, strike, isOver }) => {
   for (const id of strike.order) {
     const node = cluster.node(id);
     if (isOver()) break;
-    if (!node.isActive) continue;
+    if (!node.isActive || node.isLasting) continue;
     await node.stop();
     node.start();
     await waitUntilServing(node, isOver);

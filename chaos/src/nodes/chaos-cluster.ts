@@ -22,6 +22,8 @@ export interface ChaosClusterOptions {
   readonly environment: Environment;
   /** The CLI of a build other than this checkout's. */
   readonly cli: string | undefined;
+  /** The command of an earlier release, which the nodes run until `upgrade`. */
+  readonly earlier?: Command | undefined;
 }
 
 const COMMAND_MS_MAX = 20_000;
@@ -38,13 +40,15 @@ export class ChaosCluster extends ServerSet<ChaosNode> {
   readonly harmed: HarmedNodes;
   readonly deployment: Deployment;
   readonly #bellwether: Command;
+  readonly #release: { command: Command };
 
   private constructor(options: ChaosClusterOptions, network: Network, deployment: Deployment) {
     const { directory, cli } = options;
     const bellwether: Command = cli === undefined ? deployment.bellwether : [process.execPath, cli];
     const hasClocks = whyNoWallClocks() === undefined;
     const clocks = hasClocks ? new WallClocks(join(directory, 'clocks')) : undefined;
-    const shared = { deployment, bellwether, clocks };
+    const release = { command: options.earlier ?? bellwether };
+    const shared = { deployment, bellwether: () => release.command, clocks };
     const nodes = network.hosts.map(
       (id) => new ChaosNode({ ...shared, id, directory: join(directory, `node-${id}`) }),
     );
@@ -56,6 +60,7 @@ export class ChaosCluster extends ServerSet<ChaosNode> {
       network.destroy();
     });
     this.#bellwether = bellwether;
+    this.#release = release;
     this.clocks = clocks;
     this.network = network;
     this.deployment = deployment;
@@ -74,6 +79,16 @@ export class ChaosCluster extends ServerSet<ChaosNode> {
     return cluster.bootstrap(() =>
       Promise.all(ports.flatMap((port) => nodes.map((node) => node.waitUntilServing(port)))),
     );
+  }
+
+  /** Restarts one node at a time with the tested build. */
+  async upgrade(): Promise<void> {
+    this.#release.command = this.#bellwether;
+    for (const node of this.nodes) {
+      await node.stop();
+      node.start();
+      await Promise.all(this.ports.map((port) => node.waitUntilServing(port)));
+    }
   }
 
   /** Returns the client endpoints of the group with this port. */

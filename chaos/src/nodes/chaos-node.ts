@@ -22,7 +22,8 @@ export interface ChaosNodeOptions {
   readonly deployment: Deployment;
   /** The directory for its configuration, log and disk. */
   readonly directory: string;
-  readonly bellwether: Command;
+  /** Called before each start. */
+  readonly bellwether: () => Command;
   readonly clocks: WallClocks | undefined;
 }
 
@@ -33,6 +34,8 @@ export class ChaosNode extends TestServer {
   readonly dataDirectory: string;
   /** Descriptions of exits that no request or fault explains. */
   readonly unexpectedEnds: string[] = [];
+  /** True if no fault may end its processes. */
+  isLasting = false;
   readonly #options: ChaosNodeOptions;
   /** Number of active faults that may make the node exit. */
   #expectedExits = 0;
@@ -45,8 +48,14 @@ export class ChaosNode extends TestServer {
     const { id, deployment, directory, bellwether, clocks } = options;
     // Set only for the node's own command: libfaketime does not survive a change of user.
     const clock = Object.entries(clocks?.environmentOf(id) ?? {}).map((pair) => pair.join('='));
-    const serve = [...bellwether, 'serve', join(directory, CONFIG_FILE)];
-    super(PORTS.client, deployment.commandOn(id, ['env', ...clock, ...serve]), {
+    const serve = (): Command => [
+      'env',
+      ...clock,
+      ...bellwether(),
+      'serve',
+      join(directory, CONFIG_FILE),
+    ];
+    super(PORTS.client, () => deployment.commandOn(id, serve()), {
       name: `node ${id}`,
       host: deployment.addressOf(id),
       environment: deployment.variablesOf(id),

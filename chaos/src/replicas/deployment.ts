@@ -15,13 +15,15 @@ import type { Split } from './promises.ts';
 import { PM2_PROGRAM, type Releases } from './releases.ts';
 import { Replica } from './replica.ts';
 import { Pm2Service, Service, type ServiceOptions } from './service.ts';
-import { isCrowded, type Settings, usesPm2 } from './settings.ts';
+import { hasFailingDisks, isCrowded, type Settings, usesPm2 } from './settings.ts';
 import { SHARED_NAME, type Site } from './site.ts';
 
 const WATCH_MS = 50;
 const BAD_ITEM_REPORT = /^queue .*(a bad item|did not finish within timeoutMs)/;
 const CRASH_REPORT = /is held back|^queue .*its process on \S+ died/;
 const DAY_MS = 86_400_000;
+/** Fills up within half an hour. */
+const ENDURED_HISTORY = { bytesMax: 128 * 2 ** 20 };
 /** Without a majority, the requests of a replica that stops would only time out. */
 const DISTURBED_DRAIN_MS = 500;
 /** The last has the service's name as its host name, as with `hostname:` in Compose. */
@@ -69,6 +71,8 @@ export class Deployment {
   readonly splits: Split[] = [];
   excuses: Excuses = {};
   secrets = [newSecret()];
+  /** With `--endure`, the service that no step ends. */
+  lasting: Service | undefined;
   readonly #random: RandomSource;
   readonly #services = new Map<string, Service>();
   readonly #replicas = new Map<string, Replica>();
@@ -94,6 +98,11 @@ export class Deployment {
   /** The services that should run, oldest first. */
   get services(): readonly Service[] {
     return [...this.#services.values()].filter(({ state }) => state === 'running');
+  }
+
+  /** The services that a step may end. */
+  get replaceable(): readonly Service[] {
+    return this.services.filter((service) => service !== this.lasting);
   }
 
   /** The processes that run, including those that are joining or leaving. */
@@ -136,7 +145,7 @@ export class Deployment {
     const { site, settings } = this;
     const { host = site.freeHosts[0]!, size = 1 } = placement;
     const name = `app${host}-${this.#services.size + 1}`;
-    const kind = usesPm2(settings) ? 'directory' : 'disk';
+    const kind = hasFailingDisks(settings) ? 'disk' : 'directory';
     const volume = placement.volume ?? (settings.hasDisks ? site.createVolume(kind) : undefined);
     const environment = {
       NODE_ENV: 'production',
@@ -146,6 +155,7 @@ export class Deployment {
         tls: this.#tls,
         probationMs: settings.probationMs,
         restartTimeoutMs: settings.restartTimeoutMs,
+        history: settings.hasDisks && settings.endureMinutes ? ENDURED_HISTORY : undefined,
       }),
       BELLWETHER_DATA_DIR: volume && join(volume.directory, 'data'),
       ...this.#discoveryEnvironment(),

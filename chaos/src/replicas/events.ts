@@ -46,7 +46,8 @@ export const nowMs = (): number => Number(process.hrtime.bigint() / 1000n) / 100
 export class EventLog {
   readonly file: string;
   readonly #descriptor: number;
-  readonly #events: AppEvent[] = [];
+  /** Each kind's events, oldest first. */
+  readonly #events = new Map<AppEvent['kind'], AppEvent[]>();
   #partialLine = '';
 
   constructor(file: string) {
@@ -59,14 +60,17 @@ export class EventLog {
     const lines = (this.#partialLine + readFileSync(this.#descriptor, 'utf8')).split('\n');
     this.#partialLine = lines.pop()!;
     const added = lines.map((line) => JSON.parse(line) as AppEvent);
-    this.#events.push(...added);
+    for (const event of added) {
+      const events = this.#events.get(event.kind) ?? [];
+      events.splice(events.findLastIndex(({ atMs }) => atMs <= event.atMs) + 1, 0, event);
+      this.#events.set(event.kind, events);
+    }
     return added;
   }
 
   /** The events of one kind that have been read, oldest first. */
   find<Kind extends AppEvent['kind']>(kind: Kind, sinceMs = 0): readonly EventOf<Kind>[] {
-    return this.#events
-      .filter((event): event is EventOf<Kind> => event.atMs >= sinceMs && event.kind === kind)
-      .sort((a, b) => a.atMs - b.atMs);
+    const events = (this.#events.get(kind) ?? []) as EventOf<Kind>[];
+    return events.slice(events.findLastIndex(({ atMs }) => atMs < sinceMs) + 1);
   }
 }

@@ -3,7 +3,7 @@ import type { RandomSource } from '@bellwether/simulator';
 import type { Deployment } from './deployment.ts';
 import { nowMs } from './events.ts';
 import type { Replica } from './replica.ts';
-import { drawClockError, usesPm2 } from './settings.ts';
+import { drawClockError, hasFailingDisks, usesPm2 } from './settings.ts';
 import { FIREWALLS } from './site.ts';
 import {
   findLeaders,
@@ -106,7 +106,7 @@ const kill: Fault = {
 const diskError: Fault = {
   name: 'disk-error',
   isFatal: true,
-  isPossible: ({ settings }) => settings.hasDisks && !usesPm2(settings),
+  isPossible: ({ settings }) => hasFailingDisks(settings),
   async run({ deployment, victim, last }) {
     const { service } = victim;
     service.mayCrash = !victim.isReady;
@@ -153,10 +153,15 @@ const drawDuration = ({ settings }: Deployment, random: RandomSource): number =>
   settings.faultMs ?? random.between(200, random.pick([2_000, FAULT_MS_MAX]));
 
 /** The leader in half of the cases, because it matters most. */
-async function pickVictim({ replicas, settings }: Deployment, random: RandomSource) {
+async function pickVictim(
+  { replicas, settings, lasting }: Deployment,
+  random: RandomSource,
+  { isFatal }: Fault,
+) {
   const role = settings.victim ?? random.pick(['leader', 'follower']);
   const leaders = await findLeaders(replicas);
-  const order = random.fork('victim').shuffled(replicas);
+  const eligible = replicas.filter(({ service }) => !isFatal || service !== lasting);
+  const order = random.fork('victim').shuffled(eligible);
   const victim = order.find((it) => leaders.includes(it) === (role === 'leader')) ?? order[0]!;
   return { victim, role: leaders.includes(victim) ? 'leader' : 'follower' };
 }
@@ -197,7 +202,7 @@ export async function strikeAlone(
   fault: Fault,
 ): Promise<string> {
   await untilRedundant(deployment);
-  const { victim, role } = await pickVictim(deployment, random);
+  const { victim, role } = await pickVictim(deployment, random, fault);
   const resource = await makeHolder(deployment, victim);
   await sleep(random.between(100, 500));
   const { size, replicas, settings } = deployment;
@@ -239,7 +244,7 @@ export async function strikeSoon(
   await until(deployment, () => deployment.replicas.length === 0 && 'no replica runs');
   const moving = deployment.replicas.find(({ name }) => name === trigger()?.replica);
   const victim =
-    random.chance(0.5) && moving ? moving : (await pickVictim(deployment, random)).victim;
+    random.chance(0.5) && moving ? moving : (await pickVictim(deployment, random, fault)).victim;
   const phase = victim.isStopping ? 'leaving' : victim.isListening ? 'serving' : 'joining';
   const durationMs = drawDuration(deployment, random);
   deployment.trace(`${fault.name} of ${victim.name}`);

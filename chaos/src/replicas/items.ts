@@ -17,8 +17,9 @@ export class Items {
 
   /** Puts a random item. One with a key is put twice. */
   async put(replica: Replica, random: RandomSource): Promise<void> {
-    // An earlier release would repeat a bad item for ever.
-    const isBad = this.#deployment.settings.from === undefined && random.chance(0.1);
+    // An earlier release would repeat a bad item for ever, and a long run would collect them.
+    const { from, endureMinutes } = this.#deployment.settings;
+    const isBad = from === undefined && endureMinutes === undefined && random.chance(0.1);
     const item: Item = {
       id: `item-${(this.#sent += 1)}`,
       queue: random.pick(['mixed', 'limited']),

@@ -13,6 +13,7 @@ export const USAGE = `usage: npm run proof -- replicas [OPTION...]
   --replicas N    the size of the largest scaling, from 3 to ${REPLICAS_MAX} (default: 7)
   --package WHAT  tests this instead of the checkout: a commit, or a project that has it installed
   --from WHAT     starts with this release, then upgrades, rolls back and upgrades again
+  --endure N      runs for N minutes, in which one replica is never restarted and must not grow
   --witness       two replicas, with a witness on a real Kubernetes API server
 These replace what the seed draws:
   --layout ${LAYOUTS.join('|')}
@@ -29,6 +30,7 @@ const FLAGS = {
   replicas: text,
   package: text,
   from: text,
+  endure: text,
   witness: { type: 'boolean' },
   layout: text,
   size: text,
@@ -61,16 +63,24 @@ export function readOptions(args: string[], stepNames: readonly string[]) {
   const choice = <Choice extends string>(flag: TextFlag, choices: readonly Choice[]) =>
     values[flag] === undefined ? undefined : checkChoice(flag, values[flag], choices);
   const replicasMax = integer('replicas', 3, REPLICAS_MAX) ?? 7;
-  const layout = choice('layout', LAYOUTS);
+  const endureMinutes = integer('endure', 1);
+  const layout =
+    endureMinutes === undefined
+      ? choice('layout', LAYOUTS)
+      : (choice('layout', ['pods', 'hosts']) ?? 'pods');
   return {
     seed: integer('seed', 0) ?? randomInt(2 ** 31),
     steps: integer('steps', 1),
     replicasMax,
     package: values.package,
     from: values.from,
+    endureMinutes,
     hasWitness: values.witness ?? false,
     layout,
-    size: integer('size', 1, replicasMax),
+    size:
+      endureMinutes === undefined
+        ? integer('size', 1, replicasMax)
+        : (integer('size', 3, replicasMax) ?? 3),
     disks: choice('disks', ['yes', 'no']),
     victim: choice('victim', ['leader', 'follower']),
     faultMs: integer('fault-ms', 1, 15_000),

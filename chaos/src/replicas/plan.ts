@@ -1,4 +1,6 @@
+import { join } from 'node:path';
 import { RandomSource } from '@bellwether/simulator';
+import { watchResources } from '../resources.ts';
 import { BAD_JOBS } from './bad-jobs.ts';
 import type { Deployment } from './deployment.ts';
 import { nowMs } from './events.ts';
@@ -23,8 +25,14 @@ const stepOf = (fault: Fault): Step => ({
 const STEPS = [...ROLLOUTS, ...OUTAGES, ...BAD_JOBS, ...WITNESS_STEPS, ...FAULTS.map(stepOf)];
 export const STEP_NAMES = STEPS.map(({ name }) => name);
 
-const isSelected = ({ settings }: Deployment, name: string): boolean =>
-  settings.only?.includes(name) ?? true;
+/** The steps that can leave one replica running. */
+const SPARING = [...ROLLOUTS, ...FAULTS]
+  .map(({ name }) => name)
+  .filter((name) => name !== 'rotate-secret')
+  .concat('hanging-item', 'blocking-item');
+
+const isSelected = ({ settings, lasting }: Deployment, name: string): boolean =>
+  (settings.only?.includes(name) ?? true) && (lasting === undefined || SPARING.includes(name));
 
 function withFault(step: Step, deployment: Deployment, random: RandomSource): Step {
   // With fewer replicas, the victim may be the only one that has the state.
@@ -58,6 +66,19 @@ function* drawSteps(deployment: Deployment): Generator<Step> {
   throw new Error('no step of --only is possible here: change --layout, --size or --disks');
 }
 
+function* endure(deployment: Deployment, minutes: number): Generator<Step> {
+  const { pid, service } = deployment.routed[0]!;
+  deployment.lasting = service;
+  const file = join(deployment.site.directory, 'logs', 'resources.jsonl');
+  const judge = watchResources(pid, service.volume?.directory, file);
+  const endMs = nowMs() + minutes * 60_000;
+  for (const step of drawSteps(deployment)) {
+    if (nowMs() > endMs) break;
+    yield step;
+  }
+  for (const problem of judge()) deployment.onProblem(problem);
+}
+
 /** The steps of a run. Each is drawn when the previous one has ended. */
 export function* planSteps(deployment: Deployment): Generator<Step> {
   const { from, only, opening, steps = from === undefined ? undefined : 0 } = deployment.settings;
@@ -67,6 +88,8 @@ export function* planSteps(deployment: Deployment): Generator<Step> {
     // The earlier release ignores the witness, so each upgrade adds it.
     if (deployment.isWitnessed && hostLoss.isPossible(deployment)) yield hostLoss;
   }
+  const { endureMinutes } = deployment.settings;
+  if (endureMinutes !== undefined) return yield* endure(deployment, endureMinutes);
   let count = 0;
   for (const step of drawSteps(deployment)) {
     const spentMs = steps === undefined && count >= opening.length ? nowMs() - beganMs : 0;

@@ -30,7 +30,10 @@ async function restart(deployment: Deployment, service: Service): Promise<void> 
 }
 
 /** Replaces the replicas of these services, in the way of their platform. */
-export async function roll(deployment: Deployment, services = deployment.services): Promise<void> {
+export async function roll(
+  deployment: Deployment,
+  services = deployment.replaceable,
+): Promise<void> {
   const old = [...services];
   const ending: Promise<void>[] = [];
   const replaceInTurn = async (): Promise<void> => {
@@ -63,7 +66,7 @@ const rollingRestart: Step = {
   allowedFaults: 'all',
   isPossible: (it) => !usesPm2(it.settings) && canRestart(it),
   async run(deployment, random) {
-    for (const service of random.shuffled(deployment.services).slice(0, 3)) {
+    for (const service of random.shuffled(deployment.replaceable).slice(0, 3)) {
       await restart(deployment, service);
     }
   },
@@ -82,10 +85,10 @@ const rotateSecret: Step = {
   },
 };
 
-function drawSize({ settings, size }: Deployment, random: RandomSource): number {
+function drawSize({ settings, size, lasting }: Deployment, random: RandomSource): number {
   const { hasDisks, declaredSize, replicasMax } = settings;
   // Going below a declared size takes a change of the settings.
-  const sizeMin = hasDisks ? declaredSize : 1;
+  const sizeMin = hasDisks || lasting ? declaredSize : 1;
   const sizes = [1, 2, 3, 3, 4, 5, replicasMax, replicasMax, sizeMin];
   return random.pick(sizes.filter((it) => it >= sizeMin && it <= replicasMax && it !== size));
 }
@@ -96,12 +99,12 @@ const scale: Step = {
   isPossible: ({ settings: { layout, hasDisks, declaredSize, replicasMax } }) =>
     layout === 'local' || (layout === 'pods' && (!hasDisks || declaredSize < replicasMax)),
   async run(deployment, random) {
-    const { services } = deployment;
+    const { services, replaceable, lasting } = deployment;
     const size = drawSize(deployment, random);
     if (services[0] instanceof Pm2Service) await services[0].scale(size);
     else {
       while (deployment.size < size) deployment.add();
-      await deployment.end(random.shuffled(services).slice(size), 'stop');
+      await deployment.end(random.shuffled(replaceable).slice(lasting ? size - 1 : size), 'stop');
     }
     return `to ${size}`;
   },
@@ -117,7 +120,7 @@ const badRelease: Step = {
     if (count > 1) await untilProbationEnds(deployment);
     deployment.excuses.heldBack = true;
     const environment = { THROW_AFTER_MS: String(random.between(100, 1_500)) };
-    const service = random.pick(deployment.services);
+    const service = random.pick(deployment.replaceable);
     const isInPlace = deployment.settings.layout === 'hosts';
     if (isInPlace) await deployment.end([service], 'stop');
     const sinceMs = nowMs();

@@ -33,6 +33,8 @@ const EXIT = { fine: 0, found: 1, usage: 2, impossible: 77, interrupted: 130 } a
 const PROBLEMS_SHOWN = 20;
 /** A write that was acknowledged this long before a step has reached every survivor. */
 const LATEST_MS = 1_000;
+/** With `--endure`, writes are checked after every step for this long, and then deleted. */
+const KEPT_MS = 180_000;
 
 /** Runs a step, waits for the cluster to settle, and checks the state of every replica. */
 async function runStep(
@@ -55,6 +57,7 @@ async function runStep(
   else if (mayHaveLost) traffic.forgetSince(beganMs - LATEST_MS);
   for (const replica of deployment.routed) await traffic.audit(replica);
   await traffic.items.audit();
+  if (deployment.lasting) await traffic.prune(deployment.routed[0]!, beganMs - KEPT_MS);
   if (!excuses.emptyStart && !mayHaveLost) {
     for (const problem of surplusRuns(events.find('run', beganMs))) deployment.onProblem(problem);
   }
@@ -75,6 +78,7 @@ async function runSteps(deployment: Deployment): Promise<void> {
     replicas: () => deployment.routed,
     items: new Items(deployment),
     random,
+    hasUploads: settings.endureMinutes !== undefined,
     onFailed,
     onProblem,
   });

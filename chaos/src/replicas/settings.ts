@@ -110,6 +110,10 @@ export const isCrowded = ({ replicasMax }: Settings): boolean => replicasMax > 7
 
 export const usesPm2 = ({ layout }: Settings): boolean => layout === 'pm2' || layout === 'local';
 
+/** Such a disk is small, and serves one process. */
+export const hasFailingDisks = (settings: Settings): boolean =>
+  settings.hasDisks && !usesPm2(settings) && settings.endureMinutes === undefined;
+
 export function describeSettings(settings: Settings): string {
   const { seed, layout, sizes, hasDisks, security, hasWrongClocks } = settings;
   const count = usesPm2(settings) ? sizes.join(' + ') : sizes.length;

@@ -24,6 +24,8 @@ export interface TrafficOptions {
   readonly replicas: () => readonly Replica[];
   readonly items: Items;
   readonly random: RandomSource;
+  /** Adds large writes, so that logs are compacted and histories fill up. */
+  readonly hasUploads: boolean;
   /** A request has failed, which only a fault excuses. */
   readonly onFailed: (text: string) => void;
   /** An answer is wrong. */
@@ -92,6 +94,16 @@ export class Traffic {
     );
   }
 
+  /** Deletes the orders and bookings from before that time, so that the data does not grow. */
+  async prune(replica: Replica, beforeMs: number): Promise<void> {
+    const takeOld = (all: Acknowledged<string>[]): string[] =>
+      all.splice(0, all.findLastIndex(({ atMs }) => atMs < beforeMs) + 1).map(({ value }) => value);
+    await replica.call('POST', '/prune', {
+      orders: takeOld(this.#orders),
+      bookings: takeOld(this.#bookings),
+    });
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all(this.#users);
@@ -108,7 +120,7 @@ export class Traffic {
   }
 
   async #request(): Promise<void> {
-    const { replicas, random, onFailed } = this.#options;
+    const { replicas, random, hasUploads, onFailed } = this.#options;
     const ready = replicas().filter(({ isReady }) => isReady);
     const beganMs = nowMs();
     const replica = ready.length === 0 ? undefined : random.pick(ready);
@@ -118,6 +130,7 @@ export class Traffic {
       'invoice',
       'item',
       ...(replica?.hasShop ? ['booking'] : []),
+      ...(hasUploads ? ['upload'] : []),
     ]);
     try {
       if (replica === undefined)
@@ -126,6 +139,7 @@ export class Traffic {
       else if (operation === 'visit') await this.#visit(replica);
       else if (operation === 'item') await this.items.put(replica, random);
       else if (operation === 'booking') await this.#book(replica);
+      else if (operation === 'upload') await replica.call('POST', '/uploads');
       else await replica.call('POST', `/invoices/${random.below(LOCKS)}`);
       this.answered += 1;
       const kind = operation === 'invoice' ? 'lock' : 'write';
