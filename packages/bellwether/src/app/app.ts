@@ -333,6 +333,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     if (!(await this.#activity.drain(Math.max(0, deadlineMs - realTime.nowMs())))) {
       const message = `locks or queue items were still in use after ${drainTimeoutMs} ms, and are released`;
       this.#context.reportError(new ClusterError('TIMED_OUT', message), 'close');
+      await this.#activity.interrupt();
     }
     await this.#context.close();
     await untilOthersDrained?.();

@@ -4,6 +4,8 @@ export const DRAIN_MS = 10_000;
 export const RESTART_TIMEOUT_MS = 60_000;
 /** Time after the drain in which other replicas abort their runs, and record that. */
 export const LATE_RUNS_MS = 3_000;
+/** Time that a holder has to return after the end of the drain has aborted its signal. */
+export const HOLD_CLEAN_UP_MS = 2_000;
 /** Time for which `close` still admits new locks after the earlier ones were released. */
 export const LATE_LOCKS_MS = 1_000;
 /** Time that a release may take while closing. Without a quorum, the session's end releases it. */

@@ -8,6 +8,7 @@ import type { AppContext } from './context.ts';
 const INTERVAL_SHARE = 0.085;
 /** A holder confirms its session when less than this share of the timeout is certain to remain. */
 const MARGIN_SHARE = 0.64;
+const BLOCKED_SHARE_MAX = 0.4;
 /** A timer may fire this much early by the wall clock. */
 const EARLY_MS = 5;
 
@@ -36,12 +37,20 @@ export function keepSessionMargin(context: AppContext, isHolding: () => boolean)
       client.exists(root).catch(() => undefined);
     }
   };
+  let dueMs = Infinity;
   const onTime = (): void => {
+    const lateMs = Math.round(realTime.nowMs() - dueMs);
+    if (lateMs > client.sessionTimeoutMs * BLOCKED_SHARE_MAX) {
+      context.warn?.(
+        `the event loop was blocked or the process paused for ${lateMs} ms, which can end its ` +
+          'locks and jobs: move long computations to a worker thread, or raise sessionTimeoutMs',
+      );
+    }
     if (client.state === 'connected') send();
     if (client.state === 'closed') return;
-    timer = realTime
-      .setTimeout(onTime, untilNextMs(client.sessionTimeoutMs * INTERVAL_SHARE))
-      .unref();
+    const delayMs = untilNextMs(client.sessionTimeoutMs * INTERVAL_SHARE);
+    dueMs = realTime.nowMs() + delayMs;
+    timer = realTime.setTimeout(onTime, delayMs).unref();
   };
   onTime();
   context.onClose(() => realTime.clearTimeout(timer));

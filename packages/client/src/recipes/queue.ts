@@ -191,7 +191,10 @@ function workOn<T>(taken: QueueItem, work: (item: QueueItem) => Promise<T> | T):
   return workWith(taken, async (item) => {
     const result = await work(item);
     const isDecided = !item.isHeld && item.loss === undefined;
-    if (!isDecided) await item.complete();
+    if (isDecided) return result;
+    // The work may have returned early because of it.
+    item.signal.throwIfAborted();
+    await item.complete();
     return result;
   });
 }

@@ -1,5 +1,5 @@
 import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
-import { Client, type Transport, type TransportHandlers } from '@bellwether/client';
+import { Client, isClientError, type Transport, type TransportHandlers } from '@bellwether/client';
 import {
   allVoters,
   failuresTolerated,
@@ -19,7 +19,7 @@ import { CrashSigns } from '../crash-signs.ts';
 import { AppGroups } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
-import { LEASE_MS } from '../limits.ts';
+import { LEASE_MS, OUTAGE_MS } from '../limits.ts';
 import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
@@ -123,7 +123,7 @@ export class EmbeddedBackend implements Backend {
     try {
       await backend.#node.start();
       backend.#client = backend.#connect();
-      await backend.#client.connected({ signal: settings.signal });
+      await backend.#untilConnected();
     } catch (error) {
       await backend.close();
       throw error;
@@ -219,6 +219,17 @@ export class EmbeddedBackend implements Backend {
       return true;
     const { coordinator } = this.#server?.replica.service ?? {};
     return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
+  }
+
+  /** The majority may be lost just after this replica has joined. Its node then logs the reason. */
+  async #untilConnected(): Promise<void> {
+    const options = { signal: this.#settings.signal, timeoutMs: OUTAGE_MS };
+    while (this.client.state !== 'connected') {
+      await this.client.connected(options).catch((error: unknown) => {
+        if (this.failure !== undefined) throw this.failure;
+        if (!isClientError(error, 'cannotConnect')) throw error;
+      });
+    }
   }
 
   #connect(): Client {

@@ -31,6 +31,7 @@ export interface CronDefinition {
   readonly stopTimeoutMs: number;
   /** When this replica declared the job. */
   readonly declaredMs: number;
+  readonly declaredInSession: number;
   readonly wallMs: () => number;
 }
 
@@ -105,6 +106,10 @@ export class CronScheduler {
     const sinceMs = Math.max(declaredMs, wallMs() - 2 * client.sessionTimeoutMs);
     const stored = await this.#store.read();
     let state = takeOver(stored, rules, sinceMs);
+    // This process has outlived a cluster, and with it the record of the job's claims.
+    if (stored === undefined && client.sessionNumber !== this.#job.declaredInSession) {
+      state = forfeit(state, rules, wallMs() + CLOCK_TOLERANCE_MS);
+    }
     for (const run of stored?.running ?? []) {
       state = countRun(state, run, wallMs());
       if (state.owed.some((tick) => tick.scheduledMs === run.scheduledMs)) continue;

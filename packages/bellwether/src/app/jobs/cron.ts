@@ -160,6 +160,7 @@ export class CronJob {
       timeoutMs,
       stopTimeoutMs,
       declaredMs: wallMs(),
+      declaredInSession: roles.context.client.sessionNumber,
       wallMs,
     };
     let scheduler: CronScheduler | undefined;

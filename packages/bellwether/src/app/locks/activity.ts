@@ -2,7 +2,7 @@ import { onceAborted, type CallOptions } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { pause } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
-import { LATE_LOCKS_MS } from '../limits.ts';
+import { HOLD_CLEAN_UP_MS, LATE_LOCKS_MS } from '../limits.ts';
 import { rethrowPaced } from '../refusals.ts';
 import { settlesWithin } from '../within.ts';
 
@@ -16,7 +16,7 @@ interface Held {
 /** Tracks the locks, leases and queue items in use, so that `close` can wait for them. */
 export class Activity {
   readonly #draining = new AbortController();
-  readonly #inUse = new Set<Promise<unknown>>();
+  readonly #inUse = new Map<Promise<unknown>, (() => void) | undefined>();
   #isClosed = false;
 
   /** True once `drain` admits no more locks. */
@@ -28,9 +28,9 @@ export class Activity {
     return this.#inUse.size === 0;
   }
 
-  /** Counts `work` as in use until it settles. */
-  async track<T>(work: Promise<T>): Promise<T> {
-    this.#inUse.add(work);
+  /** Counts `work` as in use until it settles. `interrupt` is called if it outlasts the drain. */
+  async track<T>(work: Promise<T>, interrupt?: () => void): Promise<T> {
+    this.#inUse.set(work, interrupt);
     try {
       return await work;
     } finally {
@@ -66,16 +66,22 @@ export class Activity {
     return isInTime;
   }
 
+  /** Tells the holders to stop, and gives them time to return before others get their locks. */
+  async interrupt(): Promise<void> {
+    for (const interrupt of this.#inUse.values()) interrupt?.();
+    await settlesWithin(this.#untilIdle(), HOLD_CLEAN_UP_MS);
+  }
+
   /** Work in progress may need further locks, but loops would keep taking them for ever. */
   async #finishWork(): Promise<void> {
-    await Promise.allSettled(this.#inUse);
+    await Promise.allSettled(this.#inUse.keys());
     await settlesWithin(this.#untilIdle(), LATE_LOCKS_MS);
     this.#isClosed = true;
     await this.#untilIdle();
   }
 
   async #untilIdle(): Promise<void> {
-    while (!this.isIdle) await Promise.allSettled(this.#inUse);
+    while (!this.isIdle) await Promise.allSettled(this.#inUse.keys());
   }
 }
 

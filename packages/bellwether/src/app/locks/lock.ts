@@ -109,8 +109,13 @@ class TransientLock implements AppLock {
       return hold;
     } finally {
       if (hold === undefined) this.#deleteParents();
-      else void this.#activity.track(untilReleased(hold).then(() => this.#deleteParents()));
+      else this.#track(hold);
     }
+  }
+
+  #track(hold: Hold): void {
+    const released = untilReleased(hold).then(() => this.#deleteParents());
+    void this.#activity.track(released, () => Hold.askToStop(hold, 'the application is closing'));
   }
 
   #deleteParents(): void {

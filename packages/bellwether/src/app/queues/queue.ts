@@ -152,7 +152,10 @@ export class AppQueue<T = unknown> {
       try {
         const result = await work(item);
         const isDecided = !item.isHeld && item.loss === undefined;
-        if (!isDecided) await item.complete();
+        if (isDecided) return result;
+        // The work may have returned early because of it.
+        item.signal.throwIfAborted();
+        await item.complete();
         return result;
       } catch (error) {
         void item.end({ reason: 'error', error });
@@ -309,7 +312,7 @@ export class AppQueue<T = unknown> {
     );
     if (claim === undefined) return undefined;
     const item = new TakenItem<T>(client, claim);
-    void activity.track(untilGivenUp(client, item));
+    void activity.track(untilGivenUp(client, item), () => claim.lose('the application is closing'));
     return item;
   }
 

@@ -63,13 +63,19 @@ export class Run {
 
   async perform(work: QueueFunction<never>): Promise<void> {
     const claim = this.#claim;
+    // A function that hears of the loss may return early. One that only blocked the event loop has
+    // done its work, and the item's marker decides whether that still counts.
+    const isHeld = (): boolean => {
+      if (claim.isHeld) return true;
+      claim.lose('the session may have expired');
+      return false;
+    };
     try {
-      await work(contextOf(claim, this.#settings));
+      await work(contextOf(claim, this.#settings, isHeld));
     } catch (error) {
       return this.#end(this.#interruption ?? this.#failureOf(error));
     }
-    // The function may have returned early because `isHeld` was false.
-    if (!claim.isHeld) claim.lose('the session may have expired');
+
     this.#end(this.#interruption ?? 'done');
   }
 
@@ -104,7 +110,7 @@ export class Run {
   }
 }
 
-function contextOf(claim: Claim, settings: WorkSettings): QueueRun<never> {
+function contextOf(claim: Claim, settings: WorkSettings, isHeld: () => boolean): QueueRun<never> {
   const { item, fencingToken } = claim.parts;
   const { id, key, attempts = 0, attemptsMax = settings.attempts } = item.facts;
   return {
@@ -114,7 +120,7 @@ function contextOf(claim: Claim, settings: WorkSettings): QueueRun<never> {
     attempt: attempts + 1,
     isLastAttempt: attempts + 1 >= attemptsMax,
     fencingToken,
-    isHeld: () => claim.isHeld,
+    isHeld,
     // A signal costs more than the rest of a run.
     get signal() {
       return claim.signal;

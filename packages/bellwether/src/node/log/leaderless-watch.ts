@@ -44,11 +44,15 @@ export class LeaderlessWatch {
   }
 
   #emit({ isMember, raft, peers, witness }: NodeStatus, seconds: number): void {
-    const { voters } = raft.membership;
     // A node that has yet to join has no peers to report.
-    if (!isMember || voters.length === 0) return;
+    if (!isMember || raft.membership.voters.length === 0) return;
     const isThere = (id: number): boolean =>
       id === raft.id || peers.some(({ nodeId, connected }) => nodeId === id && connected);
+    // A change of the membership also needs a majority of the previous voters.
+    const { voters: incoming, votersOutgoing: outgoing } = raft.membership;
+    const lacksOutgoing =
+      outgoing.length > 0 && outgoing.filter(isThere).length * 2 <= outgoing.length;
+    const voters = lacksOutgoing ? outgoing : incoming;
     const present = voters.filter(isThere);
     const away = voters.filter((id) => !isThere(id)).map(serverIdOf);
     const reach = `this node reaches ${present.length} of ${voters.length} voters`;

@@ -44,7 +44,7 @@ async function createMachines(setup: Setup) {
     text.replaceAll('OWN', addressOf(at)).replaceAll('NAME', `app${at}`);
   const commandOn = (at: number, command: Command, files: Record<string, string>): Command =>
     commandOnMachine({ ...setup, network, host: at, directory: scratchDirectory(files) }, command);
-  return { addressOf, fill, commandOn };
+  return { addressOf, fill, commandOn, dns };
 }
 
 async function startOn(machines: readonly number[], setup: Setup) {
@@ -64,6 +64,27 @@ async function startOn(machines: readonly number[], setup: Setup) {
 const title = titled('replicas on separate machines', whyNoNetworks());
 
 describe.skipIf(whyNoNetworks())(title, { timeout: 60_000 }, () => {
+  it('restart from their disks while DNS is down', async () => {
+    const { commandOn, dns } = await createMachines({});
+    const directories = [scratchDirectory(), scratchDirectory()];
+    const start = async (at: number) => {
+      const program = startProgram(
+        commandOn(at, [process.execPath, 'main.mjs'], { 'main.mjs': PROGRAM }),
+      );
+      await program.ask('join', {
+        discovery: 'app1,app2',
+        secret: SECRET,
+        dataDir: directories[at - 1]!,
+      });
+      return program;
+    };
+    const first = await Promise.all([1, 2].map(start));
+    expect(await countOnEach(first)).toEqual([1, 2]);
+    dns.state = 'fails';
+    await Promise.all(first.map((program) => program.kill()));
+    expect(await countOnEach(await Promise.all([1, 2].map(start)))).toEqual([3, 4]);
+  });
+
   it.for<[string, Setup]>([
     ['every bind succeeds', { prepare: BIND_ANY, shop: [1, 2], options: BY_NAME }],
     ...Object.entries(MACHINE_SETUPS).map(([name, setup]): [string, Setup] => [

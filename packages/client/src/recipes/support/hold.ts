@@ -89,6 +89,12 @@ export class Hold {
     else hold.#released.then(onEnd, onEnd);
   }
 
+  /** @internal Reports the hold as lost, but keeps it while its holder stops. */
+  static askToStop(hold: Hold, why: string): void {
+    if (!hold.#isOver) hold.#whyLost = why;
+    hold.#abortSignal(why);
+  }
+
   /** Returns true if the hold's signal has aborted, without creating the signal. */
   static isStopped(hold: Hold): boolean {
     return hold.#stopping.isAborted;
@@ -109,8 +115,7 @@ export class Hold {
 
   /** A `lost` error if the hold was lost; undefined while it is held or after a normal release. */
   get loss(): ClientError | undefined {
-    const isReleased = this.#isOver && this.#whyLost === undefined;
-    if (isReleased || this.isHeld) return undefined;
+    if (this.#whyLost === undefined && (this.#isOver || this.isHeld)) return undefined;
     return this.#lostError(this.#whyLost ?? 'the session may have expired');
   }
 

@@ -28,6 +28,7 @@ import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
 import type { ScriptHost } from './scripts.ts';
 import { type GroupVoters, groupVotersOf } from './copies.ts';
 import { hasBootstrapped } from './standing.ts';
+import { storedMembershipOf } from './stored-replicas.ts';
 import { witnessOf } from '../witness/witness-option.ts';
 import { portOf } from '../witness/witness-port.ts';
 import type { Witness } from '../../shared/witness/witness.ts';
@@ -275,6 +276,7 @@ export class DiscoveredNode {
       options,
       // The membership probably has this port, and an older release finds the folder by it.
       preferredPort: this.#directory?.number,
+      formerAddress: () => this.#directory && storedMembershipOf(this.#directory).address,
       listener: this.#port,
       onWaiting,
       inUseAdvice: IN_USE_ADVICE[this.#options.product],

@@ -91,6 +91,8 @@ export class Formation {
   #reportedMs = 0;
   #leavingSinceMs: number | undefined;
   #hasLeft = false;
+  /** Until then, a leaving replica keeps the only copy of the state for a successor. */
+  #lingersUntilMs = 0;
   #neighbours: readonly NodeId[] = [];
   #problem: string | undefined = 'this replica is starting';
 
@@ -144,6 +146,7 @@ export class Formation {
   leave(neighbours: readonly NodeId[] = []): void {
     this.#neighbours = neighbours;
     this.#witness?.leave();
+    if (this.#leavingSinceMs === undefined) this.#planLinger();
     this.#leavingSinceMs ??= this.#nowMs;
     this.#problem = 'this replica is leaving the cluster';
     if (this.#cluster === undefined) this.#hasLeft = true;
@@ -166,6 +169,16 @@ export class Formation {
     if (this.#cluster === undefined) this.#seek();
     else if (this.#run !== undefined) this.#maintain(this.#run, this.#cluster);
     this.#witness?.request();
+  }
+
+  /** In a rolling restart that does not wait for readiness, the successors are still starting. */
+  #planLinger(): void {
+    const { isDurable, expectedReplicas } = this.#settings;
+    const aloneSinceMs = this.#run?.uptimes.aloneSinceMs;
+    if (isDurable || expectedReplicas === 1 || aloneSinceMs === undefined) return;
+    this.#lingersUntilMs = aloneSinceMs + FORMATION_LIMITS.successorMs;
+    const text = 'this is the last replica: without a dataDir, the state ends unless another joins';
+    this.#environment.onEvent(text, 'warn');
   }
 
   /** A follower at rest may get fewer statuses, and so fewer ticks: see StatusPace. */
@@ -442,6 +455,7 @@ export class Formation {
     const isBehind = (status.members?.version ?? 0) < (leader?.membersVersion ?? 0);
     const isFree = isReleased(status) && isMovingVotes !== true;
     const mayKeepVote = isMovingVotes === undefined || !(isMovingVotes || isBehind);
+    const isClosing = leader?.isClosing === true && this.#nowMs >= this.#lingersUntilMs;
     const isLeaderless = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
     // The others have stopped with their votes.
     const isLast = this.#settings.isDurable && status.isMember && !reachesMajority(status);
@@ -449,7 +463,7 @@ export class Formation {
     if (isLate) this.#environment.onEvent('stopping before another replica took over', 'warn');
     this.#hasLeft =
       run.released.isMet(isFree, status) ||
-      (leader?.isClosing === true && mayKeepVote && this.#witness?.close() !== false) ||
+      (isClosing && mayKeepVote && this.#witness?.close() !== false) ||
       run.isProvisional ||
       (isUnknown && !status.isMember) ||
       isLeaderless ||

@@ -67,6 +67,8 @@ export const FORMATION_LIMITS = {
   reportMs: 10_000,
   /** A replica that is leaving stops after this long, even if it still votes. */
   leaveMsMax: 15_000,
+  /** The last replica without a disk waits for a successor until this long after its last peer. */
+  successorMs: 5_000,
   /** A new replica waits this long for others to create their folders in a shared `dataDir`. */
   layoutLockMsMax: 60_000,
   recoverAfterMsMin: 5_000,

@@ -12,6 +12,8 @@ interface Search {
   readonly discovery: Discovery;
   readonly options: DiscoveryOptions;
   readonly preferredPort: number | undefined;
+  /** The address that this replica last had, if it has data. Slow, because it reads the log. */
+  readonly formerAddress?: () => Address | undefined;
   readonly listener: DiscoveryPort;
   readonly onWaiting: (reason: string) => void;
   /** A sentence for the error, if the port is in use. */
@@ -21,7 +23,7 @@ interface Search {
 /**
  * Finds this replica's address, and listens on it: a discovered address that belongs to this machine
  * and is free, preferably the one from which it reaches the others. A replica that is not listed
- * uses that one too. Waits while discovery returns no address.
+ * uses that one too. While discovery returns no address, it takes its former one, or waits.
  *
  * @throws ClusterError LISTEN_FAILED; BAD_OPTIONS for plaintext beyond loopback; the signal's reason
  */
@@ -29,16 +31,32 @@ export async function listenOnOwnAddress(search: Search): Promise<Address> {
   const { discovery, options, onWaiting } = search;
   const hosts = options.host === undefined ? [] : await addressesOfHost(options.host);
   const certain = hosts.length === 1 && !isLoopback(hosts[0]!) ? hosts[0] : undefined;
+  let former: readonly Address[] | undefined;
   for (;;) {
     options.signal?.throwIfAborted();
     const found = await lookUpDiscovery(discovery, certain);
-    const address = await listenAmong(typeof found === 'string' ? [] : found, hosts, search);
+    const isUnlisted = typeof found === 'string' || found.length === 0;
+    const listed = isUnlisted ? (former ??= await formerAddresses(search)) : found;
+    const address = await listenAmong(listed, hosts, search);
     if (address !== undefined) return address;
     const names = discovery.entries.map((entry) => entry.host).join(', ');
     const none = found.length === 0 ? `DNS has no address for ${names}` : `no route to ${names}`;
     onWaiting(typeof found === 'string' ? found : none);
     await sleep(FORMATION_LIMITS.searchMs);
   }
+}
+
+/** Lets a member restart while DNS is down, since its log has the others' addresses. */
+async function formerAddresses({ formerAddress, discovery }: Search): Promise<readonly Address[]> {
+  const { host, port } = formerAddress?.() ?? {};
+  // A loopback address may be from a time when the replica ran alone.
+  if (host === undefined || isLoopback(host) || !(await isOwnAddress(host))) return [];
+  return [
+    {
+      host,
+      port: (discovery.entries.find((it) => it.port === port) ?? discovery.entries[0]!).port,
+    },
+  ];
 }
 
 async function addressesOfHost(host: string): Promise<readonly string[]> {

@@ -14,6 +14,7 @@ import { STATE_FOLDER } from '../state-directory.ts';
 import { decodeMembers } from '../../shared/membership/members-codec.ts';
 import { allVoters } from '../../shared/membership/members.ts';
 import { LEAVING_NOTE } from '../../shared/membership/members.ts';
+import { discoveryAddress, type Address } from './announcement.ts';
 import { NODE_FILE, readNamedRecord, REPLICA_FILE, type NamedRecord } from './replica-file.ts';
 
 /** A directory that holds one node's data. */
@@ -54,13 +55,21 @@ export interface StoredMembership {
   readonly voters: readonly NodeId[];
   /** True if the replica was leaving, so the others may have taken its vote afterwards. */
   readonly wasLeaving: boolean;
+  /** The replica's own discovery address in it. */
+  readonly address: Address | undefined;
 }
 
 export const votesIn = ({ voters }: StoredMembership, { record }: StoredReplica): boolean =>
   record !== undefined && voters.includes(record.id);
 
 /** Reads the whole log. */
-export function storedMembershipOf({ path: directory, record }: StoredReplica): StoredMembership {
+export function storedMembershipOf({
+  path: directory,
+  record,
+}: {
+  readonly path: string;
+  readonly record: { readonly id: NodeId } | undefined;
+}): StoredMembership {
   const found = ifReadable(() => {
     const place = { directory, logDirectory: logPlaceOf(directory), onDamage: () => undefined };
     const log = salvageLog({ ...place, fileSystem: new RealFileSystem() });
@@ -69,8 +78,13 @@ export function storedMembershipOf({ path: directory, record }: StoredReplica): 
   });
   const { end = { index: 0, term: 0 }, membership } = found ?? {};
   const { members = [] } = decodeMembers(membership?.context) ?? {};
-  const wasLeaving = members.some(({ id, note }) => id === record?.id && note === LEAVING_NOTE);
-  return { end, voters: membership ? allVoters(membership) : [], wasLeaving };
+  const own = members.find(({ id }) => id === record?.id);
+  return {
+    end,
+    voters: membership ? allVoters(membership) : [],
+    wasLeaving: own?.note === LEAVING_NOTE,
+    address: own && discoveryAddress(own),
+  };
 }
 
 function inspect(path: string, number?: number): StoredReplica | undefined {

@@ -10,9 +10,13 @@ interface Change {
 
 /** Since when each peer has been connected to one node, and has caught up. It outlasts a term. */
 export class Uptimes {
+  /** Undefined while a peer is connected. */
+  aloneSinceMs: number | undefined;
   readonly #changes = new Map<NodeId, Change>();
 
   update({ peers, raft }: NodeStatus, nowMs: number): void {
+    const isAlone = peers.every(({ connected }) => !connected);
+    this.aloneSinceMs = isAlone ? (this.aloneSinceMs ?? nowMs) : undefined;
     const all = [{ nodeId: raft.id, connected: true, vitals: undefined }, ...peers];
     for (const { nodeId, connected, vitals } of all) {
       const change = this.#changes.get(nodeId);

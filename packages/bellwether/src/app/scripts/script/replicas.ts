@@ -36,6 +36,7 @@ export interface ReplicasOptions extends Pick<
 export interface Accepted {
   readonly address: Address;
   readonly name: string;
+  readonly clusterId: string | undefined;
   /** Paused. */
   readonly socket: Socket;
   readonly welcome: Welcome;
@@ -45,6 +46,7 @@ export interface Refused extends Refusal {
   readonly address: Address;
   /** The replica's application, if it has answered. */
   readonly name?: string;
+  readonly clusterId?: string | undefined;
   /** True if nothing listens at the address. */
   readonly isVacant?: boolean;
 }
@@ -134,8 +136,9 @@ export class Replicas {
     }
     const welcome = line.script as Welcome | undefined;
     this.#members = peers;
-    if (!welcome) return { address, name, ...OLD_RELEASE };
-    return { address, name, ...(welcome.refusal ?? { socket, welcome }) };
+    const replica = { address, name, clusterId: line.cluster?.id };
+    if (!welcome) return { ...replica, ...OLD_RELEASE };
+    return { ...replica, ...(welcome.refusal ?? { socket, welcome }) };
   }
 
   async #refresh(): Promise<void> {

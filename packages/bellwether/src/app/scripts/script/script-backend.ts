@@ -1,5 +1,5 @@
 import { retry, withDeadline } from '@bellwether/client/internal';
-import { ClusterError } from '@bellwether/cluster';
+import { ClusterError, MaterialWatch } from '@bellwether/cluster/internal';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Backend } from '../../backend.ts';
 import type { ReplicaIdentity } from '../../context.ts';
@@ -49,6 +49,7 @@ export async function connectToReplicas(
     throw new ClusterError(signal?.aborted ? 'ABORTED' : 'UNREACHABLE', message, { cause });
   }
   const groups = new RemoteGroups(replicas);
+  const expiry = settings.tls && new MaterialWatch(settings.tls.material, (text) => log.warn(text));
   return {
     client,
     replica,
@@ -61,7 +62,14 @@ export async function connectToReplicas(
         : 'this script has no connection to a replica';
     },
     onError: undefined,
-    renewCertificates: (material) => replicas.renewCertificates(material),
-    close: () => groups.close().then(() => client.close()),
+    renewCertificates(material) {
+      replicas.renewCertificates(material);
+      expiry?.renew(material);
+    },
+    async close() {
+      expiry?.close();
+      await groups.close();
+      await client.close();
+    },
   };
 }

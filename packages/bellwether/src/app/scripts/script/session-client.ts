@@ -7,16 +7,27 @@ import {
 } from '@bellwether/client';
 import { NODE_LIMITS } from '../../../node/limits.ts';
 import { innerRuntime } from '../../../zookeeper/dashboard/inner-client.ts';
+import { ClusterLease } from './cluster-lease.ts';
 import type { Accepted, Refused, Replicas } from './replicas.ts';
 
 /** The client resolves this name before each round of attempts. It never reaches DNS. */
 const ALL_REPLICAS = 'replicas.invalid';
 
-/** A client of the embedded servers. It has no lease, so its holds last as with any server. */
+/** A client of the embedded servers. They grant it no lease, so its holds last as with any server. */
 export function sessionClient(replicas: Replicas, first: Accepted, options: ClientOptions): Client {
+  const lease = first.welcome.isDurable ? undefined : new ClusterLease();
+  const discover = async () => {
+    const addresses = await replicas.addresses();
+    lease?.onListed(addresses);
+    return addresses.map((target) => ({ target, priority: 0 }));
+  };
   const dial = (address: Accepted['address'], handlers: TransportHandlers): Transport => {
     const service = { service: 'session', sessionId: Number(client.sessionId) } as const;
-    return transportOf(handlers, (signal) => replicas.dial(address, service, signal));
+    return transportOf(handlers, async (signal) => {
+      const outcome = await replicas.dial(address, service, signal);
+      lease?.onDialled(outcome);
+      return outcome;
+    });
   };
   const client: Client = new Client(ALL_REPLICAS, {
     ...options,
@@ -26,10 +37,11 @@ export function sessionClient(replicas: Replicas, first: Accepted, options: Clie
       dial: (target, handlers) =>
         dial(target.host === ALL_REPLICAS ? first.address : target, handlers),
       hasOneServer: false,
-      discover: async () => (await replicas.addresses()).map((target) => ({ target, priority: 0 })),
+      discover,
+      ...(lease && { lease }),
     },
   });
-  return client;
+  return client.on('state', (state) => state === 'connected' && lease?.onSession());
 }
 
 function transportOf(

@@ -1,0 +1,47 @@
+/* Work that takes longer than the application allows for. */
+import { expect, it } from 'vitest';
+import { joinCluster } from '../../../src/app/index.ts';
+import { PATIENT, untilEmpty } from '../queues/support.ts';
+import { gate, untilAborted } from '../replicas.ts';
+
+it('a holder that outlasts the drain keeps its lock while it cleans up', async () => {
+  await using app = await joinCluster({ closeOnSignals: false, log: false, drainTimeoutMs: 1 });
+  let wasHeld = false;
+  const using = app.lock('l').use(async (hold) => {
+    void app.close();
+    await untilAborted(hold.signal);
+    wasHeld = (await app.client.exists(hold.path)) !== null && hold.isHeld;
+  });
+  await expect(using).rejects.toMatchObject({ code: 'lost' });
+  expect(wasHeld).toBe(true);
+});
+
+it('an item whose function returns because of its signal is not done', async () => {
+  await using app = await joinCluster({ closeOnSignals: false, log: false, drainTimeoutMs: 1 });
+  await app.queue('q').put(1);
+  const started = gate();
+  const using = app.queue('q').use(({ signal }) => {
+    started.open();
+    return untilAborted(signal);
+  });
+  await started.opened;
+  void app.close();
+  await expect(using).rejects.toThrow('the application is closing');
+});
+
+it('an item that blocks the event loop is done if no other worker has taken it', async () => {
+  const lines: string[] = [];
+  const log = { info() {}, error() {}, warn: (line: string) => void lines.push(line) };
+  await using app = await joinCluster({ closeOnSignals: false, log, sessionTimeoutMs: 1_000 });
+  const [queue, attempts] = [app.queue('q'), [] as number[]];
+  await queue.put(1);
+  queue.work(({ attempt }) => {
+    attempts.push(attempt);
+    const { client } = app;
+    const blockMs = client.sessionSafeUntilMs - client.runtime.nowMs() + 200;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, blockMs);
+  });
+  await untilEmpty(queue);
+  expect(attempts).toEqual([1]);
+  await expect.poll(() => lines.join(), PATIENT).toContain('the event loop was blocked');
+});
