@@ -62,6 +62,17 @@ test('a full disk is named as the reason why a replica does not serve', async ()
   expect(groupObstacleTo(health, { leaving: [3] })?.reason).toContain('no quorum');
 });
 
+test.each([
+  [[2], 0, 'impaired'],
+  [[2, 3], -1, 'down'],
+])('full disks on %j leave a tolerance of %i', async (full, tolerance, status) => {
+  const repair = { cause: 'diskFull', phase: 'waiting', message: 'no space left' } as const;
+  const answers = answersOf({ groups: { wide: 'all' } }).map((answer, at) =>
+    full.includes(at + 1) ? { ...answer, ...answerOf(at + 1, { repair }) } : answer,
+  );
+  expect(await healthOf(answers)).toMatchObject({ status, tolerance, groups: [{ tolerance }] });
+});
+
 test('an obstacle that may pass comes before a permanent one, and is not excused', async () => {
   const reason = 'groups a, b: node 2 lags by 40 entries';
   const verdict = await verdictOn(3, lagging);

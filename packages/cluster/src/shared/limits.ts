@@ -96,6 +96,10 @@ export const LIMITS = {
   entriesKeptBeforeSnapshot: 20_000,
   /** Fewer are kept if they are larger than this together. */
   keptLogBytesMax: 512 * MIB,
+  /** Or than this share of the space that would be free without the log. */
+  keptLogDiskShare: 0.25,
+  /** On a small disk, a snapshot is taken when the log has grown by this share of it. */
+  snapshotDiskShare: 0.125,
   /** The retention of a log in memory. It also grows with the state: see SnapshotTaker. */
   memorySnapshotAfterBytes: 4 * MIB,
   memorySegmentBytes: 1 * MIB,

@@ -3,7 +3,10 @@ import { LIMITS } from './limits.ts';
 
 /** Snapshot frequency and log retention. */
 export interface LogRetention {
-  /** Bytes of entries since the last snapshot after which the next is taken. Default: 64 MiB. */
+  /**
+   * Bytes of entries since the last snapshot after which the next is taken, or an eighth of the
+   * disk if that is less. Default: 64 MiB.
+   */
   readonly snapshotAfterBytes: number;
   /**
    * Entries kept before a snapshot's index, so that a briefly absent node needs no snapshot.

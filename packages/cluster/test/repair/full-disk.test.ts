@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { diskOutageOf } from '../../src/shared/repair/stuck-disks.ts';
 import { bank, deposit } from '../embedding/accounts.ts';
 import { counter, counterOn, site } from '../groups/hosts.ts';
 
@@ -66,6 +67,28 @@ describe.skipIf(obstacle)(titled('a full disk', obstacle), () => {
     disk.resize(4 * 1024 * 1024);
     expect(await cluster.read(SUM)).toBe(30);
     await expect.poll(() => cluster.status.repair, POLL).toBeUndefined();
+  });
+
+  it("is not caused by the node's own log", async () => {
+    const retention = { segmentBytes: 64 * 1024 };
+    const { start, directory } = await bank(1, { more: { retention, selfRepair: false } });
+    smallDisk(join(directory, '1'));
+    const { cluster } = await start(1);
+    for (let at = 0; at < 1_000; at += 1) await cluster.propose(LARGE);
+    expect(await cluster.read(SUM)).toBe(1_000);
+  });
+
+  it('of a majority is known to the node that has space', async () => {
+    const { startAll, directory } = await bank(3);
+    const disks = [1, 2, 3].map((id) => smallDisk(join(directory, `${id}`)));
+    const [{ cluster, id }] = await startAll();
+    const others = disks.toSpliced(id - 1, 1);
+    for (const disk of others) disk.fill();
+    const writing = cluster.propose(LARGE, { timeoutMs: 60_000 });
+    await expect.poll(() => diskOutageOf(cluster.status), POLL).toContain('no majority can write');
+    others[0]!.empty();
+    expect(await writing).toBe(1);
+    await expect.poll(() => diskOutageOf(cluster.status), POLL).toBeUndefined();
   });
 
   it('holds the writes of a group on a single node, but does not block its stop', async () => {

@@ -2,6 +2,7 @@ import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, isClientError, type Transport, type TransportHandlers } from '@bellwether/client';
 import {
   allVoters,
+  diskOutageOf,
   failuresTolerated,
   type GroupVoters,
   managedNodeOf,
@@ -140,8 +141,11 @@ export class EmbeddedBackend implements Backend {
 
   get problem(): string | undefined {
     const isConnected = this.#client?.state === 'connected';
+    const status = this.#server?.replica.status;
     return (
-      this.#node.problem ?? (isConnected ? this.groups?.problem : 'this replica has no session')
+      (status && !this.#isClosing ? diskOutageOf(status) : undefined) ??
+      this.#node.problem ??
+      (isConnected ? this.groups?.problem : 'this replica has no session')
     );
   }
 

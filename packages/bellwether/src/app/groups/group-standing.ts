@@ -3,6 +3,7 @@ import { realTime } from '@bellwether/basics';
 import {
   allVoters,
   type AnyGroup,
+  diskOutageOf,
   FORMATION_LIMITS,
   missingCopyOf,
   type NodeStatus,
@@ -60,6 +61,8 @@ export class GroupStanding {
     const { status, leadership } = this.#cluster;
     const repair = missingCopyOf(status);
     if (repair !== undefined) return `is being repaired: ${repair}`;
+    const ofDisks = diskOutageOf(this.#node.keeper.node.consensus.status) ?? diskOutageOf(status);
+    if (ofDisks !== undefined) return `cannot serve: ${ofDisks}`;
     if (leadership.isServing) return undefined;
     const leaderlessMs = realTime.nowMs() - (this.#leaderlessSinceMs ??= realTime.nowMs());
     return leaderlessMs < FORMATION_LIMITS.leaderlessMs ? undefined : this.#leaderlessText(status);
@@ -78,11 +81,11 @@ export class GroupStanding {
         if (!peer.connected) return `${peer.address} is down`;
         return `${peer.address} ${voters.length > 0 ? 'runs without opening it' : 'created it'}`;
       });
-    const found = missing.length === 0 ? '' : ` (${missing.join(', ')})`;
+    if (missing.length === 0) return 'has no leader, although its voters run: see their logs';
     return (
-      `has no leader${found}. Start the replicas that last had it, with their data directories ` +
-      'and a release that opens it; in a shared dataDir, one process for each folder. If their ' +
-      'data is gone for good, ' +
+      `has no leader (${missing.join(', ')}). Start the replicas that last had it, with their ` +
+      'data directories and a release that opens it; in a shared dataDir, one process for each ' +
+      'folder. If their data is gone for good, ' +
       `app.removeGroup('${this.#name}') discards what is left of it`
     );
   }

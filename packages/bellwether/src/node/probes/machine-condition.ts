@@ -34,7 +34,6 @@ function conditionOf(cluster: InspectedCluster, groupName: string | undefined) {
       return cluster.status;
     },
     get isIsolated() {
-      if (cluster.status.repair?.cause === 'diskFull') return true;
       return (times.report().leaderlessMs ?? 0) >= NODE_LIMITS.isolatedAfterMs;
     },
   };

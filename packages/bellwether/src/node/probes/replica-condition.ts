@@ -1,3 +1,4 @@
+import { diskOutageOf } from '@bellwether/cluster/internal';
 import { NO_NODE } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import type { Replica } from '../replica.ts';
@@ -8,7 +9,7 @@ import type { Replica } from '../replica.ts';
  * - catchingUp: the node has a leader, and lacks committed entries.
  * - rebuilding: requests are answered, but the node lacks a copy that it should have.
  * - serving: requests are answered.
- * - leaderless: there has been no leader for longer than a failover takes.
+ * - leaderless: there has been no leader for longer than a failover takes, or no disk to write to.
  * - noMember: the node was removed from the cluster or the group, or has yet to be added.
  * - stopping: the node is shutting down.
  */
@@ -92,13 +93,15 @@ export class ReplicaCondition<R extends ProbedReplica = Replica> {
   }
 
   #dataProblem(phase: Phase): string | undefined {
-    const { history, repair, witness } = this.replica.status ?? {};
+    const { status } = this.replica;
+    const { history, repair, witness } = status ?? {};
     const [foreign] = history?.foreign ?? [];
     if (foreign !== undefined && phase === 'leaderless') {
       const other = `node ${serverIdOf(foreign.nodeId)} has ${foreign.description}`;
       return `the node is rejected by its peers: it has ${history?.description}, and ${other}`;
     }
-    if (repair?.cause === 'diskFull') return repair.message;
+    const ofDisks = status && diskOutageOf(status);
+    if (ofDisks !== undefined) return ofDisks;
     const obstacle = witness?.refusal ?? witness?.problem;
     if (obstacle !== undefined && repair === undefined && phase === 'leaderless') {
       return `${PHASE_TEXTS.leaderless}: ${withServerIds(obstacle)}`;
@@ -111,6 +114,7 @@ export class ReplicaCondition<R extends ProbedReplica = Replica> {
 function outageOf({ isRestoring, isIsolated, status, service }: ProbedReplica): Phase | undefined {
   if (isRestoring) return 'restoring';
   if (status?.isMember === false) return 'noMember';
+  if (status && diskOutageOf(status)) return 'leaderless';
   return isIsolated || service.isOutOfTouch === true ? 'leaderless' : undefined;
 }
 

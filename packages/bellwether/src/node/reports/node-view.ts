@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { type DatedCertificate, daysLeft, overdueMs, realTime } from '@bellwether/basics';
 import type { HistoryStatus, WitnessStatus } from '@bellwether/cluster';
 import type { LinkStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
-import { residentBytes, stallOf } from '@bellwether/cluster/internal';
+import { hasStuckDisk, residentBytes, stallOf } from '@bellwether/cluster/internal';
 import { type Membership, NO_NODE } from '@bellwether/raft';
 import { disksOf } from '../../common/disk-space.ts';
 import { memoryLimits } from '../../common/memory-limits.ts';
@@ -166,11 +166,18 @@ export function votersIn({ voters, votersOutgoing }: Membership): readonly numbe
   return [...all].sort((a, b) => a - b);
 }
 
-export function peerViewOf({ nodeId, connected, vitals, silentMs, link }: PeerStatus): PeerView {
+export function peerViewOf(peer: PeerStatus): PeerView {
+  const { nodeId, connected, vitals, silentMs, link } = peer;
   const ageMs = silentMs ?? vitals?.ageMs;
   const rounded = ageMs === undefined ? null : Math.round(ageMs);
   const committed = vitals?.vitals.commit ?? null;
-  const view = { node: serverIdOf(nodeId), connected, silentMs: rounded, committed };
+  const view = {
+    node: serverIdOf(nodeId),
+    connected,
+    silentMs: rounded,
+    committed,
+    ...(connected && hasStuckDisk(peer) && { hasStuckDisk: true }),
+  };
   return link === undefined ? view : { ...view, link: linkViewOf(link) };
 }
 

@@ -118,7 +118,8 @@ export async function healthIn(
   const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets);
   const links = badLinks(nodes);
   const problems = explain({ nodes, quorum, links, isServing, groups: groups ?? [] });
-  const isDown = !isServing || groups?.some(({ state }) => state === 'down') === true;
+  const isDown =
+    !isServing || quorum.tolerance < 0 || groups?.some(({ state }) => state === 'down') === true;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
   const leader = isServing ? leaderOf(all, answers) : null;
   const plaintext = plaintextLinks(answers);

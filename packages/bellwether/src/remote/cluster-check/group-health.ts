@@ -4,6 +4,7 @@ import type { ServerAnswer } from '../server-answer.ts';
 import {
   BLOCKED,
   CATCHING_UP,
+  DISK_FULL,
   lagByHearsay,
   type NodeHealth,
   type Participant,
@@ -69,7 +70,6 @@ type Hosts = ReadonlyMap<number, Host>;
 
 export const NOT_A_MEMBER = 'not a member of the cluster';
 export const NOT_OPENED = 'it runs without opening it';
-export const DISK_FULL = 'its disk is full';
 
 /**
  * Judges every named group, in time proportional to the number of replicas.
@@ -230,7 +230,7 @@ function conditionOf(
   if (host.reports === undefined) return conditionByHearsay(host.health, best, kind);
   const report = host.reports.get(name);
   if (kind !== undefined && report?.state === 'elsewhere') return WITHOUT;
-  if (host.health.repair?.cause === 'diskFull' && !(report && serves(report))) {
+  if (host.health.repair?.cause === 'diskFull') {
     return { state: 'waiting', behind: null, reason: DISK_FULL };
   }
   if (report === undefined || report.sessions === null) return NOT_OPEN;
@@ -261,6 +261,7 @@ function conditionByHearsay(
   if (kind === undefined && mode !== null && groupsWaiting === undefined) {
     return { state: 'serving', behind: null, reason: null };
   }
+  if (health.hasStuckDisk === true) return { state: 'waiting', behind: null, reason: DISK_FULL };
   const replica = best?.replica;
   if (replica === undefined) return { state: 'unknown', behind: null, reason };
   if (replica.disconnected?.some((id) => id === node) === true) return kind ? WITHOUT : NOT_OPEN;

@@ -1,6 +1,6 @@
 import { digits } from '../../common/text/digits.ts';
-import { DISK_FULL, type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
-import { BLOCKED } from './node-health.ts';
+import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
+import { BLOCKED, DISK_FULL } from './node-health.ts';
 import { anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
 import { REFUSAL_ADVICE } from './witness-health.ts';
 

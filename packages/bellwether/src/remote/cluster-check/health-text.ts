@@ -39,10 +39,12 @@ export function problemLines(problems: readonly Problem[]): readonly string[] {
 
 export const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } as const;
 
-function leaderLine({ leader, nodes, status, groups = [] }: ClusterHealth, nowMs: number): string {
+function leaderLine(health: ClusterHealth, nowMs: number): string {
+  const { leader, nodes, status, tolerance, groups = [] } = health;
   const verdict = VERDICTS[status];
   if (nodes.every(({ state }) => state === 'silent')) return `${verdict}: no server answers`;
   if (leader === null) return `${verdict}: no leader`;
+  if (tolerance < 0) return `${verdict}: no majority can write`;
   const down = groups.filter(({ state }) => state === 'down').map(({ name }) => name);
   if (down.length > 0) return `${verdict}: ${groupNames(down)}; the default group is serving`;
   if (nodes.length === 1 && nodes[0]?.mode === 'standalone') return `${verdict}: standalone server`;

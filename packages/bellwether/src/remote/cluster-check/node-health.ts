@@ -38,6 +38,8 @@ export interface NodeHealth {
   readonly history?: string;
   /** Absent unless it is repairing itself, or needs a repair. */
   readonly repair?: RepairView;
+  /** Present if its disk is full, or if a peer hears that its disk does not answer. */
+  readonly hasStuckDisk?: boolean;
 }
 
 /** A node with its answer and its derived health. */
@@ -47,9 +49,10 @@ export interface ExaminedNode extends FoundNode {
 
 /** What the rules of a quorum need to know about a node, or about its replica of a group. */
 export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | 'reason'> &
-  Partial<Pick<NodeHealth, 'clients'>>;
+  Partial<Pick<NodeHealth, 'clients' | 'hasStuckDisk'>>;
 
 export const CATCHING_UP = 'it is catching up';
+export const DISK_FULL = 'its disk is full';
 export const BLOCKED = 'it cannot repair itself';
 
 export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
@@ -81,7 +84,16 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     ...(blocked.length > 0 && { groupsBlocked: blocked.map(({ group }) => group) }),
     ...(history?.id && { history: history.id }),
     ...(repair && { repair }),
+    ...(hasStuckDisk(found, answers) && { hasStuckDisk: true }),
   };
+}
+
+function hasStuckDisk({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): boolean {
+  if (answer?.view !== undefined) return answer.view.repair?.cause === 'diskFull';
+  return (
+    informantAmong(answers)?.view?.peers.find(({ node }) => node === member?.id)?.hasStuckDisk ===
+    true
+  );
 }
 
 /** Reports about peers are slightly stale: under load, this many entries commit in the meantime. */

@@ -1,4 +1,4 @@
-import type { NodeState, Participant } from './node-health.ts';
+import { DISK_FULL, type NodeState, type Participant } from './node-health.ts';
 
 /** The failure tolerance of a group. */
 export interface Quorum {
@@ -29,8 +29,11 @@ export function quorumOf(
     ALIVE.has(state) || (phase === 'electing' && state === 'waiting');
   const needed =
     pair.isArmed === true && voters.length === 2 ? 1 : Math.floor(voters.length / 2) + 1;
-  const votersSeen = voters.filter(isAlive).length;
-  const votersAlive = phase === 'led' ? Math.max(votersSeen, needed) : votersSeen;
+  const writable = voters.filter((it) => it.hasStuckDisk !== true && it.reason !== DISK_FULL);
+  const votersSeen = writable.filter(isAlive).length;
+  // A node with a full disk answers heartbeats, so it may be part of the leader's majority.
+  const votersImplied = phase === 'led' ? needed - (voters.length - writable.length) : 0;
+  const votersAlive = Math.max(votersSeen, votersImplied);
   return {
     voters: voters.length,
     votersAlive,

@@ -117,6 +117,8 @@ export interface PeerView {
   readonly silentMs: number | null;
   /** Its commit index in that heartbeat. Absent in older releases. */
   readonly committed?: number | null;
+  /** Present if its heartbeat reports a disk that is full or does not answer. */
+  readonly hasStuckDisk?: boolean;
   /** Absent if either node's release does not report on its links. */
   readonly link?: LinkView;
 }

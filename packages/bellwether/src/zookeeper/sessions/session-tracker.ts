@@ -1,5 +1,6 @@
 import type { Leadership } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
+import { lacksWorkingDisks } from '@bellwether/cluster/internal';
 import {
   type Coordinator,
   decodeTouchedSessions,
@@ -107,6 +108,8 @@ export class SessionManager {
     const elapsedMs = this.#sinceTickMs();
     this.#tickedMs += elapsedMs;
     if (this.#leadingTerm === 0) return;
+    // A node with a full disk disconnects its clients, and they cannot resume without a commit.
+    if (lacksWorkingDisks(this.#consensus.status)) return;
     for (const sessionId of this.#tracker.advance(elapsedMs)) this.#expire(sessionId);
   }
 

@@ -17,7 +17,7 @@ import {
   type SharedLogOptions,
   type StorageError,
 } from '@bellwether/storage';
-import { retentionFor } from '../driver/snapshot-taker.ts';
+import { retentionFor } from './fitted-retention.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import { ClusterError } from '../../shared/errors.ts';
 import type { HistoryOptions } from '../history/history.ts';
@@ -94,7 +94,7 @@ function openIn<Opened>(
       clusterId: options.clusterId,
       nodeId: options.id,
       whenFull: options.selfRepair === false ? 'fail' : 'wait',
-      limits: { segmentBytes: retentionFor('disk', options.retention).segmentBytes },
+      limits: { segmentBytes: retentionFor(options, options.retention).segmentBytes },
     });
   } catch (error) {
     if (!isFromSystem(error)) throw error;
@@ -105,7 +105,7 @@ function openIn<Opened>(
 }
 
 function placeInMemory(options: ConsensusOptions, folder: string): LogStoreOptions {
-  const { segmentBytes } = retentionFor('memory', options.retention);
+  const { segmentBytes } = retentionFor(options, options.retention);
   return {
     fileSystem: new MemoryFileSystem((action) => void setImmediate(asInput, action, undefined)),
     directory: options.dataDirectory + folder,

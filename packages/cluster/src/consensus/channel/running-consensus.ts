@@ -6,7 +6,7 @@ import type { LogStore } from '@bellwether/storage';
 import { systemClock } from '../../shared/clock.ts';
 import { ConsensusDriver } from '../driver/driver.ts';
 import type { ServicePort } from '../driver/service-port.ts';
-import { retentionFor } from '../driver/snapshot-taker.ts';
+import { retentionFor } from './fitted-retention.ts';
 import { statusOf } from '../driver/status.ts';
 import { RunningGroups } from '../groups/running-groups.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
@@ -216,7 +216,7 @@ export class RunningConsensus {
       planWork: (work) => this.#planWork(work),
       random: Math.random,
       incarnation: options.incarnation,
-      retention: retentionFor(options.storage, options.retention),
+      retention: retentionFor(options, options.retention),
       selfRepair: options.selfRepair,
       removeDeadAfterMs: options.removeDeadAfterMs,
       replaceDeadAfterMs: options.replaceDeadAfterMs,
@@ -236,7 +236,7 @@ export class RunningConsensus {
           timing: options.timing,
           selfRepair: options.selfRepair,
           emptyVoter: options.emptyVoter,
-          storage: options.storage,
+          place: options,
           clock: systemClock,
           afterInput,
           random: Math.random,

@@ -9,7 +9,7 @@ import type { LocalNode } from './local-node.ts';
 import { encodePreamble } from '../../shared/snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
 import type { WorkCounts } from '../../shared/work/work-counts.ts';
-import { DEFAULT_RETENTION, type LogRetention } from '../../shared/retention.ts';
+import type { LogRetention } from '../../shared/retention.ts';
 
 /** A retention, and where it applies. */
 export interface Retention extends LogRetention {
@@ -20,20 +20,8 @@ export interface Retention extends LogRetention {
   readonly isInMemory?: boolean;
   /** The service's state is on disk: see Checkpoints. */
   readonly isDurable?: boolean | undefined;
-}
-
-/** Lowers the retention of a log in memory. */
-export function retentionFor(
-  storage: 'disk' | 'memory' | undefined,
-  given: LogRetention = DEFAULT_RETENTION,
-): Retention {
-  if (storage !== 'memory') return given;
-  return {
-    snapshotAfterBytes: Math.min(given.snapshotAfterBytes, LIMITS.memorySnapshotAfterBytes),
-    entriesKept: given.entriesKept,
-    segmentBytes: Math.min(given.segmentBytes, LIMITS.memorySegmentBytes),
-    isInMemory: true,
-  };
+  /** The free space on the log's disk. */
+  readonly freeBytes?: () => number;
 }
 
 type MakeWriter = (metadata: SnapshotMetadata) => SnapshotWriter;
@@ -265,7 +253,13 @@ export class SnapshotTaker {
   get #keptBytesMax(): number {
     const { entriesKept, snapshotAfterBytes } = this.#retention;
     const scale = Math.max(1, entriesKept / LIMITS.entriesKeptBeforeSnapshot);
-    return Math.max(scale * LIMITS.keptLogBytesMax, snapshotAfterBytes, this.#snapshotBytes);
+    const wanted = Math.max(
+      scale * LIMITS.keptLogBytesMax,
+      snapshotAfterBytes,
+      this.#snapshotBytes,
+    );
+    const room = (this.#retention.freeBytes?.() ?? Infinity) + this.#log.logBytes;
+    return Math.min(wanted, room * LIMITS.keptLogDiskShare);
   }
 
   /** Keeps `entriesKept` entries, but none up to `oldest`, and all after `indexMax`. */

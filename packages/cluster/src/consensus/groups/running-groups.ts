@@ -11,9 +11,9 @@ import {
   writeToService,
 } from '../../shared/channel/channel-frames.ts';
 import { raftConfig } from '../channel/raft-config.ts';
-import type { ConsensusOptions, ConsensusTiming } from '../../shared/consensus-options.ts';
+import type { ConsensusTiming } from '../../shared/consensus-options.ts';
 import type { ConnectingDriver } from '../driver/driver-options.ts';
-import { retentionFor } from '../driver/snapshot-taker.ts';
+import { type LogPlace, retentionFor } from '../channel/fitted-retention.ts';
 import type { PlacedGroup } from '../../shared/membership/group-quorums.ts';
 import { fatalMessage, type ServiceRequest, type ToService } from '../../shared/messages.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
@@ -33,7 +33,7 @@ interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTur
   readonly timing: ConsensusTiming;
   readonly selfRepair?: boolean | undefined;
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
-  readonly storage?: ConsensusOptions['storage'];
+  readonly place?: LogPlace;
   readonly openLog: (events: Pick<SharedLogOptions, 'onFatal' | 'onNotCompacted'>) => SharedLog;
   /** Receives the groups that an automatic change of the cluster's members must consider. */
   readonly onPinnedGroups?: (groups: readonly PlacedGroup[]) => void;
@@ -48,7 +48,7 @@ export class RunningGroups {
   readonly #timing: ConsensusTiming;
   readonly #selfRepair: boolean | undefined;
   readonly #emptyVoter: RunningGroupsOptions['emptyVoter'];
-  readonly #storage: ConsensusOptions['storage'];
+  readonly #place: LogPlace | undefined;
   readonly #damagedFiles: DamagedFiles | undefined;
   readonly #outgoing: Bundle;
   readonly #reports: GroupReports;
@@ -63,7 +63,7 @@ export class RunningGroups {
     openLog,
     selfRepair,
     emptyVoter,
-    storage,
+    place,
     onPinnedGroups,
     ...options
   }: RunningGroupsOptions) {
@@ -80,7 +80,7 @@ export class RunningGroups {
     this.#timing = options.timing;
     this.#selfRepair = selfRepair;
     this.#emptyVoter = emptyVoter;
-    this.#storage = storage;
+    this.#place = place;
     this.#damagedFiles = options.repairLog?.damagedFiles;
     this.host = new GroupHost({
       ...options,
@@ -161,7 +161,7 @@ export class RunningGroups {
         group: id,
         config: raftConfig({ id: this.host.id, timing: this.#timing, members, start }),
         incarnation,
-        retention: retentionFor(this.#storage, retention),
+        retention: retentionFor(this.#place, retention),
         selfRepair: this.#selfRepair,
         damagedFiles: this.#damagedFiles,
         stateMachineVersion,

@@ -32,8 +32,10 @@ export class ForeignPeers {
     this.#refused.delete(nodeId);
   }
 
+  /** A node without peers lists all, since it may have started empty beside its grown cluster. */
   among(peers: readonly NodeId[]): ForeignPeer[] {
     this.#expire();
+    if (peers.length === 0) return [...this.#refused.values()].map(({ peer }) => peer);
     return peers.flatMap((id) => this.#refused.get(id)?.peer ?? []);
   }
 

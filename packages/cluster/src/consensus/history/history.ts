@@ -19,7 +19,10 @@ import { PeerLogs } from './peer-logs.ts';
 import { Rejoin, type RejoinOptions } from './rejoin.ts';
 import { stampOf } from '../../shared/witness/claims.ts';
 
-export interface HistoryOptions extends Pick<RejoinOptions, 'isJoining' | 'damage'> {
+export interface HistoryOptions extends Pick<
+  RejoinOptions,
+  'isJoining' | 'mayHaveGrown' | 'damage'
+> {
   /** The bootstrap rule for a node with an empty log. With 'unchecked' it participates at once. */
   readonly bootstrap: RejoinOptions['bootstrap'] | 'unchecked';
   /** Only for the default group. Named groups share its history. */

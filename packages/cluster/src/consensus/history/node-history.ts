@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { DeferredRepair, FileSystem } from '@bellwether/storage';
 import { readIdentity, writeIdentity } from '@bellwether/storage';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
+import { isGeneratedId } from '../../shared/generated-id.ts';
 import type { IdentityStore } from './cluster-identity.ts';
 import { DiskFiles } from '../../shared/history/disk-files.ts';
 import type { HistoryOptions } from './history.ts';
@@ -30,12 +31,13 @@ export function mayRepair({ selfRepair, members, start }: ConsensusOptions): boo
 
 /** The options for the default group. */
 export function historyOptionsOf(
-  { start, firstElection = 'majority', emptyVoter, storage }: ConsensusOptions,
+  { start, firstElection = 'majority', emptyVoter, storage, members, clusterId }: ConsensusOptions,
   store: IdentityStore,
   damage: DeferredRepair | undefined,
 ): HistoryOptions {
   const bootstrap = emptyVoter === 'starts' ? 'unchecked' : firstElection;
   const hasDisk = storage !== 'memory' && bootstrap !== 'unchecked';
   const identity = hasDisk ? store : { ...store, diskFiles: undefined };
-  return { bootstrap, isJoining: start === 'joins', identity, damage };
+  const mayHaveGrown = !isGeneratedId(clusterId) && members.some(({ port }) => port !== 0);
+  return { bootstrap, isJoining: start === 'joins', mayHaveGrown, identity, damage };
 }

@@ -27,6 +27,8 @@ export interface RejoinOptions {
   readonly hasTerm: boolean;
   /** The node has not been added yet, so an empty disk is expected. */
   readonly isJoining?: boolean | undefined;
+  /** A single initial voter may be a member of a cluster that has grown from it. */
+  readonly mayHaveGrown?: boolean | undefined;
   readonly damage?: DeferredRepair | undefined;
   /** The disk has data, but a peer has proved that it is not the node's latest. */
   readonly isOutdated: boolean;
@@ -241,7 +243,7 @@ export class Rejoin {
       return;
     }
     const isAlone = this.#initialVoters.every((id) => id === this.#node.id);
-    if (isAlone && !this.#hasSeenHistory) return this.#assume(NO_PROMISES, 'done');
+    if (isAlone && !this.#hasSeenHistory) return this.#bootstrapAlone();
     const members = membersIn(this.#round, this.#initialVoters);
     if (members.length === 0 || this.#missing.length > 0) {
       if (this.#mayBootstrapWithoutAll()) this.#assume(boundsOf([this.#round]), 'bootstrapping');
@@ -253,14 +255,26 @@ export class Rejoin {
     this.#roundNumber += 1;
   }
 
+  /** The members that were added later dial this node, which does not know them. */
+  #bootstrapAlone(): void {
+    const listens = this.#options.mayHaveGrown === true && this.#node.core.lastIndex === 0;
+    if (listens && !this.#haveAllConnected) return;
+    this.#assume(NO_PROMISES, 'done');
+    if (listens) hastenElection(this.#node.core, 1);
+  }
+
+  /** Just before the first election timeout. Every running node has connected by then. */
+  get #haveAllConnected(): boolean {
+    return this.#ticks + LIMITS.inquiryTicks >= this.#node.core.state.config.electionTicksMin;
+  }
+
   #mayBootstrapWithoutAll(): boolean {
     const { core } = this.#node;
     if (this.#hasSeenHistory) return false;
     const hasImport =
       core.lastIndex > 0 || [...this.#round.values()].some((it) => it.last.index > 0);
     if (this.#options.bootstrap === 'all' && !hasImport) return false;
-    // Just before the first election timeout. Every running node has connected by then.
-    return this.#ticks + LIMITS.inquiryTicks >= core.state.config.electionTicksMin;
+    return this.#haveAllConnected;
   }
 
   #conclude(rounds: readonly [Round, Round]): boolean {

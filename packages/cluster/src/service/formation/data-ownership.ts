@@ -1,6 +1,7 @@
 /* Decides which data in a `dataDir` is a starting node's, and refuses to ignore any that may be. */
 import { lockHolder } from '@bellwether/storage';
 import { ClusterError } from '../../shared/errors.ts';
+import { isGeneratedId } from '../../shared/generated-id.ts';
 import { dataDirFailure, unusableDirectory } from './replica-file.ts';
 import { findStoredReplicas, type StoredReplica } from './stored-replicas.ts';
 
@@ -112,7 +113,7 @@ export function checkFixedDirectory(owner: DataOwner): void {
 function checkNotDiscovered(owner: DataOwner, all: Replicas): void {
   const { name } = owner;
   const root = all.find(({ number }) => number === undefined);
-  const discovered = all.filter((it) => it.record ?? /\.[\da-f]{16}$/.test(it.clusterId ?? ''));
+  const discovered = all.filter((it) => it.record ?? isGeneratedId(it.clusterId ?? ''));
   const own = discovered.filter((it) => belongsTo(name, it) && it.clusterId !== name);
   if (own.length === 0) return root === undefined ? checkNotRenamed(owner, discovered) : undefined;
   if (root?.clusterId === name) throw dataDirFailure(rivalsText(owner, [root, ...own]));

@@ -1,12 +1,12 @@
-import { stallOf } from '../../shared/detection/stall.ts';
+import { hasStuckDisk } from '../../shared/repair/stuck-disks.ts';
 import type { NodeStatus, PeerStatus } from '../../shared/service.ts';
 import { majorityOf } from './copies.ts';
 import type { FormationEnvironment } from './environment.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 
-function canWrite({ connected, silentMs = 0, vitals }: PeerStatus): boolean {
-  const hasStuckDisk = vitals !== undefined && stallOf(vitals.vitals) === 'disk';
-  return connected && silentMs < FORMATION_LIMITS.silenceMs && !hasStuckDisk;
+function canWrite(peer: PeerStatus): boolean {
+  const { connected, silentMs = 0 } = peer;
+  return connected && silentMs < FORMATION_LIMITS.silenceMs && !hasStuckDisk(peer, 0);
 }
 
 /** The further failures of voters that the cluster survives; negative without a majority. */
