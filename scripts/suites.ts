@@ -41,7 +41,8 @@ const INTEGRATION = [
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
-     server/limits server/long-replies server/session-model testing/* witnesses/options`,
+     security/renewal-check server/limits server/long-replies server/session-model testing/*
+     witnesses/options`,
   ),
   ...tests('client', 'servers/*'),
   ...tests(

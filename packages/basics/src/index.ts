@@ -11,12 +11,14 @@ export { diagnoseTls, type SilentEnd } from './tls/diagnose.ts';
 export { explainTls } from './tls/explain.ts';
 export { AddressBook, limitTime, lookupIn, names, prepareNames, type Lookup } from './names.ts';
 export {
+  isEveryInterface,
   isServiceName,
   isUnknownName,
   lookUpAddresses,
   lookUpNames,
   lookUpService,
   mayBePartialAnswer,
+  mayResolveLater,
 } from './name-servers.ts';
 export { closest, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';
@@ -50,6 +52,7 @@ export {
   endMsOf,
   isIssuedBy,
   isSelfSigned,
+  pinsNodes,
   startMsOf,
 } from './tls/chain.ts';
 export { revocationListsOf, withNodeRules } from './tls/client-options.ts';
@@ -84,4 +87,5 @@ export {
   describeDialFailure,
   describeHandshakeFailure,
   isUnknownAuthority,
+  WAS_REVOKED,
 } from './tls/failure-messages.ts';

@@ -26,6 +26,10 @@ export function isServiceName(name: string): boolean {
   return /^_[\w-]+\._tcp\.[\w.-]+$/i.test(name);
 }
 
+/** True for a wildcard address, on which a node can listen but cannot be reached. */
+export const isEveryInterface = (host: string | undefined): boolean =>
+  host === '0.0.0.0' || host === '::';
+
 /** True if a lookup failed because the record does not exist. */
 export function isUnknownName(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
@@ -38,6 +42,15 @@ export function isUnknownName(error: unknown): boolean {
  */
 export function mayBePartialAnswer(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).errno === EAI_NODATA;
+}
+
+/** Error codes of a DNS server that fails or does not answer. */
+const OUTAGES = ['EAI_AGAIN', 'ESERVFAIL', 'ETIMEOUT', 'ECONNREFUSED'];
+
+/** True if listening on a name failed because DNS is down, or has an address of another machine. */
+export function mayResolveLater(error: unknown): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return code === 'EADDRNOTAVAIL' || OUTAGES.includes(code) || mayBePartialAnswer(error);
 }
 
 /** The addresses of a name, in any order. */

@@ -7,13 +7,14 @@ import { TcpTransport } from '../src/shared/transport/tcp-transport.ts';
 import { Recorder } from './recorder.ts';
 import { Signal } from './support.ts';
 
-it('listens at the address that its name servers give, also after their outage', async () => {
+it('listens at the address that its name servers give, also after an outage or a stale record', async () => {
   const [port = 0] = await findFreePorts(1);
   const lookup = vi
     .fn<(host: string) => Promise<string[]>>()
     .mockRejectedValueOnce(Object.assign(new Error('try again'), { code: 'EAI_AGAIN' }))
     .mockRejectedValueOnce(Object.assign(new Error('no answer'), { code: 'ETIMEOUT' }))
     .mockRejectedValueOnce(Object.assign(new Error('no data'), { code: 'ENOTFOUND', errno: -3007 }))
+    .mockResolvedValueOnce(['192.0.2.1'])
     .mockResolvedValue(['127.0.0.1']);
   const listenOn = { host: 'db1.test', port };
   const onEvent = vi.fn<OnEvent>();
@@ -24,7 +25,7 @@ it('listens at the address that its name servers give, also after their outage',
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.destroy();
-  expect(lookup.mock.calls).toEqual([['db1.test'], ['db1.test'], ['db1.test'], ['db1.test']]);
+  expect(lookup.mock.calls).toEqual(Array.from({ length: 5 }, () => ['db1.test']));
   expect(onEvent.mock.calls).toEqual([
     [expect.stringContaining('db1.test'), { event: 'waitingForName' }],
   ]);

@@ -390,6 +390,11 @@ describe.skipIf(reason !== undefined)(title, () => {
     };
     await callAnew();
     await talk(signal, one, two);
+    // The previous certificate stays in use until this one is valid.
+    const early = next.issue([HOST], { from: new Date(Date.now() + 3_600_000) });
+    two.transport.renewCertificates({ ...early, ca });
+    await callAnew();
+    await talk(signal, one, two);
     one.transport.renewCertificates(material());
     await callAnew();
     await told("1: refused a caller at 127.0.0.1: the caller's certificate is not signed by a CA");

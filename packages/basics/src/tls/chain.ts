@@ -60,6 +60,10 @@ export const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate
 export const isSelfSigned = (certificate: X509Certificate): boolean =>
   certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
 
+/** Nodes that trust each other's own certificates need not list themselves. */
+export const pinsNodes = (own: X509Certificate, trusted: Certificates): boolean =>
+  isSelfSigned(own) || trusted.some(({ ca }) => !ca);
+
 const isValid = (certificate: X509Certificate): boolean =>
   startMsOf(certificate) <= realTime.wallMs() && realTime.wallMs() < endMsOf(certificate);
 

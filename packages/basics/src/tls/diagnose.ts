@@ -1,4 +1,7 @@
 import type { ConnectionOptions } from 'node:tls';
+import { realTime } from '../real-time.ts';
+import { dayOf } from './certificate-check.ts';
+import { certificatesIn, endMsOf, startMsOf } from './chain.ts';
 import { explainTls } from './explain.ts';
 import { certificateRefused, certificateRequired, serverHasNoTls, tlsRequired } from './error.ts';
 import { probeTls, probePlaintext, type Place } from './probes.ts';
@@ -46,7 +49,9 @@ function probe(reason: Error, end: SilentEnd, onDone: (why: Error) => void): () 
     if (result === 'answer' || result === 'unknown') return onDone(reason);
     if (result === 'handshake') {
       return onDone(
-        certificate === 'present' ? certificateRefused(reason) : certificateRequired(reason),
+        certificate === 'present'
+          ? certificateRefused(reason, faultInDates(tls))
+          : certificateRequired(reason),
       );
     }
     cancelProbe = probePlaintext(end, (plain) =>
@@ -54,6 +59,19 @@ function probe(reason: Error, end: SilentEnd, onDone: (why: Error) => void): () 
     );
   });
   return () => cancelProbe();
+}
+
+/** The only reasons for a silent refusal that the client can see for itself. */
+function faultInDates({ cert = '' }: ConnectionOptions): string | undefined {
+  try {
+    const [own] = certificatesIn(String(cert));
+    if (own === undefined) return undefined;
+    if (endMsOf(own) < realTime.wallMs())
+      return `it expired on ${dayOf(endMsOf(own))}, so renew it`;
+    return startMsOf(own) > realTime.wallMs() ? 'it is not valid yet' : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

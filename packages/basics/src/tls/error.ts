@@ -58,7 +58,10 @@ export function certificateRequired(cause: unknown): TlsError {
 }
 
 /** @param why the server's reason, if it gave one */
-export function certificateRefused(cause: unknown, why = 'no reason given'): TlsError {
+export function certificateRefused(
+  cause: unknown,
+  why = "the server's log has the reason",
+): TlsError {
   const message = `the server does not accept this client's certificate: ${why}`;
   return new TlsError('certificateRefused', message, cause);
 }

@@ -3,12 +3,14 @@
  * refusal is shown at both ends: "this node" is the one that refuses.
  */
 
+export const WAS_REVOKED = 'was revoked: issue a new one';
+
 /** Each completes "the caller's certificate ...". The keys are OpenSSL's `X509_V_ERR_` suffixes. */
 const CERTIFICATE: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'has a CA whose own certificate has expired: renew that',
   CERT_NOT_YET_VALID: 'is not valid yet: compare the clocks of both machines',
   CERT_SIGNATURE_FAILURE: 'names a CA that has a different key here: trust the one that signed it',
-  CERT_REVOKED: 'was revoked: issue a new one',
+  CERT_REVOKED: WAS_REVOKED,
   UNABLE_TO_GET_CRL:
     'has a CA without a revocation list here: provide the list of every CA up to a trusted root, or none',
   CRL_HAS_EXPIRED:

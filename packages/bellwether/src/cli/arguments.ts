@@ -1,5 +1,6 @@
 import { isServiceName } from '@bellwether/basics';
 import { InvalidArgumentError, Option } from 'commander';
+import { CLIENT_PORT_DEFAULT, isHost } from '../common/addresses.ts';
 import { NODE_ID_MAX } from '../config/value-rules.ts';
 import type { Server } from '../remote/ask-word.ts';
 
@@ -27,6 +28,16 @@ export function serversArgument(text: string): readonly Server[] {
       throw new InvalidArgumentError('Use host:port, separated by commas.');
     }
     return { host, port: portArgument(match?.[3] ?? '') };
+  });
+}
+
+/** Like `serversArgument`, with the client's default port. A bare number is a port without a host. */
+export function clientServersArgument(text: string): readonly Server[] {
+  return text.split(',').flatMap((given) => {
+    const server = given.trim();
+    const isBare =
+      isHost(server.replace(/^\[(.*)\]$/, '$1')) && !/^\d+$/.test(server) && !isServiceName(server);
+    return serversArgument(isBare ? `${server}:${CLIENT_PORT_DEFAULT}` : server);
   });
 }
 

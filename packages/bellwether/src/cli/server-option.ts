@@ -4,11 +4,12 @@ import { CLIENT_PORT_DEFAULT } from '../common/addresses.ts';
 import { EXIT_FAILED, HEALTH_EXIT_CODES } from '../common/exit-codes.ts';
 import { INHERITED_FLAGS, setCommandTarget } from '../common/printed-commands.ts';
 import { UserError } from '../common/user-error.ts';
+import type { NodeConfig } from '../node/node-config.ts';
 import type { AdminUrl } from '../remote/admin/admin-endpoint.ts';
 import { nameOf, type Server } from '../remote/ask-word.ts';
 import { isTlsOn, PASSPHRASE_VARIABLE, TLS_VARIABLE } from '../remote/server-tls.ts';
 import type { TlsFlags } from '../remote/tls-flags.ts';
-import { serversArgument } from './arguments.ts';
+import { clientServersArgument } from './arguments.ts';
 import { connectStringOf, withServiceTargets } from './service-servers.ts';
 
 /** The default for `--server` in every command. */
@@ -21,6 +22,8 @@ export interface ServerOptions {
   readonly server: readonly Server[];
   /** If `server` comes from a configuration: the other members that it names. */
   readonly configuredPeers?: readonly Server[];
+  /** The configuration whose keys the command connects with. */
+  readonly keysFrom?: NodeConfig;
 }
 
 /** `--server HOST:PORT,...`, with the local node as its default. */
@@ -36,7 +39,7 @@ export function everyServerOption(): Option {
 function serversOption(what: string): Option {
   return new Option('--server <host:port,...>', what)
     .env(SERVER_VARIABLE)
-    .argParser(serversArgument);
+    .argParser(clientServersArgument);
 }
 
 export const TLS_GROUP = 'Options for TLS:';
@@ -112,6 +115,7 @@ async function useConfig(_: Command, command: Command): Promise<void> {
       ...(tls && { tls }),
     }));
     command.setOptionValueWithSource('server', servers, isOwn ? 'config' : source);
+    if (tls && !server[0]?.tls) command.setOptionValue('keysFrom', settings);
     if (isOwn) command.setOptionValue('configuredPeers', configuredPeers(settings, servers[0]!));
   } catch (error) {
     // Monitoring must not take a wrong path for an outage.
@@ -131,6 +135,7 @@ async function useUnitConfig(command: Command): Promise<void> {
     const own = configuredAddress(settings);
     if (!own.tls) return;
     command.setOptionValueWithSource('server', [own], 'config');
+    command.setOptionValue('keysFrom', settings);
     command.setOptionValue('configuredPeers', configuredPeers(settings, own));
   } catch {
     // This user may not read the file or its keys. The failed connection then suggests --config.

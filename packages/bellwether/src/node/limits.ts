@@ -12,6 +12,8 @@ export const NODE_LIMITS = {
   loopDelayMs: 20,
   /** A port that is in use is retried for this long: the node's previous run may still hold it. */
   portFreeMsMax: 1_000,
+  /** A listen address that is a name may take this long to resolve to this machine. */
+  ownNameMsMax: 30_000,
   /** A faster start opens the client ports only once, to serve. */
   slowStartMs: 3_000,
 } as const;

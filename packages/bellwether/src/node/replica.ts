@@ -65,6 +65,7 @@ export interface ReplicaOptions extends System {
 /** The node-wide state that a replica includes in its reports. */
 export interface NodeFacts {
   readonly certificates?: (() => readonly DatedCertificate[]) | undefined;
+  readonly keyFault?: () => string | undefined;
   readonly adminAddress?: (() => Omit<AdminAddress, 'path'> | undefined) | undefined;
   readonly groups?: () => readonly GroupFigures[];
   readonly groupReports?: () => readonly GroupReport[];
@@ -266,6 +267,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
       certificates: (node.certificates?.() ?? []).map((one) => {
         return { ...one, days: daysLeft(one, nowMs) };
       }),
+      keyFault: node.keyFault?.(),
       groups: node.groups?.() ?? [],
       backups: node.backups?.(),
       admin: admin && { ...admin, path: settings.admin?.commandPath ?? '' },

@@ -17,7 +17,7 @@ import { withDiscovered } from './discovery/discover.ts';
 import { StartupPorts } from './discovery/startup-ports.ts';
 import type { NodeGroups } from './groups/node-groups.ts';
 import type { HttpListener } from './http/http-listener.ts';
-import { listenWithRetry } from './listen-retry.ts';
+import { awaitOwnName, listenWithRetry } from './listen-retry.ts';
 import { MetricsServer } from './metrics/metrics-server.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeCondition } from './probes/node-condition.ts';
@@ -28,6 +28,7 @@ import type { NodeFacts, Replica } from './replica.ts';
 import type { NodeResources } from './resources/node-resources.ts';
 import { serverIdOf } from '../common/server-id.ts';
 import { AssembledNode } from './assembled-node.ts';
+import { renewalCheck } from './check-keys.ts';
 import { consensusOptionsOf } from './consensus-options.ts';
 import { consensusLines } from './log/consensus-lines.ts';
 import { scheduleBackups } from './scheduled-backups.ts';
@@ -74,9 +75,15 @@ export async function startNode<S extends ProtocolService>(
   if (problem !== undefined) throw new UserError(problem, EXIT_USAGE);
   // The probes answer first, so that a long start is not mistaken for a dead node.
   const health = given.health && probeListener(given.health, given.nodeId, condition, log);
+  await awaitOwnName(given.health?.address, log);
   await listenWithRetry(() => health?.listen());
   const ports = new StartupPorts(protocol.discovery, condition);
   try {
+    const places = [given.client, given.security?.clients?.listen, given.admin, given.metrics];
+    for (const host of new Set(
+      places.map((place) => (place?.port === undefined ? undefined : place.address)),
+    ))
+      await awaitOwnName(host, log);
     const config = await withDiscovered(given, { log, condition, ports });
     const node = new Node({ ...options, config, condition }, health);
     await node.start(ports);
@@ -119,9 +126,10 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     health: HttpListener | undefined,
   ) {
     const { config, protocol, log, condition, resources } = options;
+    const check = renewalCheck(config, () => this.defaultGroup.members.configs);
     const security =
       config.security &&
-      new NodeSecurity(config.security, log, (keys) =>
+      new NodeSecurity(config.security, log, check, (keys) =>
         this.#node.consensus.renewCertificates(keys),
       );
     const node = new AssembledNode({
@@ -199,6 +207,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
   #facts(): NodeFacts {
     return {
       certificates: () => this.#security?.certificates ?? [],
+      keyFault: () => this.#security?.fault,
       adminAddress: () => this.#admin?.reportedAddress,
       backups: () => this.#schedule?.status,
     };

@@ -70,7 +70,7 @@ export function planJoin(
   if (other !== undefined && other.id !== replace) {
     throw new UserError(`node ${other.id} has the address ${address}: give node ${id} its own`);
   }
-  const wasVoter = members.some((member) => member.id === id && member.role === 'voter');
+  const wasVoter = members.some((it) => it.id === id && it.role === 'voter' && !it.isJoining);
   const asVoter = wasVoter ? 'stays a voter' : 'votes once it has kept up for two seconds';
   const then = learner ? 'is a learner' : asVoter;
   const replaced = replace === undefined ? [] : [replace];

@@ -2,18 +2,23 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { DatedCertificate, KeyMaterial } from '@bellwether/basics';
-import { KeyFileError } from './key-file-error.ts';
+import { type DatedCertificate, type KeyMaterial, WAS_REVOKED } from '@bellwether/basics';
 import type { StoreFile } from './key-store.ts';
 import { type KeyFiles, type LoadedKeys, loadKeys } from './load-keys.ts';
 
 const POLL_MS = 1_000;
+/** OpenSSL compares times in whole seconds. */
+const DATE_MARGIN_MS = 1_000;
+
+/** For each port that uses the files: why it could not work with them, or undefined. */
+type Faults = readonly (string | undefined)[];
 
 export interface RenewedKeysOptions {
   readonly files: KeyFiles;
+  readonly faultsIn?: (keys: LoadedKeys) => Promise<Faults>;
   /** Called with the new material after the files changed. An exception is passed to `onError`. */
   readonly onRenewed: (material: KeyMaterial) => void;
-  /** Called once if the changed files are unusable. The old material stays in use. */
+  /** Called once if the changed files are unusable. */
   readonly onError: (text: string) => void;
 }
 
@@ -23,7 +28,8 @@ export interface RenewedKeysOptions {
  * the metadata.
  *
  * Related files are not replaced atomically, so a change is applied only once it has been stable
- * for a second.
+ * for a second. A change that would break a working port is held back until the files change again,
+ * or a certificate becomes valid or expires.
  */
 export class RenewedKeys {
   readonly #options: RenewedKeysOptions;
@@ -35,6 +41,9 @@ export class RenewedKeys {
   #content: string;
   /** Digest at the last poll. */
   #seen: string;
+  #fault: string | undefined;
+  /** When files with a fault are judged again. */
+  #retryMs = Infinity;
   #timer: NodeJS.Timeout | undefined;
   #work: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -56,6 +65,11 @@ export class RenewedKeys {
   /** Certificates and revocation lists, with the time when each expires. */
   get certificates(): readonly DatedCertificate[] {
     return this.#loaded.certificates;
+  }
+
+  /** Why the changed files would not work after a restart, as `file: fault: remedy`. */
+  get fault(): string | undefined {
+    return this.#fault;
   }
 
   /** Checks the files now, without waiting for them to settle. For SIGHUP and the admin command. */
@@ -83,42 +97,87 @@ export class RenewedKeys {
 
   async #poll(use: 'atOnce' | 'onceSettled'): Promise<void> {
     const stamp = await stampOf(this.#paths);
-    if (stamp === this.#stamp) return;
+    const isDue = this.#fault !== undefined && Date.now() >= this.#retryMs;
+    if (stamp === this.#stamp && !isDue) return;
     const content = digestOf(this.#paths);
     const isSettled = content === this.#seen;
     this.#seen = content;
     if (this.#isClosed || (use === 'onceSettled' && !isSettled)) return;
     // Two changes within one tick of the file system's clock get the same timestamp.
     this.#stamp = isSettled ? stamp : '';
-    if (content === this.#content) return;
+    if (content === this.#content && !isDue) return;
     this.#content = content;
-    this.#use();
+    await this.#reload();
   }
 
-  #use(): void {
-    const { files, onRenewed, onError } = this.#options;
+  async #reload(): Promise<void> {
     const before = this.#loaded;
+    this.#retryMs = Infinity;
     try {
-      const loaded = loadKeys(files);
-      refuseExpired(loaded, before);
-      this.#loaded = loaded;
-      if (!isDeepStrictEqual(before.material, loaded.material)) onRenewed(loaded.material);
+      this.#fault = await this.#useBest(loadKeys(this.#options.files));
     } catch (error) {
-      this.#loaded = before;
-      const reason = error instanceof Error ? error.message : String(error);
-      onError(`${reason} (the previous files stay in use)`);
+      this.#fault = error instanceof Error ? error.message : String(error);
     }
+    if (this.#fault === undefined) return;
+    const kept = this.#loaded === before ? ' (the previous files stay in use)' : '';
+    this.#options.onError(`${this.#fault}${kept}`);
+  }
+
+  /** @returns the fault of `loaded` */
+  async #useBest(loaded: LoadedKeys): Promise<string | undefined> {
+    const { faultsIn = async (): Promise<Faults> => [] } = this.#options;
+    const before = this.#loaded;
+    this.#retryMs = nextDateMs([...loaded.certificates, ...before.certificates]);
+    const faults = await faultsIn(loaded);
+    const known = faults.some(Boolean) ? await faultsIn(before) : [];
+    const newAmong = (all: Faults) => all.find((each, port) => each && !known[port]);
+    const refusal = refusalOfExpired(loaded, before) ?? newAmong(faults);
+    if (refusal === undefined) {
+      this.#use(loaded);
+      // A node that was started with a fault will start with it again.
+      return faults.find((each, port) => each && (this.#fault || each !== known[port]));
+    }
+    // A bad certificate must not hold up a new CA, and nothing may hold up a revocation.
+    const mixed = withTrustOf(loaded, before);
+    if (isDeepStrictEqual(mixed.material, before.material)) return refusal;
+    const harm = newAmong(await faultsIn(mixed));
+    if (harm === undefined || harm.includes(WAS_REVOKED)) this.#use(mixed);
+    return refusal;
+  }
+
+  #use(keys: LoadedKeys): void {
+    if (this.#isClosed) return;
+    if (!isDeepStrictEqual(this.#loaded.material, keys.material))
+      this.#options.onRenewed(keys.material);
+    this.#loaded = keys;
   }
 }
 
+/** The key and certificate of `own`, with the CAs and revocation lists of `trust`. */
+function withTrustOf(trust: LoadedKeys, own: LoadedKeys): LoadedKeys {
+  return {
+    material: { ...own.material, ca: trust.material.ca, crl: trust.material.crl },
+    certificates: [
+      ...own.certificates.filter(({ use }) => use === 'own'),
+      ...trust.certificates.filter(({ use }) => use !== 'own'),
+    ],
+  };
+}
+
+/** The next time at which one of them has become valid or has expired. */
+function nextDateMs(certificates: readonly DatedCertificate[]): number {
+  const dates = certificates.flatMap(({ startMs = 0, endMs }) => [startMs, endMs]);
+  return Math.min(...dates.map((ms) => ms + DATE_MARGIN_MS).filter((ms) => ms > Date.now()));
+}
+
 /** Replacing a valid certificate with an expired one is always a mistake. */
-function refuseExpired(loaded: LoadedKeys, before: LoadedKeys): void {
+function refusalOfExpired(loaded: LoadedKeys, before: LoadedKeys): string | undefined {
   const own = loaded.certificates.find(({ use }) => use === 'own');
   const old = before.certificates.find(({ use }) => use === 'own');
   const nowMs = Date.now();
-  if (own === undefined || own.endMs > nowMs || (old !== undefined && old.endMs <= nowMs)) return;
-  const advice = 'replace it with a valid one';
-  throw new KeyFileError(own.file, 'the new certificate has already expired', advice);
+  if (own === undefined || own.endMs > nowMs || (old !== undefined && old.endMs <= nowMs))
+    return undefined;
+  return `${own.file}: the new certificate has already expired: replace it with a valid one`;
 }
 
 function pathsOf(files: KeyFiles): readonly string[] {

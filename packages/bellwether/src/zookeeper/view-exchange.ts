@@ -4,6 +4,7 @@ import type { ViewExchange } from '../node/discovery/startup-ports.ts';
 import { processLimits, serverBudgets } from '../node/resources/budgets.ts';
 import { NodeResources } from '../node/resources/node-resources.ts';
 import { askServer } from '../remote/server-answer.ts';
+import { renewalCheck } from '../node/check-keys.ts';
 import { NodeSecurity } from '../tls/node-security.ts';
 import { ClientListener } from './connections/client-listener.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
@@ -27,7 +28,8 @@ export function viewExchange(settings: ServerConfig, log: Logger): ViewExchange 
         if (!settings.fourLetterWords.includes(word)) return refusalOf(word);
         return answerWhileStarting(word, view());
       };
-      const security = settings.security && new NodeSecurity(settings.security, log);
+      const security =
+        settings.security && new NodeSecurity(settings.security, log, renewalCheck(settings));
       const nowMs = (): number => realTime.nowMs();
       const listener = new ClientListener({
         options: { settings, log, nowMs, tls: security?.clients },

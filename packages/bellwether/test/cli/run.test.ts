@@ -23,7 +23,7 @@ describe('the command line', () => {
     [['dev', '--nodes', '10']],
     [['dev', '--port', 'x']],
     [['dev', '--prot', '1']],
-    [['status', '--server', 'nowhere']],
+    [['status', '--server', 'nowhere:']],
     [['status', '--word', 'nonsense']],
     [['dev', '--port', '65535']],
   ])('%j is a usage error: exit code 2', async (args) => {
@@ -31,7 +31,7 @@ describe('the command line', () => {
   });
 
   test('of health uses the monitoring convention for a usage error: exit code 3', async () => {
-    expect((await outcomeOf('health', '--server', 'nowhere')).code).toBe(3);
+    expect((await outcomeOf('health', '--server', 'nowhere:')).code).toBe(3);
     expect((await outcomeOf('health', '--help')).code).toBe(0);
   });
 

@@ -50,3 +50,13 @@ describe('--server', () => {
     expect(help).toContain('(default: 127.0.0.1:2181, env: BELLWETHER_SERVER)');
   });
 });
+
+test('a server without a port has the default port', () => {
+  const parse = (text: string) => serverOption().parseArg?.(text, undefined);
+  expect(parse('a,[::1],b:7')).toEqual([
+    { host: 'a', port: 2181 },
+    { host: '::1', port: 2181 },
+    { host: 'b', port: 7 },
+  ]);
+  expect(() => parse('2181')).toThrow('host:port');
+});

@@ -3,10 +3,11 @@ import type { ReportedMember } from '../../src/remote/cluster-check/members-repo
 import { planJoin } from '../../src/remote/member-change.ts';
 
 test.each([
-  ['voter', 'stays a voter'],
-  ['learner', 'votes once it has kept up for two seconds'],
-])('a %s that is added as a voter %s', (role, text) => {
-  const member = { id: 2, host: 'old', port: 2888, role } as ReportedMember;
+  ['voter', 'stays a voter', undefined],
+  ['voter', 'votes once it has kept up for two seconds', true],
+  ['learner', 'votes once it has kept up for two seconds', undefined],
+])('a %s that is added as a voter %s', (role, text, isJoining) => {
+  const member = { id: 2, host: 'old', port: 2888, role, isJoining } as ReportedMember;
   const { notes } = planJoin(2, 'new:2888', { client: '2181', learner: false }, [member]);
   expect(notes).toEqual([`node 2 is a member: it ${text}`]);
 });

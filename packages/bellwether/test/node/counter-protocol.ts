@@ -13,6 +13,7 @@ import type { Server } from '../../src/remote/ask-word.ts';
 import { dialServer } from '../../src/remote/dial-server.ts';
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import type { TlsListener } from '../../src/tls/tls-listener.ts';
+import { renewalCheck } from '../../src/node/check-keys.ts';
 import { NodeSecurity } from '../../src/tls/node-security.ts';
 import type { Logger } from '../../src/common/log/logger.ts';
 
@@ -45,7 +46,7 @@ export function counterProtocol(config: NodeConfig, log: Logger): Protocol<Count
         return { view: typeof view === 'string' ? undefined : (view ?? undefined) };
       },
       listen: async (view) => {
-        const security = new NodeSecurity(config.security!, log);
+        const security = new NodeSecurity(config.security!, log, renewalCheck(config));
         const port = new Port(config, security.clients!, () => JSON.stringify(view()));
         await port.listen().finally(() => security.close());
         return () => port.close();

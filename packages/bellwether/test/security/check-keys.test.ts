@@ -4,7 +4,7 @@ import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/tes
 import { beforeAll, describe, expect, it } from 'vitest';
 import { formatFinding } from '../../src/config/findings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { checkKeys } from '../../src/config/check-keys.ts';
+import { checkKeys } from '../../src/node/check-keys.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { inDays, type IssuedFiles, writeFiles } from './issued-files.ts';
 

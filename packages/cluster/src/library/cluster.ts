@@ -386,10 +386,11 @@ export class Cluster<
   }
 
   /**
-   * Uses renewed certificates for new peer connections. Existing connections are unaffected.
+   * Uses renewed certificates for new peer connections. Existing connections are unaffected. A
+   * certificate that is not valid yet takes effect once it is.
    *
-   * @throws ClusterError BAD_OPTIONS if the material is unusable or expired; the old certificates
-   *   stay in use
+   * @throws ClusterError BAD_OPTIONS if the material is unusable, expired, untrusted or for another
+   *   host; the old certificates stay in use
    */
   renewCertificates(material: Given<KeyMaterial>): void {
     this.#parts.consensus.renewCertificates(material);

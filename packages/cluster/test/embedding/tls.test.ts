@@ -47,6 +47,10 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(() => one!.renewCertificates({ ...issue(), key: issue().key })).toThrow(
       "material.cert: its first certificate, which is the node's, belongs to another key",
     );
+    const misnamed = { ...issue(), ...authority.issue(['other.example']) };
+    expect(() => one!.renewCertificates(misnamed)).toThrow('not for 127.0.0.1');
+    const foreign = { ...issue(), ...new CertificateAuthority('other').issue(['127.0.0.1']) };
+    expect(() => one!.renewCertificates(foreign)).toThrow('no CA in material.ca has signed it');
     const yesterday = new Date(Date.now() - DAY_MS / 2);
     const expired = authority.issue(['127.0.0.1'], { to: yesterday });
     expect(() => one!.renewCertificates({ ...issue(), ...expired })).toThrow(

@@ -1,6 +1,6 @@
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import { checkKeys } from '../../config/check-keys.ts';
+import { checkKeys } from '../../node/check-keys.ts';
 import { ConfigError, type Finding, formatFinding } from '../../config/findings.ts';
 import { loadConfig, type LoadedConfig } from '../../config/load-config.ts';
 

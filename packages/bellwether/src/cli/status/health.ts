@@ -5,6 +5,7 @@ import { healthText } from '../../remote/cluster-check/health-text.ts';
 import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
 import type { AppOptions } from '../app/app-options.ts';
 import type { ServerOptions } from '../server-option.ts';
+import { ownKeysObstacle } from './own-keys.ts';
 
 export interface HealthOptions extends ServerOptions, AppOptions {
   readonly group?: string;
@@ -17,6 +18,9 @@ export interface HealthOptions extends ServerOptions, AppOptions {
 export async function showHealth(options: HealthOptions): Promise<number> {
   const { server, group, timeout, json } = options;
   const cluster = await clusterHealth(server, timeout, options.configuredPeers);
+  const obstacle = await ownKeysObstacle(options, cluster);
+  if (obstacle)
+    throw new UserError(`${obstacle.reason}\n  ${obstacle.advice}`, HEALTH_EXIT_CODES.unknown);
   const health = group === undefined ? cluster : narrowed(cluster, group);
   process.stdout.write(json ? `${JSON.stringify(health, undefined, 2)}\n` : healthText(health));
   return HEALTH_EXIT_CODES[health.status];

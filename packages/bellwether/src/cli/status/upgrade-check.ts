@@ -3,6 +3,7 @@ import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { nameOf, type Server } from '../../remote/ask-word.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
+import { certificateObstacle } from '../../remote/cluster-check/expiries.ts';
 import { HEARD_MS_MAX, type NodeHealth } from '../../remote/cluster-check/node-health.ts';
 import { type Observation, observe } from '../../remote/cluster-check/observation.ts';
 import { nodeName } from '../../remote/cluster-check/problems.ts';
@@ -12,12 +13,15 @@ import {
   type StopVerdict,
 } from '../../remote/cluster-check/stop-verdict.ts';
 import type { ServerOptions } from '../server-option.ts';
+import { ownKeysObstacle } from './own-keys.ts';
 
 export interface UpgradeCheckOptions extends ServerOptions {
   /** Id of the node to be stopped; the one server that is named when undefined. */
   readonly node?: number;
   /** Neither a server nor a configuration was given. */
   readonly isDefaultServer?: boolean;
+  /** The node must be able to rejoin with its TLS files. Pointless if it is stopped anyway. */
+  readonly needsCertificates?: true;
   readonly spare?: number;
   readonly allowOutage?: AllowedOutages;
   /** How long to retry, in milliseconds. */
@@ -40,7 +44,7 @@ const NAME_THE_NODE =
  * @throws UserError if the node is ambiguous or unknown
  */
 export async function upgradeCheck(options: UpgradeCheckOptions): Promise<number> {
-  const verdict = await awaitVerdict(options);
+  const verdict = await awaitVerdict({ ...options, needsCertificates: true });
   const json = `${JSON.stringify(verdict, undefined, 2)}\n`;
   process.stdout.write(options.json ? json : textOf(verdict));
   return verdict.canStop ? EXIT_DONE : EXIT_FAILED;
@@ -98,6 +102,11 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
     throw new UserError(`there is no node ${node}: the members are ${ids}`);
   }
   const verdict = stopVerdict(health, found, spare, allowOutage);
+  const view = observation.answers.find((answer) => answer.view?.node === verdict.node)?.view;
+  const obstacle = verdict.canStop
+    ? options.needsCertificates && certificateObstacle(nodeName(verdict), view)
+    : await ownKeysObstacle(options, health);
+  if (obstacle) return { ...verdict, ...obstacle, canStop: false };
   const isMissed = options.isDefaultServer && health.nodes.every(({ state }) => state === 'silent');
   return isMissed ? { ...verdict, advice: NAME_THE_NODE } : verdict;
 }

@@ -58,6 +58,8 @@ export interface NodeReport<Settings = ReportedSettings> {
   readonly loopDelayMs: Summary;
   /** The certificates and revocation lists of all ports, and overdue client certificates. */
   readonly certificates: readonly CertificateReport[];
+  /** Why its changed key files would not work after a restart, as `file: fault: remedy`. */
+  readonly keyFault?: string | undefined;
   /** The named groups on this node. Only the default group's report has them. */
   readonly groups: readonly GroupFigures[];
   /** Undefined unless this node has a backup schedule. */

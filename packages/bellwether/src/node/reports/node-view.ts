@@ -57,6 +57,7 @@ export function viewOf(report: NodeReport): NodeView {
     admin: report.admin ?? null,
     certificateDaysLeft: certificateDaysLeft(report) ?? null,
     ...(expiring.length > 0 && { expiring }),
+    ...(report.keyFault && { keyFault: report.keyFault }),
     layout: layoutOf(report),
     ...(groupsWaiting > 0 && { groupsWaiting }),
     ...(settings.groupName !== undefined && { group: settings.groupName }),

@@ -30,6 +30,21 @@ export function expiryProblems(node: string, view: NodeView | undefined) {
   return [{ what: `${node} ${what}`, advice: 'renew the certificate; the log names its file' }];
 }
 
+export function keyFileProblems(node: string, view: NodeView | undefined) {
+  if (view?.keyFault === undefined) return [];
+  return [
+    { what: `${node} has TLS files that would not work after a restart`, advice: view.keyFault },
+  ];
+}
+
+/** A node's open connections outlast its certificates, but not its restart. */
+export function certificateObstacle(node: string, view: NodeView | undefined) {
+  const expiring = view?.expiring?.filter(({ use, daysLeft }) => use !== 'trusted' && daysLeft < 0);
+  const expired = view && expiring ? expiryProblems(node, { ...view, expiring }) : [];
+  const [problem] = [...keyFileProblems(node, view), ...expired];
+  return problem && { reason: problem.what, advice: problem.advice };
+}
+
 /** Notes on expiries within 30 days that are not yet problems, without duplicates across nodes. */
 export function expiryNotes(answers: readonly ServerAnswer[]): readonly string[] {
   const all = answers

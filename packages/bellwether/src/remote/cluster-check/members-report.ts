@@ -20,6 +20,8 @@ export interface ReportedMember extends ZooServer {
   readonly state: 'serving' | 'no answer' | 'not known';
   /** A description of `state`. */
   readonly detail: string;
+  /** Present while it has yet to get its vote. */
+  readonly isJoining?: true;
 }
 
 /** The result of `bellwether members`. */
@@ -91,6 +93,7 @@ function reportedMember(member: ListedMember, nodes: readonly NodeHealth[]): Rep
     clients: found?.clients ?? (clients === undefined ? null : nameOf(clients)),
     state,
     detail: phase === 'joins' ? `${detail}, joins` : detail,
+    ...(phase === 'joins' && { isJoining: true }),
   };
 }
 

@@ -10,7 +10,7 @@ import {
   repairs,
   twoHistories,
 } from './data-problems.ts';
-import { expiryProblems } from './expiries.ts';
+import { expiryProblems, keyFileProblems } from './expiries.ts';
 import {
   CATCHING_UP,
   type ExaminedNode,
@@ -62,6 +62,7 @@ export function problemsOf(
       ...stalled(node),
       ...fullDisk(node),
       ...unwritableDirectory(node),
+      ...keyFileProblems(nodeName(node.health), node.answer?.view),
       ...expiryProblems(nodeName(node.health), node.answer?.view),
     ]),
     ...views.flatMap(resourceProblems),

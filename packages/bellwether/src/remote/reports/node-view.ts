@@ -54,6 +54,8 @@ export interface NodeView {
   readonly certificateDaysLeft?: number | null;
   /** Certificates that expire within 30 days. Absent when there are none. */
   readonly expiring?: readonly CertificateExpiry[];
+  /** Why its changed key files would not work after a restart, as `file: fault: remedy`. */
+  readonly keyFault?: string;
   /** The zones of the members. Absent in older releases. */
   readonly layout?: ZoneLayout;
   /** The number of named groups on this node that are not serving. Absent when 0. */

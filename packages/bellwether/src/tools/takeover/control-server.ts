@@ -5,6 +5,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { DataError } from '../../common/data-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
+import { awaitOwnName, listenWithRetry } from '../../node/listen-retry.ts';
 import { CONTROL_IDENTITY, CONTROL_TLS, type ControlLink, controlPortOf } from './control-link.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 import { COMMAND_NAMES, type Commands, type Plan } from './commands.ts';
@@ -42,11 +43,13 @@ export async function listenForCommands(
       else response.writeHead(409).end(error.message);
     });
   });
-  server.listen({ port, host: peerListen === undefined ? own.host : peerListen.address });
-  await once(server, 'listening').catch((error: Error) => {
-    throw new DataError(
-      `cannot open the control port (${error.message}): choose another with --port-offset`,
-    );
+  const host = peerListen === undefined ? own.host : peerListen.address;
+  await awaitOwnName(host, log);
+  const listen = () => once(server.listen({ port, host }), 'listening');
+  await listenWithRetry(listen).catch(({ code, message }: NodeJS.ErrnoException) => {
+    const isPort = code === 'EADDRINUSE' || code === 'EACCES';
+    const advice = isPort ? 'choose another with --port-offset' : "check this node's address";
+    throw new DataError(`cannot open the control port (${message}): ${advice}`);
   });
   server.on('error', (error) => log.event('adminPortFailed', 'the control port failed', { error }));
   log.event('following', 'waiting for the takeover command', { port });

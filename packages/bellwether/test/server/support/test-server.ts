@@ -7,6 +7,7 @@ import type { AdminConfig, MetricsConfig } from '../../../src/node/node-config.t
 import type { Replica } from '../../../src/node/replica.ts';
 import { type Budgets, NO_BUDGETS } from '../../../src/node/resources/budgets.ts';
 import { NodeResources } from '../../../src/node/resources/node-resources.ts';
+import { renewalCheck } from '../../../src/node/check-keys.ts';
 import { NodeSecurity } from '../../../src/tls/node-security.ts';
 import { zookeeperCommands } from '../../../src/zookeeper/admin/admin-commands.ts';
 import { AuditLog } from '../../../src/zookeeper/audit/audit-log.ts';
@@ -72,7 +73,7 @@ export class TestServer {
     const log = createLogger({ level: 'debug', format: 'text' }, 'server', sink);
     this.log = log;
     this.audit = config.audit && new AuditLog(config.audit, config.nodeId, log);
-    this.security = config.security && new NodeSecurity(config.security, log);
+    this.security = config.security && new NodeSecurity(config.security, log, renewalCheck(config));
     this.consensus = new LoopbackConsensus();
     this.replica = zookeeperReplica({
       consensus: this.consensus,
@@ -83,6 +84,7 @@ export class TestServer {
       contactAskMs,
       tls: this.security?.clients,
       node: {
+        keyFault: () => this.security?.fault,
         certificates: () => this.security?.certificates ?? [],
         adminAddress: () => this.#admin?.reportedAddress,
       },

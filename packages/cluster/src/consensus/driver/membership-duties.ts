@@ -124,6 +124,7 @@ export class MembershipDuties {
     this.#view.prune();
     this.#leader.tick();
     this.reports.check(this.members);
+    this.#view.correctWildcards();
   }
 
   /** Handles a change requested by this node's service. An invalid one is refused locally. */

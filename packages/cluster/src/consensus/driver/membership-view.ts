@@ -1,10 +1,15 @@
-import type { LogIndex, Membership, NodeId } from '@bellwether/raft';
+import { isEveryInterface } from '@bellwether/basics';
+import { type LogIndex, type Membership, NO_NODE, type NodeId } from '@bellwether/raft';
 import { decodeMembers } from '../../shared/membership/members-codec.ts';
-import type { Members } from '../../shared/membership/members.ts';
+import type { Member, Members } from '../../shared/membership/members.ts';
 import { findMember, participants } from '../../shared/membership/members.ts';
 import type { SendMembersMessage } from '../../shared/membership/members-message.ts';
+import { isReached } from '../../shared/membership/next-step.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import type { LocalNode } from './local-node.ts';
+
+/** No request of the service has this id, so the answer is ignored. */
+const UNAWAITED = Number.MAX_SAFE_INTEGER;
 
 /**
  * Tracks the effective membership: the peers, their addresses and their election priorities. New
@@ -68,13 +73,44 @@ export class MembershipView {
       const seeds = this.#seeds.filter((seed) => seed.id === id);
       const member = findMember(members, id);
       if (member === undefined) return seeds;
-      const { host, port } = member;
+      const { host, port } = this.#withNamedHost(member);
       const others = seeds.filter((seed) => seed.host !== host || seed.port !== port);
       return [{ id, host, port }, ...others];
     });
     if (this.#hasJoined) return linked;
     // The log that a joining node replays begins with members that may all be gone.
     return [...linked, ...this.#seeds.filter(({ id }) => id !== ownId && !ids.includes(id))];
+  }
+
+  /** A member that is recorded with a wildcard, at the address that this node's settings give it. */
+  #withNamedHost(member: Member): Member {
+    if (!isEveryInterface(member.host)) return member;
+    const seed = this.#seeds.find(({ id, host }) => id === member.id && !isEveryInterface(host));
+    return seed === undefined ? member : { ...member, host: seed.host, port: seed.port };
+  }
+
+  /**
+   * The first leader records its own settings, in which its host may be 0.0.0.0. Only its peers know
+   * its address, so they ask for the correction, while no other change is under way.
+   */
+  correctWildcards(): void {
+    const { core, transport } = this.#owner;
+    if (this.#members === undefined || core.leaderId === NO_NODE) return;
+    const { version: ifVersion, members: recorded } = this.#members;
+    if (!recorded.some(({ host }) => isEveryInterface(host)) || !this.isMember) return;
+    if (core.membershipIndex > core.commitIndex || !isReached(core.membership, recorded)) return;
+    const members = recorded.map((it) =>
+      transport.isConnected(it.id) ? this.#withNamedHost(it) : it,
+    );
+    if (members.every((it, at) => it === recorded[at])) return;
+    const changeId = `wildcard.${ifVersion}`;
+    this.#send(core.leaderId, {
+      kind: 'change',
+      requestId: UNAWAITED,
+      changeId,
+      ifVersion,
+      members,
+    });
   }
 
   /** Applies a change of the effective membership. */

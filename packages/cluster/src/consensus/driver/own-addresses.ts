@@ -1,3 +1,4 @@
+import { isEveryInterface } from '@bellwether/basics';
 import type { Membership, NodeId } from '@bellwether/raft';
 import type { LocalNode } from './local-node.ts';
 import { LIMITS } from '../../shared/limits.ts';
@@ -8,8 +9,6 @@ import {
   fieldOfContext,
   withFields,
 } from '../../shared/membership/members-codec.ts';
-
-const EVERY_INTERFACE = new Set(['0.0.0.0', '::']);
 
 const textOf = ({ host, port }: PeerAddress): string => `${host.toLowerCase()}:${port}`;
 const keyOf = (address: PeerAddress): string => `${address.id}@${textOf(address)}`;
@@ -43,7 +42,7 @@ export class OwnAddresses {
     configured: readonly PeerAddress[],
     onEvent: OnEvent,
   ) {
-    const named = configured.filter(({ host }) => !EVERY_INTERFACE.has(host));
+    const named = configured.filter(({ host }) => !isEveryInterface(host));
     const own = named.find(({ id }) => id === node.id);
     this.own = own && textOf(own);
     this.#node = node;

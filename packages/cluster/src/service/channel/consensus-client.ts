@@ -231,7 +231,9 @@ export class ConsensusClient implements Consensus {
    * @throws ClusterError BAD_OPTIONS if they are unusable or expired; the old ones stay in use
    */
   renewCertificates(material: Given<KeyMaterial>): void {
-    checkRenewal(this.#options.tls, material);
+    const { tls, members, id } = this.#options;
+    const own = members.length > 1 ? members.find((member) => member.id === id) : undefined;
+    checkRenewal(tls, material, own?.host);
     this.#post({ type: 'renewCertificates', material });
   }
 

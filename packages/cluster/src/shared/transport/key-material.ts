@@ -9,7 +9,10 @@ import {
   datedList,
   dayOf,
   endMsOf,
+  isEveryInterface,
+  isIssuedBy,
   kindOf,
+  pinsNodes,
   problemInOptions,
   realTime,
   splitLists,
@@ -20,6 +23,7 @@ import {
 } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
+import { refusalAsPeer } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
 
 const TLS: KnownOptions<PeerTls> = {
@@ -52,17 +56,45 @@ export function problemsInTls(tls: PeerTls): Problems {
  * Rejects a renewal that would leave the node worse off.
  *
  * @param tls the option with which the node was started
+ * @param host the host by which its peers know it
  * @throws ClusterError BAD_OPTIONS, listing every problem
  */
-export function checkRenewal(tls: PeerTls | undefined, material: Given<KeyMaterial>): void {
+export function checkRenewal(
+  tls: PeerTls | undefined,
+  material: Given<KeyMaterial>,
+  host?: string,
+): void {
   if (tls === undefined) throw badOptions(['this node was started without `tls`']);
   checkMaterial(material, tls.ciphers);
   const endMs = expiryMsOf(material);
   if (endMs < realTime.wallMs()) throw badOptions([`material.cert: it expired on ${dayOf(endMs)}`]);
   const own = ownCertificate(material);
   const missing = (['serverAuth', 'clientAuth'] as const).find((each) => !allowsUsage(own, each));
-  if (missing === undefined) return;
-  throw badOptions([`material.cert: its extendedKeyUsage lacks ${missing}, which peers require`]);
+  if (missing !== undefined)
+    throw badOptions([`material.cert: its extendedKeyUsage lacks ${missing}, which peers require`]);
+  // The peers' settings may differ, so a rule counts only if the node's first material met it.
+  if (!trustsItself(material) && trustsItself(tls.material))
+    throw badOptions([
+      'material.cert: no CA in material.ca has signed it: add its CA or its chain',
+    ]);
+  const refusal = refusalOfOwnName(tls, material, host);
+  if (refusal !== undefined && refusalOfOwnName(tls, tls.material, host) === undefined)
+    throw badOptions([`material.cert: ${refusal}`]);
+}
+
+function trustsItself(material: Given<KeyMaterial>): boolean {
+  const trusted = (material.ca ?? []).flatMap(certificatesIn);
+  return (
+    pinsNodes(ownCertificate(material), trusted) ||
+    chainIn(material).some((each) => trusted.some((ca) => isIssuedBy(each, ca)))
+  );
+}
+
+function refusalOfOwnName(tls: PeerTls, material: Given<KeyMaterial>, host: string | undefined) {
+  const hosts = host === undefined || isEveryInterface(host) ? [] : [host];
+  if (hosts.length === 0 && tls.checkNames !== false) return undefined;
+  const own = ownCertificate(material);
+  return refusalAsPeer(own, 'this node', { claimed: hosts, members: hosts }, { ...tls, own });
 }
 
 /** @throws ClusterError BAD_OPTIONS if no connection could be made with this material */

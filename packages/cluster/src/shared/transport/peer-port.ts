@@ -1,6 +1,7 @@
+import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isUnknownName, type Lookup, mayBePartialAnswer } from '@bellwether/basics';
+import { isUnknownName, type Lookup, mayResolveLater } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -23,8 +24,6 @@ import type { ListenAddress, SnapshotSink } from './transport.ts';
 const IGNORE_INPUT = { onFrame: () => undefined, onClose: () => undefined };
 
 const LOOKUP_PAUSE_MS = 200;
-/** Error codes of a DNS server that fails or does not answer. */
-const OUTAGES = ['EAI_AGAIN', 'ESERVFAIL', 'ETIMEOUT', 'ECONNREFUSED'];
 
 export interface Refusal {
   readonly reason: string;
@@ -65,42 +64,46 @@ export class PeerPort {
   constructor(options: PeerPortOptions) {
     this.#options = options;
     this.#server = createServer({ noDelay: true }, (socket) => this.#onAccepted(socket));
+    // A failed accept, as after EMFILE, concerns only one caller.
+    this.#server.on('error', () => undefined);
   }
 
-  /** Rejects with LISTEN_FAILED if the address is in use or not local. */
+  /**
+   * Waits out a short DNS outage, or a record that still has this node's previous address. Rejects
+   * with LISTEN_FAILED if the address is in use or not local.
+   */
   async listen({ host, port }: ListenAddress): Promise<void> {
-    try {
-      const address = host === undefined ? {} : { host: await this.#addressOf(host) };
-      if (this.#isClosed) return;
-      await new Promise<void>((resolve, reject) => {
-        // Exclusive: the workers of `node:cluster` would otherwise share one port.
-        // The listener stays, because a failed accept, as after EMFILE, concerns only one caller.
-        this.#server.on('error', reject).listen({ port, ...address, exclusive: true }, resolve);
-      });
-    } catch (cause) {
-      const message = `cannot listen for peers on ${host ?? '*'}:${port}: ${(cause as Error).message}`;
-      throw new ClusterError('LISTEN_FAILED', message, { cause });
-    }
-  }
-
-  /** Resolves this node's name as its peers do. Waits out a short DNS outage. */
-  async #addressOf(host: string): Promise<string> {
-    if (isIP(host) !== 0) return host;
+    const isName = host !== undefined && isIP(host) === 0;
     const untilMs = performance.now() + LIMITS.ownLookupMsMax;
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const [address = host] = await this.#options.lookup(host);
-        return address;
-      } catch (error) {
-        const { code = '' } = error as NodeJS.ErrnoException;
-        const isOutage = OUTAGES.includes(code) || mayBePartialAnswer(error);
-        // With custom DNS servers, the hosts file may still have the name.
-        if (!isOutage && isUnknownName(error)) return host;
-        if (!isOutage || performance.now() > untilMs || this.#isClosed) throw error;
-        const text = `waiting for the name servers to resolve ${host} (${code})`;
+        const address = isName ? await this.#addressOf(host) : host;
+        if (this.#isClosed) return;
+        // Exclusive: the workers of `node:cluster` would otherwise share one port.
+        await once(this.#server.listen({ port, host: address, exclusive: true }), 'listening');
+        return;
+      } catch (cause) {
+        const { code, message } = cause as NodeJS.ErrnoException;
+        if (!isName || !mayResolveLater(cause) || performance.now() > untilMs || this.#isClosed) {
+          const text = `cannot listen for peers on ${host ?? '*'}:${port}: ${message}`;
+          throw new ClusterError('LISTEN_FAILED', text, { cause });
+        }
+        const text = `waiting for the name servers to resolve ${host} to this machine (${code})`;
         if (attempt === 2) this.#options.onEvent(text, { event: 'waitingForName' });
         await sleep(LOOKUP_PAUSE_MS);
       }
+    }
+  }
+
+  /** Resolves this node's name as its peers do. */
+  async #addressOf(host: string): Promise<string> {
+    try {
+      const [address = host] = await this.#options.lookup(host);
+      return address;
+    } catch (error) {
+      // With custom DNS servers, the hosts file may still have the name.
+      if (isUnknownName(error) && !mayResolveLater(error)) return host;
+      throw error;
     }
   }
 

@@ -4,7 +4,9 @@ import {
   describeDialFailure,
   certificateOf,
   describeHandshakeFailure,
+  realTime,
   refusalOfCertificate,
+  startMsOf,
   TLS_FIRST_BYTE,
   TlsAcceptor,
   type Given,
@@ -57,7 +59,10 @@ interface InUse {
   readonly context: SecureContext;
   readonly acceptor: TlsAcceptor;
   readonly rules: PeerRules;
+  readonly material: Given<KeyMaterial>;
 }
+
+const isEarly = ({ rules }: InUse): boolean => startMsOf(rules.own) > realTime.wallMs();
 
 /**
  * Optional TLS between this node and its peers, with certificates or a shared secret. Node.js is
@@ -67,7 +72,9 @@ interface InUse {
 export class PeerSecurity {
   readonly #tls: PeerTls | undefined;
   readonly #secrets: readonly string[] | undefined;
-  #inUse: InUse | undefined;
+  #latest: InUse | undefined;
+  /** Used until the latest certificate is valid. */
+  #interim: InUse | undefined;
   #shared: SharedSecrets | undefined;
 
   constructor({ tls, secrets }: SecurityOptions) {
@@ -93,18 +100,31 @@ export class PeerSecurity {
   }
 
   /**
-   * Uses this material for new connections.
+   * Uses this material for new connections: its CAs and lists at once, its certificate once valid.
    *
    * @param material must have passed `checkMaterial`; a long revocation list is parsed once here
    */
   use(material: Given<KeyMaterial>): void {
+    const before = this.#inUse?.material;
+    this.#latest = this.#build(material);
+    this.#interim =
+      before && isEarly(this.#latest)
+        ? this.#build({ ...material, key: before.key, cert: before.cert })
+        : undefined;
+  }
+
+  get #inUse(): InUse | undefined {
+    return this.#interim && this.#latest && isEarly(this.#latest) ? this.#interim : this.#latest;
+  }
+
+  #build(material: Given<KeyMaterial>): InUse {
     const options = peerContext(material, this.#tls?.ciphers);
     const context = createSecureContext(options);
     const judgedHere = { requestCert: true, rejectUnauthorized: false };
     const acceptor = new TlsAcceptor({ ...options, ...judgedHere });
     const { checkNames, peerNames } = this.#tls ?? {};
     const own = ownCertificate(material);
-    this.#inUse = { context, acceptor, rules: { own, checkNames, peerNames } };
+    return { context, acceptor, material: { ...material }, rules: { own, checkNames, peerNames } };
   }
 
   /**

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { NodeId } from '@bellwether/raft';
 import type { Introduction, PeerProtocol } from '../wire/handshake.ts';
-import { certificateOf } from '@bellwether/basics';
+import { certificateOf, isEveryInterface } from '@bellwether/basics';
 import type { ListenAddress, PeerHistories } from './transport.ts';
 
 /** The node at the other end of a connection. */
@@ -29,12 +29,10 @@ export interface Self {
   readonly histories?: PeerHistories | undefined;
 }
 
-const EVERY_INTERFACE = new Set(['0.0.0.0', '::']);
-
 /** Creates the id of this run of the node: see wire/handshake.ts. */
 export function nameRun(listenOn: ListenAddress | undefined): string {
   const { host, port } = listenOn ?? {};
-  const isEverywhere = host === undefined || EVERY_INTERFACE.has(host);
+  const isEverywhere = host === undefined || isEveryInterface(host);
   return `${randomUUID()} ${isEverywhere ? '' : bracketed(host)}:${port ?? 0}`;
 }
 

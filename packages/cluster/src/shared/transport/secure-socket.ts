@@ -152,7 +152,8 @@ function handshake(options: HandshakeOptions, begin: (then: Outcome) => Socket):
     };
     const onAbort = (): void => onFailed(new Error('aborted'));
     const socket = begin({ onReady: (ready) => settle() && resolve(ready), onFailed });
-    const onTimeout = (): void => onFailed(new Error(`no handshake within ${timeoutMs} ms`));
+    const onTimeout = (): void =>
+      onFailed(new Error(`no handshake within ${Math.round(timeoutMs)} ms`));
     const timer = realTime.setTimeout(onTimeout, timeoutMs);
     socket.on('error', onFailed).once('close', () => onFailed(new Error('connection closed')));
     signal?.addEventListener('abort', onAbort);

@@ -1,23 +1,26 @@
-/* A problem with a node's keys or certificates, found by `serve --check`. */
+/* A problem with a node's keys or certificates, found by `serve --check` or at a renewal. */
 import { X509Certificate } from 'node:crypto';
 import {
   allowsUsage,
   certificatesIn,
   expiryNotices,
+  isEveryInterface,
   isIssuedBy,
   isIssuedForNode,
   isSelfSigned,
   type KeyMaterial,
+  pinsNodes,
   readRevocationList,
   refusalOfNames,
   startMsOf,
   subjectOf,
 } from '@bellwether/basics';
-import type { NodeConfig } from '../node/node-config.ts';
 import { KeyFileError } from '../tls/key-file-error.ts';
 import { type KeyFiles, type LoadedKeys, loadKeys } from '../tls/load-keys.ts';
+import type { PortCheck } from '../tls/node-security.ts';
 import type { PeerTlsConfig, TlsConfig } from '../tls/security-config.ts';
 import { trialHandshake } from '../tls/trial-handshake.ts';
+import type { NodeConfig } from './node-config.ts';
 
 export interface KeyFinding {
   readonly severity: 'error' | 'warning';
@@ -45,6 +48,33 @@ async function checkUse(use: PeerTlsConfig | TlsConfig, config: NodeConfig) {
     if (!(error instanceof KeyFileError)) throw error;
     return [unusableFile(error)];
   }
+  return await checkLoaded(keys, use, config, hostForPeers(config));
+}
+
+/**
+ * The rules of `serve --check` for a running node.
+ *
+ * @param members the current ones, which have this node's host if its configuration does not
+ */
+export function renewalCheck(config: NodeConfig, members = () => config.members): PortCheck {
+  return async (keys, use) => {
+    const host = hostForPeers(config) ?? hostAmong(members(), config.nodeId);
+    return firstError(await checkLoaded(keys, use, config, host));
+  };
+}
+
+/** @returns `file: fault: remedy` */
+export function firstError(findings: readonly KeyFinding[]): string | undefined {
+  const error = findings.find(({ severity }) => severity === 'error');
+  return error && `${error.file}: ${error.what}: ${error.advice}`;
+}
+
+async function checkLoaded(
+  keys: LoadedKeys,
+  use: PeerTlsConfig | TlsConfig,
+  config: NodeConfig,
+  host: string | undefined,
+) {
   const verifiesOthers = !('callers' in use) || use.callers !== 'none';
   const { material } = keys;
   const found = [
@@ -54,7 +84,8 @@ async function checkUse(use: PeerTlsConfig | TlsConfig, config: NodeConfig) {
   // A handshake would only repeat these errors.
   if (material.cert === undefined || found.some(({ severity }) => severity === 'error'))
     return found;
-  const own = 'callers' in use ? checkServer(material, use) : checkPeer(material, use, config);
+  const own =
+    'callers' in use ? checkServer(material, use) : checkPeer(material, use, config, host);
   const asksItself = use === config.security?.clients && config.client.port === undefined;
   return [
     ...found,
@@ -156,17 +187,20 @@ const noHandshake = (failure: string): string =>
   `no TLS handshake succeeds with this key and these ciphers: ${failure}`;
 
 /** Assumes that the other nodes have the same trust store and settings. */
-async function checkPeer(material: KeyMaterial, peers: PeerTlsConfig, config: NodeConfig) {
+async function checkPeer(
+  material: KeyMaterial,
+  peers: PeerTlsConfig,
+  config: NodeConfig,
+  host: string | undefined,
+) {
   const { files, ciphers, checkNames } = peers;
   const own = new X509Certificate(material.cert ?? '');
   const trial = await trialHandshake(material, { ciphers });
   if ('failure' in trial) return [finding('error', files, noHandshake(trial.failure))];
   const refusal = trial.asServer ?? trial.asClient;
-  // Nodes that trust each other's own certificates need not list themselves.
-  const pinsNodes = isSelfSigned(own) || material.ca.flatMap(certificatesIn).some(({ ca }) => !ca);
-  const mayBePinned = refusal?.isUnknownAuthority === true && pinsNodes;
-  const host = checkNames ? hostForPeers(config) : undefined;
-  const otherName = host && refusalOfNames(own, [host], 'this node');
+  const mayBePinned =
+    refusal?.isUnknownAuthority === true && pinsNodes(own, material.ca.flatMap(certificatesIn));
+  const otherName = checkNames && host && refusalOfNames(own, [host], 'this node');
   return [
     ...(refusal ? [finding(mayBePinned ? 'warning' : 'error', files, refusal.reason)] : []),
     ...(otherName ? [finding('error', files, otherName)] : []),
@@ -176,9 +210,13 @@ async function checkPeer(material: KeyMaterial, peers: PeerTlsConfig, config: No
 
 /** undefined if the configuration does not say by which name the peers know this node. */
 function hostForPeers({ members, nodeId, discovery }: NodeConfig): string | undefined {
-  if (members.length < 2 || discovery !== undefined) return undefined;
+  return discovery === undefined ? hostAmong(members, nodeId) : undefined;
+}
+
+function hostAmong(members: NodeConfig['members'], nodeId: number): string | undefined {
+  if (members.length < 2) return undefined;
   const host = members.find(({ id }) => id === nodeId)?.host;
-  return host === '0.0.0.0' || host === '::' ? undefined : host;
+  return isEveryInterface(host) ? undefined : host;
 }
 
 const CLIENTS_PASS =
