@@ -56,6 +56,6 @@ export function openShop(app: App) {
     name: 'shop',
     migrations,
     transactions: { book },
-    requestTimeoutMs: 5000,
+    requestTimeoutMs: 10_000,
   });
 }

@@ -33,7 +33,7 @@ export function writeBackup(
   return inSteps('the backup', options, async (signal) => {
     try {
       const dataDir = dataDirOf(replica);
-      const timeoutMs = options.timeoutMs ?? ARCHIVE_LIMITS.leaderMsMax;
+      const timeoutMs = options.timeoutMs ?? majorityMsMax(replica);
       return await withTarget(file, [dataDir, resolve(dataLogDir ?? dataDir)], (target) =>
         copyTo(target, replica, { signal, timeoutMs }),
       );
@@ -56,7 +56,7 @@ export async function sendBackup(replica: Replica, call: IncomingCall): Promise<
   const file = join(folder, 'backup.db');
   try {
     await remove();
-    const index = await copyTo(file, replica, { signal, timeoutMs: ARCHIVE_LIMITS.leaderMsMax });
+    const index = await copyTo(file, replica, { signal, timeoutMs: majorityMsMax(replica) });
     for await (const chunk of createReadStream(file)) await call.send(chunk as Buffer);
     return index;
   } catch (cause) {
@@ -112,6 +112,10 @@ function failureOf(place: string, cause: unknown, replica: Replica | undefined):
   const message = `cannot write the backup ${place}: ${(cause as Error).message}`;
   return new ClusterError('BACKUP_FAILED', message, { cause });
 }
+
+/** `requestTimeoutMs` limits only the wait for a majority, because a large copy takes longer. */
+const majorityMsMax = ({ cluster }: Replica): number =>
+  Math.min(cluster.inspection.options.requestTimeoutMs ?? Infinity, ARCHIVE_LIMITS.leaderMsMax);
 
 /** A state directory is `<dataDir>/durable-state/<group>`. */
 const dataDirOf = ({ machine }: Replica): string => resolve(machine.directory, '..', '..');

@@ -3,6 +3,7 @@ import type { CommandContext, DurableStateMachine } from '@bellwether/cluster';
 import { databaseCodec, type DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine } from './machine/database-machine.ts';
 import { readDatabase } from './sql/connection.ts';
+import { COUNTERS } from './sql/counters.ts';
 import { sourceOf, statementsOf } from './sql/tokens.ts';
 import type { Outcome } from './sql/writer.ts';
 import type { Transactions } from './types.ts';
@@ -10,11 +11,13 @@ import type { Transactions } from './types.ts';
 /** The SQL of a log entry, without its parameters. */
 export function statementsIn(bytes: Uint8Array): readonly string[] {
   const command = databaseCodec.decode(bytes);
-  if ('statements' in command) return command.statements.map(({ sql }) => sql);
-  if ('sql' in command) return split(command.sql);
+  if ('statements' in command) return command.statements.map(({ sql }) => sql).filter(isOfUser);
+  if ('sql' in command) return split(command.sql).filter(isOfUser);
   if (command.kind === 'transaction') return [`-- the transaction function ${command.name}`];
   return command.kind === 'import' && command.step === 'finish' ? ['-- importFrom'] : [];
 }
+
+const isOfUser = (sql: string): boolean => !sql.startsWith(`PRAGMA ${COUNTERS} `);
 
 function split(script: string): readonly string[] {
   try {

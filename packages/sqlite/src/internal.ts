@@ -11,3 +11,5 @@ export { encodingOf } from './import/dump-reader.ts';
 export { loadFile } from './import/load.ts';
 export { scriptCommand } from './sql/commands.ts';
 export { beginsAsDump } from './sql/dump.ts';
+export { countersPragma } from './sql/counters.ts';
+export { isModification } from './sql/executor.ts';

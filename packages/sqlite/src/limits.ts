@@ -47,7 +47,13 @@ export const TIME_LIMITS = {
   /** A write that may visit more rows than this, or has run for this long, leaves the event loop. */
   inlineRowsMax: 20_000,
   inlineMsMax: 250,
-  /** So does a query with this many visits in nested loops, or whose last run took this long. */
+  /** The child process commits after about this much work, because callers wait for the commit. */
+  runMs: 100,
+  /** A replica keeps about this much of such work in the log. More would stall all replicas. */
+  backlogMs: 500,
+  /** The guess for a statement that the child process has not applied yet. */
+  unmeasuredMs: 20,
+  /** A query leaves the event loop with this many nested visits, or if its last run took this long. */
   inlineNestedRowsMax: 1_000_000,
   inlineQueryMsMax: 100,
   /** A query that was this quick returns to the event loop, unless it may visit this many rows. */
@@ -99,6 +105,8 @@ export const TRANSACTION_LIMITS = {
   sliceStatements: 100,
   /** The writes and transactions of one replica that wait for the lock. */
   waitingMax: 65_536,
+  /** This many of them learn of their timeouts in one turn of the event loop. */
+  timeoutsPerTurn: 32,
 } as const;
 
 assert(

@@ -2,6 +2,7 @@
 import { realTime } from '@bellwether/basics';
 import { SqlError } from './errors.ts';
 import { TIME_LIMITS, TRANSACTION_LIMITS } from './limits.ts';
+import { SqlCache } from './sql/cache.ts';
 import type { Classified } from './sql/classify.ts';
 import type { Command } from './sql/command-codec.ts';
 import type { Cost } from './sql/costs.ts';
@@ -16,12 +17,14 @@ export type Log = (text: string, level: 'info' | 'warn') => void;
 
 const SHOWN_CHARS_MAX = 200;
 const REPORTS_MAX = 100;
+const LATEST_WEIGHT = 0.125;
 
 export class Timing {
   readonly log: Log;
   readonly slowMs: number;
   readonly #options: TimingOptions;
   readonly #lastRunMs = new WeakMap<Classified, number>();
+  readonly #delegated = new SqlCache<{ meanMs?: number }>(() => ({}));
   readonly #reported = new Set<string>();
   #reportedSinceMs = 0;
 
@@ -70,6 +73,21 @@ export class Timing {
     this.#report(`slow write at index ${index} (${Math.round(tookMs)} ms)`, shownCommand(command));
   }
 
+  /** How long the child process will probably take for a command. */
+  expectedMs(command: Command): number {
+    const timeOf = (sql: string) => this.#delegated.get(sql).meanMs ?? TIME_LIMITS.unmeasuredMs;
+    return textsOf(command).reduce((sum, sql) => sum + timeOf(sql), 0);
+  }
+
+  onDelegated(command: Command, tookMs: number): void {
+    const texts = textsOf(command);
+    const eachMs = tookMs / texts.length;
+    for (const sql of texts) {
+      const known = this.#delegated.get(sql);
+      known.meanMs = (1 - LATEST_WEIGHT) * (known.meanMs ?? eachMs) + LATEST_WEIGHT * eachMs;
+    }
+  }
+
   /** Reports a statement that was stopped, and returns its caller's error. */
   onTimedOut(sql: string, limitMs: number): SqlError {
     this.#report(`stopped a statement after ${limitMs} ms`, shownSql(sql));
@@ -87,6 +105,11 @@ export class Timing {
     this.#reported.add(key);
     this.log(`${what}: ${subject}`, 'warn');
   }
+}
+
+function textsOf(command: Command): string[] {
+  if ('statements' in command) return command.statements.map(({ sql }) => sql);
+  return 'sql' in command ? [command.sql] : [];
 }
 
 export function timedOut(limitMs: number): SqlError {

@@ -3,8 +3,8 @@ import { createReadStream, statSync } from 'node:fs';
 import type { ThreadConnection } from '../files/sql-thread.ts';
 import { doubleQuotedOf, sqlErrorOf, withSingleQuotes } from '../files/stored-schema.ts';
 import { SQL_LIMITS } from '../limits.ts';
-import { controlOf, CREATE_SEQUENCE, FAILED_DUMP, isNotNeeded, NO_COMMIT } from '../sql/dump.ts';
-import { withPortableValues, writesSequence } from '../sql/dump.ts';
+import { controlOf, FAILED_DUMP, isNotNeeded, NO_COMMIT } from '../sql/dump.ts';
+import { Sequences, withPortableValues } from '../sql/dump.ts';
 import { qualifiedNameAt } from '../sql/syntax.ts';
 import { fold, keyAt, tokensOf } from '../sql/tokens.ts';
 import { asUtf8, DumpReader, type FileStatement } from './dump-reader.ts';
@@ -65,7 +65,7 @@ async function run(connection: ThreadConnection, statements: FileStatement[]): P
 /** Follows the file's transactions, and keeps its statements within the one database. */
 class Script {
   #beginLine: number | undefined;
-  #hasSequence = false;
+  readonly #sequences = new Sequences('file');
 
   translate(statements: readonly FileStatement[]): FileStatement[] {
     return statements.flatMap(({ sql, line }) =>
@@ -82,9 +82,7 @@ class Script {
 
   #plain(sql: string): string[] {
     if (isNotNeeded(sql)) return [];
-    if (this.#hasSequence || !writesSequence(sql)) return [withPortableValues(sql)];
-    this.#hasSequence = true;
-    return [...CREATE_SEQUENCE, sql];
+    return this.#sequences.translate(sql) ?? [withPortableValues(sql)];
   }
 
   #special(sql: string, line: number): string[] {

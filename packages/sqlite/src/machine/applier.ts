@@ -51,6 +51,8 @@ export class Applier implements Commits {
     { indeterminate: true },
   );
   #deferred: Deferred[] = [];
+  /** How long the child process will take for them, if they are known to go there. */
+  #expectedMs = 0;
   /** The start of the current command. Within a run it is the end of the last, to save clock reads. */
   #beganMs: number | undefined;
   #statements = 0;
@@ -68,6 +70,7 @@ export class Applier implements Commits {
 
   /** What follows a step of an import depends on it. */
   get needsCommit(): boolean {
+    if (this.#expectedMs >= TIME_LIMITS.runMs) return true;
     const { length } = this.#deferred;
     return length > 0 && (length >= DEFERRED_MAX || !isSql(this.#deferred.at(-1)!.command));
   }
@@ -82,12 +85,16 @@ export class Applier implements Commits {
     }
     const outcome: Outcome = { ok: false, error: this.#unknown };
     this.#deferred.push({ command, context, outcome, isCostly });
+    if (this.#deferred[0]!.isCostly && isSql(command)) {
+      this.#expectedMs += this.#timing.expectedMs(command);
+    }
     return outcome;
   }
 
   commit(index: number, context: CommitContext | undefined): Promise<void> | undefined {
     const access = this.#access;
     this.#beganMs = undefined;
+    this.#expectedMs = 0;
     if (context !== undefined) access.closeOn(context.signal);
     if (this.#deferred.length > 0 || access.isWriting) return this.#commitLater(index, context);
     if (!access.isFree || this.#writer.rehearsal.isOpen) {
@@ -225,7 +232,8 @@ export class Applier implements Commits {
         running = run[at]!;
         fillIn(running, await this.#watch(running, outcome, context));
       }
-      const { tables, changedRows, schema } = await committed;
+      const { tables, changedRows, schema, timesMs } = await committed;
+      run.forEach((it, at) => this.#timing.onDelegated(it.command as Command, timesMs[at]!));
       this.#writer.executor.changedRows += changedRows;
       this.#onDelegated(schema, tables);
     } catch (error) {

@@ -1,4 +1,5 @@
 /* What the child process does for its parent. Both run the same release. */
+import { realTime } from '@bellwether/basics';
 import type { CommandContext } from '@bellwether/cluster';
 import { TIME_LIMITS } from '../limits.ts';
 import type { BoundStatement, Command, TransactionHeader } from '../sql/command-codec.ts';
@@ -21,6 +22,8 @@ export interface Committed {
   readonly tables: readonly string[];
   readonly changedRows: number;
   readonly schema: 'same' | 'changed';
+  /** Of each command. The parent would also measure its own event loop. */
+  readonly timesMs: readonly number[];
 }
 
 /** The parent flushes the WAL, and runs the checkpoints. */
@@ -29,6 +32,7 @@ const SETTINGS = `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0;
 
 export class Calls {
   readonly #commits = { schemaGeneration: 0, changedRows: 0, isSchemaVolatile: true };
+  readonly #timesMs: number[] = [];
   #file = '';
   #readers: Readers | undefined;
   #writer: Writer | undefined;
@@ -59,13 +63,17 @@ export class Calls {
   }
 
   apply(command: Command, context: CommandContext): Outcome {
-    return this.#writer!.apply(command, context);
+    const beganMs = realTime.nowMs();
+    const outcome = this.#writer!.apply(command, context);
+    this.#timesMs.push(realTime.nowMs() - beganMs);
+    return outcome;
   }
 
   commit(index: number): Committed {
     const writer = this.#writer!;
     return {
       tables: writer.commit(index),
+      timesMs: this.#timesMs.splice(0),
       changedRows: writer.executor.changedRows - this.#synced.changedRows,
       schema: writer.schemaGeneration === this.#synced.generation ? 'same' : 'changed',
     };

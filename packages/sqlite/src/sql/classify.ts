@@ -54,7 +54,7 @@ type StatementKind =
 export interface Classified {
   /** The statement without surrounding comments and semicolons. */
   readonly sql: string;
-  /** The text to prepare: `sql` with a limit on recursion. */
+  /** The text to prepare: `sql` with a limit on recursion. For 'setCounters', the argument. */
   readonly executable: string;
   readonly kind: StatementKind;
   /** Whether one replica can answer it alone. */
@@ -65,6 +65,7 @@ export interface Classified {
   /** See `localSourcesOf`. */
   readonly localSources: readonly string[];
   readonly callsChanges: boolean;
+  readonly callsLastRowid: boolean;
   readonly mayReadClock: boolean;
   /** Whether it changes rows, and may call a function. */
   readonly modifiesWithCalls: boolean;
@@ -77,6 +78,7 @@ export interface Classified {
 }
 
 const CHANGES = new Set(['changes']);
+const LAST_ROWID = new Set(['last_insert_rowid']);
 
 export const callsChanges = (tokens: Tokens): boolean => callsOf(tokens, CHANGES).length > 0;
 
@@ -147,6 +149,7 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
     targets,
     localSources: localSourcesOf(tokens),
     callsChanges: callsChanges(tokens),
+    callsLastRowid: callsOf(tokens, LAST_ROWID).length > 0,
     modifiesWithCalls: (kind === 'insert' || kind === 'modify') && hasCalls(tokens),
     mayReadClock: mayReadClock(tokens),
     isTemporary: effect.isTemporary ?? false,

@@ -3,6 +3,7 @@ import { isSqlError } from '../errors.ts';
 import type { SqlValue } from '../types.ts';
 import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
+import { countersIn } from './counters.ts';
 import { readRows } from './driver.ts';
 import { translate } from './failures.ts';
 import { Bytecode, COUNT_STEP, ENDLESS_STEPS, type Instruction } from './loops.ts';
@@ -42,7 +43,7 @@ interface Expiring<T> {
 
 /** True for what takes time in proportion to the data, as CREATE INDEX does, and always ends. */
 export function isMaintenance({ kind, isQuery, sql }: Classified): boolean {
-  if (isQuery || kind === 'modify') return false;
+  if (isQuery || kind === 'modify' || kind === 'setCounters') return false;
   if (kind === 'insert') return FULL_TEXT_COMMAND.test(sql);
   return kind !== 'createTable' || !/\bselect\b/i.test(sql);
 }
@@ -84,6 +85,9 @@ export class Costs {
   #estimate(statement: Classified): Expiring<Cost> {
     const { kind, sql, targets } = statement;
     const free = { value: FREE, until: Infinity };
+    if (kind === 'setCounters') {
+      return { ...free, value: { worst: countersIn(statement.executable)!.changes, nested: 0 } };
+    }
     const isCheck = /(?:integrity|quick|foreign_key)_check/i.test(sql);
     if (!isCheck && WITHOUT_ROWS.test(sql)) return free;
     if (isCheck || isMaintenance(statement)) {

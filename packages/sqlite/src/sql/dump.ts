@@ -14,13 +14,39 @@ export const beginsAsDump = (text: string): boolean => HEAD.test(text);
 /** SQLite creates sqlite_sequence itself, and only some builds have the other tables. */
 export const isNotNeeded = (sql: string): boolean => NOT_NEEDED.test(sql);
 
-export const writesSequence = (sql: string): boolean => OF_SEQUENCE.test(sql);
-
 /** The only way to create sqlite_sequence, which outlives the last table that needs it. */
 export const CREATE_SEQUENCE = [
   'CREATE TABLE "creates sqlite_sequence" (id INTEGER PRIMARY KEY AUTOINCREMENT)',
   'DROP TABLE "creates sqlite_sequence"',
 ];
+
+const KEEP_HIGHEST = `DELETE FROM sqlite_sequence WHERE rowid IN (SELECT a.rowid
+  FROM sqlite_sequence a JOIN sqlite_sequence b USING (name)
+  WHERE (a.seq, a.rowid) < (b.seq, b.rowid))`;
+
+/** A dump replaces all AUTOINCREMENT counters, as if the database were empty. This only raises them. */
+export class Sequences {
+  #exists = false;
+  /** Undefined until a statement tells. A script that only begins like a dump may mean its reset. */
+  #isDump: boolean | undefined;
+
+  constructor(source: 'file' | 'script') {
+    if (source === 'file') this.#isDump = true;
+  }
+
+  /** Call it for every statement. @returns those to run in its place, if it writes the counters */
+  translate(sql: string): string[] | undefined {
+    if (!OF_SEQUENCE.test(sql)) {
+      if (/^(?:delete|drop|update)\b/i.test(sql)) this.#isDump = false;
+      else if (sql.startsWith('CREATE TABLE')) this.#isDump ??= true;
+      return undefined;
+    }
+    const first = this.#exists ? [] : CREATE_SEQUENCE;
+    this.#exists = true;
+    if (sql.startsWith('INSERT')) return [...first, withPortableValues(sql), KEEP_HIGHEST];
+    return this.#isDump === true && /^DELETE FROM \S+\s*;?$/.test(sql) ? first : [...first, sql];
+  }
+}
 
 export const NO_COMMIT = 'BEGIN has no COMMIT: the SQL is truncated, or a semicolon is missing';
 

@@ -1,9 +1,11 @@
 /** Executes users' statements on the writer's connection. The writer owns the transactions. */
+import { SqlError } from '../errors.ts';
 import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
+import { setCounters } from './counters.ts';
 import type { NativeStatement, Prepared } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
@@ -20,7 +22,13 @@ import { USE_QUERY } from './refusals.ts';
 import { columnsOf, readResult, ResultBudget } from './rows.ts';
 import { editSchema } from './schema-edits.ts';
 import { Schema, type Table } from './schema.ts';
-import { addDeleteActions, dropTemporary, IS_ACTION } from './temporary.ts';
+import {
+  actionMissing,
+  addDeleteActions,
+  dropTemporary,
+  findOrphan,
+  IS_ACTION,
+} from './temporary.ts';
 import { fromInteger } from './values.ts';
 
 /** A statement, and what it can do under the current schema. */
@@ -249,20 +257,25 @@ export class Executor {
     const connection = this.#connection;
     switch (kind) {
       case 'ignored':
+      case 'foreignKeysOn':
         return;
       case 'setting':
       case 'savepoint':
         connection.exec(sql);
         if (sql.startsWith('ROLLBACK')) this.onRolledBack();
         return;
+      case 'setCounters':
+        return setCounters(connection, executable);
       case 'vacuum':
         this.hasDefined = true;
         return connection.exec(COUNT_VACUUM);
       case 'deleteActionsOn':
+        if (this.#areForeignKeysOn()) return;
         this.hasDefined = true;
         return addDeleteActions(connection, this.currentSchema().tables);
       case 'deleteActionsOff':
-        return void dropTemporary(connection, IS_ACTION);
+        if (dropTemporary(connection, IS_ACTION)) this.#checkCycles();
+        return;
       case 'editSchema':
       case 'addVirtualTable':
         this.hasDefined = true;
@@ -273,6 +286,29 @@ export class Executor {
         return;
       default:
         return this.#define(plan, args);
+    }
+  }
+
+  #areForeignKeysOn(): boolean {
+    return this.#connection.query('PRAGMA foreign_keys')[0]![0] === 1;
+  }
+
+  /**
+   * A trigger does not fire itself, so a cascade stops where it returns to a table. The check at the
+   * commit would miss the rows that have got a new parent by then.
+   */
+  #checkCycles(): void {
+    const schema = this.currentSchema();
+    const changed = new Set(this.changed.flat());
+    for (const parent of schema.tables.values()) {
+      const children = changed.has(parent.name) ? [...parent.spreadsTo] : [];
+      if (!children.some((child) => schema.reachOf(child).includes(parent))) continue;
+      for (const { name } of children) {
+        const sql = findOrphan(name, parent.name);
+        this.gate?.(classify(sql));
+        if (this.#connection.query(sql).length === 0) continue;
+        throw new SqlError('SQLITE_CONSTRAINT_FOREIGNKEY', actionMissing(name));
+      }
     }
   }
 
@@ -313,7 +349,8 @@ function release(plan: Plan): void {
   plan.prepared = undefined;
 }
 
-const isModification = ({ kind }: Classified): boolean => kind === 'insert' || kind === 'modify';
+export const isModification = ({ kind }: Classified): boolean =>
+  kind === 'insert' || kind === 'modify';
 
 /** The existing tables that a statement can change. */
 function reachOf(schema: Schema, statement: Classified): Table[] {

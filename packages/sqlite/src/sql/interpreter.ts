@@ -96,6 +96,7 @@ export class Interpreter {
     const isSimple = number === 0 && !areForeignKeysOff && !statements.some(isSavepoint);
     const run = (): void => {
       this.#meta.resetCounters();
+      this.#steps.begin(replay);
       let at = 0;
       for (const step of takeSteps(this.#meta, replay)) {
         this.#executor.startStep(at++);

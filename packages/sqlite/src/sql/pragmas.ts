@@ -1,4 +1,5 @@
 /** The allow-list of pragmas. SQLite applies many of them as soon as they are prepared. */
+import { COUNTERS, countersIn } from './counters.ts';
 import { refused } from './failures.ts';
 import { CONTENT_PRAGMAS } from './refusals.ts';
 import { qualifiedNameAt } from './syntax.ts';
@@ -15,9 +16,13 @@ export type PragmaKind =
   | 'ignored'
   /** Applies to a whole script, because SQLite ignores it inside a transaction. */
   | 'foreignKeysOff'
+  /** See `expectingActions`. */
+  | 'foreignKeysOn'
   /** See `addDeleteActions`. */
   | 'deleteActionsOn'
-  | 'deleteActionsOff';
+  | 'deleteActionsOff'
+  /** See `countersPragma`. */
+  | 'setCounters';
 
 interface PragmaEffect {
   readonly kind: PragmaKind;
@@ -79,6 +84,8 @@ function effectInVersion2(name: string, argument: string | undefined): PragmaEff
     return { kind: 'query', version, substitute: "SELECT 'wal' AS journal_mode" };
   if (name === DELETE_ACTIONS)
     return { kind: isOff ? 'deleteActionsOff' : 'deleteActionsOn', version };
+  if (name === COUNTERS)
+    return countersIn(argument ?? '') && { kind: 'setCounters', version, substitute: argument! };
   const isHarmless = TUNING.has(name) || HOUSEKEEPING.has(name) || (ALWAYS_OFF.has(name) && isOff);
   return isHarmless ? { kind: 'ignored', version } : undefined;
 }
@@ -95,7 +102,7 @@ function kindOf(name: string, argument: string): PragmaKind | undefined {
   if (LOCAL_REPORTS.has(name)) return 'localQuery';
   const isOn = SWITCH.get(fold(argument));
   if (isOn === undefined) return undefined;
-  if (name === 'foreign_keys') return isOn ? 'ignored' : 'foreignKeysOff';
+  if (name === 'foreign_keys') return isOn ? 'foreignKeysOn' : 'foreignKeysOff';
   // Switching it off would make SQLite forget the violations that it has deferred.
   if (name === 'defer_foreign_keys') return isOn ? 'setting' : 'ignored';
   return undefined;

@@ -6,7 +6,7 @@ import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
 import type { NativeStatement } from './driver.ts';
-import { translate } from './failures.ts';
+import { refused, translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { columnsOf, readResult, ResultBudget, toRow, toRunResult } from './rows.ts';
@@ -127,8 +127,14 @@ export class Reader {
 }
 
 function prepareQuery(connection: Connection, sql: string): Query {
-  const { executable, isQuery, placeholders } = classify(sql);
+  const { executable, isQuery, kind, placeholders, callsChanges, callsLastRowid } = classify(sql);
   assert(isQuery, 'a reader gets only queries');
+  if (kind === 'query' && (callsChanges || callsLastRowid)) {
+    throw refused(
+      `${callsChanges ? 'changes' : 'last_insert_rowid'}() in a query by itself`,
+      'it would be 0; use the result of run(), or one batch() or transaction() with the write',
+    );
+  }
   return { native: connection.prepare(executable).native, placeholders, columns: undefined };
 }
 

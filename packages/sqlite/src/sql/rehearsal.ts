@@ -8,7 +8,7 @@ import type { BoundStatement, TransactionHeader } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import type { Executor } from './executor.ts';
 import type { Meta } from './meta.ts';
-import { isSavepoint, type StepRunner } from './steps.ts';
+import { isSavepoint, KEYS_OFF, type StepRunner } from './steps.ts';
 
 export interface Step extends BoundStatement {
   /** A query returns all rows or the first. Only writes and savepoints enter the log. */
@@ -53,11 +53,12 @@ export class Rehearsal {
 
   /** Only the first transaction can switch foreign keys off. */
   begin({ seed, timeMs, areForeignKeysOff }: TransactionHeader): void {
-    const { connection, meta, executor } = this.#parts;
+    const { connection, meta, executor, steps } = this.#parts;
     this.#isOpen = true;
     this.#areForeignKeysOff ||= areForeignKeysOff;
     if (areForeignKeysOff) connection.exec('PRAGMA foreign_keys = OFF');
     executor.startCommand({ index: 0, seed, timeMs });
+    steps.begin({ areForeignKeysOff });
     meta.begin();
     this.#savepoint();
     meta.resetCounters();
@@ -75,7 +76,7 @@ export class Rehearsal {
         return { ok: true, value: executor.query(sql, values, mode), isFinal };
       }
       executor.startStep(this.#writes++);
-      isFinal = isSavepoint(step) || executor.plan(sql).isGroupable;
+      isFinal = isSavepoint(step) || sql === KEYS_OFF.sql || executor.plan(sql).isGroupable;
       return { ok: true, value: steps.attempt(step), isFinal };
     } catch (error) {
       if (!isSqlError(error)) throw error;

@@ -9,14 +9,13 @@ import {
   classify,
   classifyTokens,
 } from './classify.ts';
-import { beginsAsDump, controlOf, CREATE_SEQUENCE, FAILED_DUMP, isNotNeeded } from './dump.ts';
-import { NO_COMMIT, withPortableValues, writesSequence } from './dump.ts';
+import { beginsAsDump, controlOf, FAILED_DUMP, isNotNeeded } from './dump.ts';
+import { NO_COMMIT, Sequences, withPortableValues } from './dump.ts';
 import { atStatement } from './failures.ts';
 import { badArgument } from './parameters.ts';
 import { DELETE_ACTIONS } from './pragmas.ts';
-import { savepointSql } from './steps.ts';
-import { verbPosition } from './syntax.ts';
-import { keyAt, sourceOf, statementsOf, type Tokens, tokensOf } from './tokens.ts';
+import { isDelete, savepointSql } from './steps.ts';
+import { sourceOf, statementsOf, type Tokens, tokensOf } from './tokens.ts';
 
 /** A transaction logs only `sql`, so that must have the same effect by itself. */
 export interface ScriptStatement extends Classified {
@@ -28,6 +27,12 @@ const SAVEPOINT = '"the transaction of a script"';
 const NOTHING = 'PRAGMA writable_schema = OFF';
 const OF_BELLWETHER = /^(?:CREATE TABLE (?:IF NOT EXISTS )?|INSERT INTO )"?_bellwether_/;
 
+/**
+ * Begins a script that version 1 would run without `withDeleteActions`, as a replay of its log still
+ * must. That version logs no NUL, and a comment leaves the hash of a migration as it is.
+ */
+const VERSION_2 = '/*\0*/';
+
 /** A write asks for the statements of its script several times in a row. */
 let latest: WeakRef<{ script: string; statements: readonly ScriptStatement[] }> | undefined;
 
@@ -35,7 +40,9 @@ let latest: WeakRef<{ script: string; statements: readonly ScriptStatement[] }> 
 export function classifyScript(script: string): readonly ScriptStatement[] {
   const known = latest?.deref();
   if (known !== undefined && known.script === script) return known.statements;
-  const statements = build(checkedText(script));
+  const isMarked = typeof script === 'string' && script.startsWith(VERSION_2);
+  const plain = build(checkedText(isMarked ? script.slice(VERSION_2.length) : script));
+  const statements = isMarked || !isOfVersion1(plain) ? withDeleteActions(plain) : plain;
   latest = new WeakRef({ script, statements });
   return statements;
 }
@@ -44,7 +51,7 @@ function build(text: string): ScriptStatement[] {
   const builder = new Builder(text);
   try {
     for (const tokens of statementsOf(text)) builder.add(tokens);
-    return withDeleteActions(builder.end());
+    return builder.end();
   } catch (error) {
     throw atStatement(error, builder.position);
   }
@@ -61,7 +68,7 @@ class Builder {
   #beginAt: number | undefined;
   /** Set by a COMMIT without a BEGIN: the script expects a migrator's transaction around it. */
   #isEnclosed = false;
-  #hasSequence = false;
+  readonly #sequences = new Sequences('script');
 
   constructor(text: string) {
     this.#text = text;
@@ -97,10 +104,8 @@ class Builder {
 
   #addOfDump(sql: string, tokens: Tokens): void {
     if (isNotNeeded(sql) || OF_BELLWETHER.test(sql)) return;
-    if (!this.#hasSequence && writesSequence(sql)) {
-      this.#hasSequence = true;
-      for (const step of CREATE_SEQUENCE) this.#push(classify(step));
-    }
+    const steps = this.#sequences.translate(sql);
+    if (steps !== undefined) return steps.forEach((step) => this.#push(classify(step)));
     const portable = withPortableValues(sql);
     if (portable === sql) this.#push(classifyTokens(this.#text, tokens));
     else this.#push(classifyTokens(portable, [...tokensOf(portable)]));
@@ -126,20 +131,44 @@ function savepointOf(sql: string): Classified {
   return { ...classify(NOTHING), kind: 'savepoint', sql, executable: sql };
 }
 
+const isOfVersion1 = (statements: readonly Classified[]): boolean =>
+  statements.every(({ version }) => version === 1);
+
+/** Marks a script whose result depends on the version. */
+export function forProposal(script: string): string {
+  const statements = classifyScript(script);
+  const differs = isOfVersion1(statements) && expectingActions(statements).includes(true);
+  return differs ? VERSION_2 + script : script;
+}
+
+/** Whether version 1 could leave out a cascade of this script. */
+export function expectsCascades(script: string): boolean {
+  const statements = classifyScript(script);
+  const expects = expectingActions(statements);
+  return statements.some(({ sql }, at) => expects[at] && isDelete(sql));
+}
+
 /**
- * Foreign keys can only be off for a whole write, but a DELETE before the pragma expects them to
- * cascade. A script that version 1 accepts must keep its result, in which they do not.
+ * Foreign keys can only be off for a whole write. Tells for each statement whether it is outside
+ * the sections that ask for that, and so misses their actions.
  */
+function expectingActions(statements: readonly Classified[]): boolean[] {
+  if (!statements.some((it) => it.kind === 'foreignKeysOff')) return [];
+  let areOn = true;
+  return statements.map((it) => {
+    areOn = it.kind === 'foreignKeysOn' || (areOn && it.kind !== 'foreignKeysOff');
+    return areOn && it.kind === 'modify';
+  });
+}
+
 function withDeleteActions(statements: ScriptStatement[]): ScriptStatement[] {
-  const offAt = statements.findIndex(({ kind }) => kind === 'foreignKeysOff');
-  if (offAt <= 0 || statements.every(({ version }) => version === 1)) return statements;
+  const expects = expectingActions(statements);
   return statements.flatMap((statement, at) => {
-    const tokens = at < offAt && statement.kind === 'modify' ? [...tokensOf(statement.sql)] : [];
-    if (keyAt(tokens, verbPosition(tokens)) !== 'delete') return [statement];
-    const set = (value: string) => ({
-      ...statement,
-      ...classify(`PRAGMA ${DELETE_ACTIONS} = ${value}`),
-    });
-    return [set('ON'), statement, set('OFF')];
+    if (!expects[at]) return [statement];
+    const set = (value: string, neighbour: number) =>
+      expects[neighbour]
+        ? []
+        : [{ ...statement, ...classify(`PRAGMA ${DELETE_ACTIONS} = ${value}`) }];
+    return [...set('ON', at - 1), statement, ...set('OFF', at + 1)];
   });
 }

@@ -5,9 +5,12 @@ import type { BoundStatement, LoggedStep } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import type { Executor } from './executor.ts';
 import { refused } from './failures.ts';
+import { DELETE_ACTIONS } from './pragmas.ts';
 import { isReserved } from './refusals.ts';
 import { ResultBudget } from './rows.ts';
-import { keyAt, nameOf, statementsOf } from './tokens.ts';
+import { verbPosition } from './syntax.ts';
+import { hasDeleteActions } from './temporary.ts';
+import { keyAt, nameOf, statementsOf, tokensOf } from './tokens.ts';
 import { quoteName } from './values.ts';
 
 export const noResult = (): ResultSet => ({
@@ -41,17 +44,30 @@ export function savepointSql(sql: string): string | undefined {
 export const isSavepoint = ({ sql }: BoundStatement): boolean =>
   /^(?:SAVEPOINT|RELEASE|ROLLBACK TO) "/.test(sql);
 
+/** The header switches foreign keys off for the whole transaction. This step says where it asked. */
+export const KEYS_OFF = { sql: 'PRAGMA foreign_keys = OFF', values: [], mode: 'write' } as const;
+
+export function isDelete(sql: string): boolean {
+  const tokens = [...tokensOf(sql)];
+  return keyAt(tokens, verbPosition(tokens)) === 'delete';
+}
+
 export class StepRunner {
   readonly #connection: Connection;
   readonly #executor: Executor;
   readonly #savepoint: () => void;
   readonly #release: () => void;
+  #foreignKeys: 'on' | 'off' | 'expectedOn' = 'on';
 
   constructor(connection: Connection, executor: Executor) {
     this.#connection = connection;
     this.#executor = executor;
     this.#savepoint = connection.compile('SAVEPOINT _bellwether_statement');
     this.#release = connection.compile('RELEASE _bellwether_statement');
+  }
+
+  begin({ areForeignKeysOff }: { readonly areForeignKeysOff: boolean }): void {
+    this.#foreignKeys = areForeignKeysOff ? 'expectedOn' : 'on';
   }
 
   /** Executes a write. If it fails it changes nothing, also with OR FAIL. */
@@ -86,13 +102,34 @@ export class StepRunner {
   }
 
   #execute(step: BoundStatement): ResultSet {
-    const executor = this.#executor;
     if (!isSavepoint(step)) {
-      return executor.execute(executor.plan(step.sql), step.values, new ResultBudget());
+      return this.#foreignKeys === 'on' ? this.#statement(step) : this.#withoutKeys(step);
     }
     this.#connection.exec(step.sql);
-    if (step.sql.startsWith('ROLLBACK')) executor.onRolledBack();
+    if (step.sql.startsWith('ROLLBACK')) this.#executor.onRolledBack();
     return noResult();
+  }
+
+  #statement({ sql, values }: BoundStatement): ResultSet {
+    return this.#executor.execute(this.#executor.plan(sql), values, new ResultBudget());
+  }
+
+  /** As in a script, a DELETE outside the pragma's section cascades. */
+  #withoutKeys(step: BoundStatement): ResultSet {
+    if (step.sql === KEYS_OFF.sql) {
+      this.#foreignKeys = 'off';
+      return noResult();
+    }
+    if (this.#executor.plan(step.sql).statement.kind === 'foreignKeysOn') {
+      this.#foreignKeys = 'expectedOn';
+    }
+    if (this.#foreignKeys === 'off' || !isDelete(step.sql) || hasDeleteActions(this.#connection)) {
+      return this.#statement(step);
+    }
+    this.#statement({ sql: `PRAGMA ${DELETE_ACTIONS} = ON`, values: [] });
+    const result = this.#statement(step);
+    this.#statement({ sql: `PRAGMA ${DELETE_ACTIONS} = OFF`, values: [] });
+    return result;
   }
 
   #undo(): void {

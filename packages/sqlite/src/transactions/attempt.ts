@@ -29,7 +29,7 @@ export class Attempt {
   }
 
   static async begin(replica: Replica, turn: Turn, call: Call): Promise<Attempt> {
-    await replica.writes.hold(turn, replica.writes.optionsOf(call));
+    await replica.writes.hold(turn, call);
     return new Attempt(replica, turn, call.options);
   }
 
@@ -40,7 +40,7 @@ export class Attempt {
 
   async rehearse<T>(work: (rehearsals: Rehearsals, job: Job) => Promise<T>): Promise<T> {
     const { cluster, writes } = this.#replica;
-    await (writes.hold(this.#turn, untimed(this.signal)) ?? pace());
+    await (writes.hold(this.#turn, { options: untimed(this.signal), beganMs: 0 }) ?? pace());
     const { draft, limits, signal } = this;
     if (draft.header.areForeignKeysOff) await Promise.all(writes.pending.values());
     const job = { draft, limits, signal, pending: writes.pending };
@@ -76,7 +76,7 @@ export class Attempt {
         await this.#endRehearsal(how);
         const outcome = await this.#propose(how, call);
         if (!isBlocked(outcome)) return void valueOf(outcome);
-        await writes.hold(this.#turn, writes.optionsOf(call));
+        await writes.hold(this.#turn, call);
         await this.run([]);
       }
       await this.#endRehearsal('undo');

@@ -4,7 +4,7 @@ import { atStatement } from '../sql/failures.ts';
 import { badArgument, parametersOf } from '../sql/parameters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { toRunResult } from '../sql/rows.ts';
-import { classifyScript } from '../sql/script.ts';
+import { classifyScript, forProposal } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
 import type { InteractiveTransaction, ResultSet, SqlArguments, Statement } from '../types.ts';
 import type { Scope } from './scope.ts';
@@ -155,7 +155,7 @@ function callsOf(
 }
 
 const scriptSteps = (script: string): Step[] =>
-  classifyScript(script).map(({ sql, isQuery }) => ({
+  classifyScript(forProposal(script)).map(({ sql, isQuery }) => ({
     sql,
     values: [],
     mode: isQuery ? 'execute' : 'write',

@@ -6,7 +6,7 @@ import type { Replica } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
 import { atStatement } from '../sql/failures.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
-import { noResult } from '../sql/steps.ts';
+import { KEYS_OFF } from '../sql/steps.ts';
 import type { ResultSet } from '../types.ts';
 import type { WriteOptions } from '../writes/write-queue.ts';
 import { Attempt } from './attempt.ts';
@@ -55,10 +55,10 @@ export class LocalSession implements Session {
     this.signal.throwIfAborted();
     for (const step of steps) this.#attempt.draft.reserve(step);
     if (steps.some(switchesForeignKeysOff)) await this.#attempt.switchForeignKeysOff();
-    const kept = steps.map((step) => (switchesForeignKeysOff(step) ? stepOf(NOTHING) : step));
+    const kept = steps.map((step) => (switchesForeignKeysOff(step) ? KEYS_OFF : step));
     const outcomes = steps.length > 1 ? await this.#runAtomically(kept) : await this.#run(kept);
     return outcomes.map((outcome, at) => {
-      if (outcome.ok) return kept[at] === steps[at] ? outcome.value : noResult();
+      if (outcome.ok) return outcome.value;
       throw atStatement(outcome.error, at);
     });
   }
@@ -131,8 +131,6 @@ export class LocalSession implements Session {
 
 /** A rollback needs no majority. It waits this long for one to confirm what was read. */
 const CONFIRM_MS_MAX = TRANSACTION_LIMITS.timeoutMs;
-
-const NOTHING = { sql: 'SELECT NULL' };
 
 const switchesForeignKeysOff = (step: Step): boolean =>
   /^pragma\b/i.test(step.sql) && classify(step.sql).kind === 'foreignKeysOff';

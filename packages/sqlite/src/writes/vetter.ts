@@ -14,6 +14,7 @@ import { type Cost, type Costs, isMaintenance, UNKNOWN_COST } from '../sql/costs
 import { atStatement } from '../sql/failures.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { classifyScript } from '../sql/script.ts';
+import { KEYS_OFF } from '../sql/steps.ts';
 import { timedOut } from '../timing.ts';
 import { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
@@ -44,6 +45,19 @@ export class Vetter {
     } catch {
       // The file cannot be read, which the node finds out itself.
       return this.#count(statements, undefined, limitMs);
+    }
+  }
+
+  /** How long a write will probably occupy each replica; 0 if it is cheap. */
+  expectedMs(command: Command): number {
+    const { state, timing } = this.#node.machine;
+    const isCostly = (statement: Classified): boolean =>
+      state !== undefined && state.reader.costs.of(statement).worst > TIME_LIMITS.inlineRowsMax;
+    try {
+      return statementsOf(command).some(isCostly) ? timing.expectedMs(command) : 0;
+    } catch {
+      // As in `countSuspects`.
+      return 0;
     }
   }
 
@@ -120,9 +134,9 @@ export class Vetter {
   async #rehearse(command: WriteCommand, count: number, limitMs: number): Promise<void> {
     const { rehearsals, reader } = await readCurrent(this.#node, (state) => state, untimed());
     const statements = statementsOf(command);
-    const steps = statements.slice(0, count).flatMap(({ kind, sql }, at): Step[] => {
+    const steps = statements.slice(0, count).map(({ kind, sql }, at): Step => {
       const values = 'statements' in command ? command.statements[at]!.values : [];
-      return kind === 'foreignKeysOff' ? [] : [{ sql, values, mode: 'write' }];
+      return kind === 'foreignKeysOff' ? KEYS_OFF : { sql, values, mode: 'write' };
     });
     const draft = new Draft(this.#node.machine.nowMs);
     const areForeignKeysOff = statements.some(({ kind }) => kind === 'foreignKeysOff');

@@ -1,10 +1,11 @@
 import { NO_OPTIONS, realTime, sleep } from '@bellwether/basics';
-import { type CallOptions, ClusterError } from '@bellwether/cluster';
+import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
 import { withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
-import { TRANSACTION_LIMITS } from '../limits.ts';
-import type { Node } from '../replica.ts';
+import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { type Node, untimed } from '../replica.ts';
 import type { Command, WriteCommand } from '../sql/command-codec.ts';
+import { expectsCascades, forProposal } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
@@ -61,6 +62,8 @@ export class WriteQueue {
   #isVetting = false;
   #writesInFlight = 0;
   #commitsInFlight = 0;
+  /** The expected time of the costly writes that are proposed, but not applied. */
+  #backlogMs = 0;
   /** Set while the lock is kept for a transaction that may follow. */
   #linger: NodeJS.Timeout | undefined;
 
@@ -88,9 +91,20 @@ export class WriteQueue {
 
   /** @throws as `Cluster.propose`; SqlError SQL_TIMED_OUT */
   write(command: Command, options: WriteOptions = NO_OPTIONS): Promise<Outcome> {
+    if (!('sql' in command)) return this.#write(command, options);
+    const sql = forProposal(command.sql);
+    return this.#write({ ...command, sql }, options).catch((error: unknown) => {
+      // Without a DELETE, the mark only adds checks, which must not hold up an upgrade.
+      const isOptional = sql !== command.sql && !expectsCascades(command.sql);
+      if (!isOptional || !isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw error;
+      return this.#write(command, options);
+    });
+  }
+
+  #write(command: Command, options: WriteOptions): Promise<Outcome> {
     const isTimed = (options.timeoutMs ?? this.#timeoutMs) !== undefined;
     const call = { options, beganMs: isTimed ? realTime.nowMs() : 0 };
-    const isClear = this.length === 0 && this.#lock.isUnused;
+    const isClear = this.length === 0 && this.#lock.isUnused && this.#hasRoomFor(command);
     const isVetted = isClear && this.#vetter.countSuspects(command, options) === 0;
     const write = { number: this.#nextNumber(), command, call, isVetted };
     return isVetted ? this.#send(write) : this.#sendLater(write);
@@ -105,12 +119,12 @@ export class WriteQueue {
    *
    * @returns undefined if that is already so
    */
-  hold(turn: Turn, options: CallOptions): Promise<void> | undefined {
+  hold(turn: Turn, call: Call): Promise<void> | undefined {
     if (this.#turn === turn && this.#lock.hold(turn.leaseMs)) return undefined;
-    return withTimeout(WAIT, options, (waiter) => {
+    return withTimeout<void>(WAIT, this.optionsOf(call), (waiter) => {
       turn.waiter = waiter;
       return this.#enter(turn);
-    });
+    }).catch((error: unknown) => this.#rethrow(error, call));
   }
 
   /** Lets the next one start. May be called again. */
@@ -137,7 +151,7 @@ export class WriteQueue {
     };
     const answered = proposed.then(onAnswer, () => onAnswer(undefined));
     if (draft !== undefined) this.pending.set(draft, answered);
-    return proposed;
+    return proposed.catch((error: unknown) => this.#rethrow(error, call));
   }
 
   /** The options for the call's next step. */
@@ -167,18 +181,44 @@ export class WriteQueue {
     const { command, call } = write;
     const timeMs = this.#clock.forWrite;
     const timed = timeMs === undefined ? command : { ...command, timeMs };
+    const expectedMs = this.#vetter.expectedMs(command);
+    this.#backlogMs += expectedMs;
     this.#writesInFlight += 1;
     return this.#node.cluster.propose(timed, this.optionsOf(call)).then(
       (outcome) => {
         const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
         this.#onWritten();
+        if (expectedMs > 0) this.#onApplied(expectedMs);
         return result;
       },
       (error: unknown) => {
         this.#onWritten();
-        throw error;
+        // The replicas execute it although its caller has given up.
+        const onApplied = (): void => this.#onApplied(expectedMs);
+        if (expectedMs > 0) this.#node.cluster.readBarrier(untimed()).then(onApplied, onApplied);
+        return this.#rethrow(error, call);
       },
     );
+  }
+
+  /** A write that waits here lets other replicas' writes pass, and has no effect if it times out. */
+  #hasRoomFor(command: Command): boolean {
+    return this.#backlogMs < TIME_LIMITS.backlogMs || this.#vetter.expectedMs(command) === 0;
+  }
+
+  #onApplied(expectedMs: number): void {
+    this.#backlogMs -= expectedMs;
+    if (this.length > 0) this.#advance();
+  }
+
+  /** Names the call's timeout, of which a step gets only the rest. */
+  async #rethrow(error: unknown, { options }: Call): Promise<never> {
+    if (!isClusterError(error, 'TIMED_OUT')) throw error;
+    // A burst times out all at once, and an ORM may take a millisecond for each error.
+    await inTurn();
+    const whole = `after ${options.timeoutMs ?? this.#timeoutMs} ms`;
+    const { code, message, indeterminate } = error;
+    throw new ClusterError(code, message.replace(/after \d+ ms/, whole), { indeterminate });
   }
 
   #onWritten(): void {
@@ -189,7 +229,7 @@ export class WriteQueue {
     return await withTimeout<Promise<Outcome>>(WAIT, this.optionsOf(write.call), (waiter) => {
       write.waiter = waiter;
       return this.#enter(write);
-    });
+    }).catch((error: unknown) => this.#rethrow(error, write.call));
   }
 
   /** @returns the function that gives up */
@@ -237,6 +277,10 @@ export class WriteQueue {
       return this.#lock.hold(next.leaseMs) && this.#writesInFlight === 0;
     }
     const { command, call } = next;
+    if (!this.#hasRoomFor(command)) {
+      this.#lock.leave();
+      return false;
+    }
     const suspects = next.isVetted ? 0 : this.#vetter.countSuspects(command, call.options);
     next.isVetted = suspects === 0;
     if (next.isVetted) return this.#lock.share();
@@ -271,6 +315,17 @@ export class WriteQueue {
     this.#turn?.waiter?.reject(error);
     while (this.#line.size > 0) this.#reject(this.#line.first!, error);
   }
+}
+
+let latestTurn = { callers: 0, begun: Promise.resolve() };
+
+/** Resolves for a limited number of callers in each turn of the event loop. */
+function inTurn(): Promise<void> {
+  if (++latestTurn.callers > TRANSACTION_LIMITS.timeoutsPerTurn) {
+    const turn = () => new Promise<void>((resolve) => realTime.setImmediate(() => resolve()));
+    latestTurn = { callers: 1, begun: latestTurn.begun.then(turn) };
+  }
+  return latestTurn.begun;
 }
 
 const overloaded = (): ClusterError =>

@@ -3,7 +3,14 @@ import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Database, Transaction } from '../../src/index.ts';
 import { openConnection } from '../../src/sql/connection.ts';
-import { countOf, fileIn, open, temporaryDirectory, useHosts } from '../node/support.ts';
+import {
+  countOf,
+  fileIn,
+  layOutThree,
+  open,
+  temporaryDirectory,
+  useHosts,
+} from '../node/support.ts';
 
 const newDatabase = useHosts(3, { compareReplicas: 'results' });
 const SALES = `CREATE TABLE sale (id INTEGER PRIMARY KEY, amount); CREATE TABLE total (sum);
@@ -19,6 +26,32 @@ function logged() {
   const find = (pattern: RegExp) => lines.find((line) => pattern.test(line));
   return { find, onEvent: (line: string) => void lines.push(line) };
 }
+
+describe('a burst of costly writes', () => {
+  it('answers its first callers early, and keeps the last ones out of the log', async () => {
+    const [db, other] = await newDatabase().startAll({ migrations: [SALES] });
+    const sql = 'INSERT INTO total SELECT count(DISTINCT hex(id)) FROM sale';
+    const stop = new AbortController();
+    const calls = Array.from({ length: 250 }, () => db.with({ signal: stop.signal }).run(sql));
+    const settled = Promise.allSettled(calls);
+    await calls[0];
+    stop.abort();
+    expect((await settled).at(-1)).toMatchObject({ reason: { indeterminate: false } });
+    await db.run(sql);
+    expect(await countOf(other, 'total')).toBeLessThan(250);
+  });
+});
+
+describe('requestTimeoutMs without a majority', () => {
+  it('ends a backup, and is named by a write that has waited in several steps', async () => {
+    const [db, ...others] = await (await layOutThree()).startAll({ requestTimeoutMs: 300 });
+    const tx = await db.with({ timeoutMs: Infinity }).begin();
+    await Promise.all(others.map((it) => it.close()));
+    const calls = [db.run('CREATE TABLE t (a)'), db.backup(`${temporaryDirectory()}/copy.db`)];
+    const failed = calls.map((call) => expect(call).rejects.toThrow('after 300 ms'));
+    await Promise.all([tx.rollback(), ...failed]);
+  });
+});
 
 describe('a statement that would not end', () => {
   it('is stopped in every kind of call, and the cluster goes on', async () => {

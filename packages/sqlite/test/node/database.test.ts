@@ -174,6 +174,10 @@ describe('groups of a ClusterHost', { timeout: 60_000 }, () => {
     const refused = { code: 'VERSION_NOT_SUPPORTED', message: expect.stringContaining('node 3') };
     await expect(db.transaction('clear')).rejects.toMatchObject(refused);
     await expect(db.begin()).rejects.toMatchObject(refused);
+    await db.exec('UPDATE notes SET body = body; PRAGMA foreign_keys = OFF');
+    await expect(db.exec('DELETE FROM notes; PRAGMA foreign_keys = OFF')).rejects.toMatchObject(
+      refused,
+    );
     await three.readBarrier();
     expect(addOnThree).toHaveBeenCalledOnce();
     await three.stop();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { scriptCommand, sqlVersionOf, statementCommand } from '../../src/sql/commands.ts';
+import { forProposal } from '../../src/sql/script.ts';
 import { asDump, CONTENTS, dumpOf, EXPECTED, NEXT_NOTE, SHELLS } from '../dumps.ts';
 import { codeOf, errorOf, Replica } from './replica.ts';
 
@@ -44,6 +45,22 @@ describe('transactions in a script', () => {
   });
 });
 
+describe('a DELETE outside foreign_keys = OFF', () => {
+  it('cascades only in a marked script, so that the log of version 1 keeps its results', () => {
+    const old = scriptCommand(`PRAGMA foreign_keys = OFF; PRAGMA foreign_keys = ON;
+      DELETE FROM p WHERE id = 2; INSERT INTO p (name) VALUES ('new')`);
+    const results = [old, { ...old, sql: forProposal(old.sql) }].map((command) => {
+      const replica = new Replica().exec(FAMILY);
+      replica.apply(command);
+      return [sqlVersionOf(command), replica.values('SELECT p FROM c')];
+    });
+    expect(results).toEqual([
+      [1, [1, 2]],
+      [2, [1]],
+    ]);
+  });
+});
+
 describe('a dump as a script', () => {
   it.each(SHELLS)('loads that of sqlite3 %s', (shell) => {
     const replica = new Replica().exec(dumpOf(shell) + NEXT_NOTE);
@@ -51,6 +68,19 @@ describe('a dump as a script', () => {
     expect(codeOf(() => replica.run('DELETE FROM search_data'))).toBe('SQL_REFUSED');
     replica.reopen();
     expect(replica.values('PRAGMA integrity_check')).toEqual(['ok']);
+  });
+
+  it('lowers no AUTOINCREMENT counter, unlike a script that empties its tables', () => {
+    const table = (name: string, id: number): string =>
+      `CREATE TABLE ${name} (id INTEGER PRIMARY KEY AUTOINCREMENT); INSERT INTO ${name} VALUES(${id});`;
+    const replica = new Replica().exec(table('a', 500) + table('b', 600));
+    replica.exec(
+      asDump(`${table('c', 1)} DELETE FROM sqlite_sequence;
+      INSERT INTO sqlite_sequence VALUES('b',2); INSERT INTO sqlite_sequence VALUES('c',7);`),
+    );
+    expect(replica.values('SELECT seq FROM sqlite_sequence ORDER BY name')).toEqual([500, 600, 7]);
+    replica.exec(asDump('DELETE FROM a; DELETE FROM sqlite_sequence;'));
+    expect(replica.values('SELECT seq FROM sqlite_sequence')).toEqual([]);
   });
 
   it("leaves out Bellwether's own tables", () => {

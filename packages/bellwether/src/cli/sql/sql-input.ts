@@ -1,6 +1,12 @@
 /* Divides the input of `bellwether sql` into statements and commands. */
 import { TextDecoder } from 'node:util';
-import { encodingOf, sourceOf, statementsOf, tokensOf } from '@bellwether/sqlite/internal';
+import {
+  classify,
+  encodingOf,
+  sourceOf,
+  statementsOf,
+  tokensOf,
+} from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
 
 /** For one line, and for the lines of one statement or transaction. */
@@ -15,6 +21,15 @@ export interface Step {
   /** Its first tokens in lower case, with one space between them. */
   readonly opening: string;
   readonly line: number;
+}
+
+/** Undefined for a savepoint, and for SQL whose refusal is left to the write. */
+export function classified({ text }: Step): ReturnType<typeof classify> | undefined {
+  try {
+    return classify(text);
+  } catch {
+    return undefined;
+  }
 }
 
 export class SqlInput {

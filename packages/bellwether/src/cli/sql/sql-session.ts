@@ -4,8 +4,9 @@ import { UserError } from '../../common/user-error.ts';
 import { forTerminal, jsonForTerminal, nameForTerminal } from '../keys/text.ts';
 import { resultJson, resultText } from './result-text.ts';
 import { SHELL_HELP } from './sql-command.ts';
-import { INPUT_CHARACTERS_MAX, type Step } from './sql-input.ts';
-import { commit } from './sql-transaction.ts';
+import { SqlCounters, usesCounters } from './sql-counters.ts';
+import { classified, INPUT_CHARACTERS_MAX, type Step } from './sql-input.ts';
+import { commit, tryOut } from './sql-transaction.ts';
 
 const BEGIN = /^begin( deferred| immediate| exclusive)?( transaction)?$/;
 const END = /^(commit|end|rollback)( transaction)?$/;
@@ -40,6 +41,7 @@ export class SqlSession {
   hasExited = false;
   readonly #database: Queries;
   readonly #options: SessionOptions;
+  readonly #counters = new SqlCounters();
   #transaction: Transaction | undefined;
   /** The pragma lasts for one write, so it precedes each. */
   #areKeysOff = false;
@@ -86,7 +88,12 @@ export class SqlSession {
     if (transaction !== undefined) {
       if (transaction.isImplicit || !END.test(opening)) return collect(transaction, step);
       this.#transaction = undefined;
-      if (!opening.startsWith('rollback')) await this.#commit(transaction.steps, database);
+      const { steps } = transaction;
+      if (!opening.startsWith('rollback')) return this.#commit(steps, database);
+      // In the shell, ROLLBACK also takes back a mistake, which should not hold up other writers.
+      if (isScript || steps.some((it) => classified(it)?.isQuery)) {
+        await this.#commit(steps, database, tryOut);
+      }
     } else if (END.test(opening)) {
       this.#isEnclosed = isScript && isFirst && opening.startsWith('commit');
       if (!this.#isEnclosed) throw new UserError('no transaction is open: BEGIN is missing');
@@ -102,6 +109,11 @@ export class SqlSession {
         if (!isScript || !isSqlError(error, 'SQLITE_CONSTRAINT_FOREIGNKEY')) throw error;
         this.#beginImplicitly(step);
       });
+    } else if (usesCounters(step)) {
+      const [result] = await this.#counters.around([step], (steps) =>
+        database.executeBatch(steps.map(({ text }) => ({ sql: text }))),
+      );
+      await this.#printResult(result!, step);
     } else {
       await this.#printResult(await database.execute({ sql }), step);
     }
@@ -111,12 +123,16 @@ export class SqlSession {
     this.#transaction = { steps: [step], line: step.line, characters: 0, isImplicit: true };
   }
 
-  async #commit(all: readonly Step[], database: Queries): Promise<void> {
+  async #commit(all: readonly Step[], database: Queries, send = commit): Promise<void> {
     const steps = withSavepoints(all);
     if (steps.length === 0) return;
     const { timeoutMs } = this.#options;
     try {
-      const results = await commit(database, { steps, areKeysOff: this.#areKeysOff, timeoutMs });
+      const areKeysOff = this.#areKeysOff;
+      const results = await this.#counters.around(steps, (sent) =>
+        send(database, { steps: sent, areKeysOff, timeoutMs }),
+      );
+      if (areKeysOff && send === commit) return;
       for (const [at, result] of results.entries()) await this.#printResult(result, steps[at]!);
     } catch (error) {
       if (isSqlError(error)) this.line = steps[error.statementIndex ?? -1]?.line ?? this.line;

@@ -19,7 +19,7 @@ interface Collected {
 /**
  * Uses one write where it can, and else an interactive transaction.
  *
- * @returns the result of each step; none while foreign keys are off
+ * @returns the result of each step; none for a script, which has foreign keys off
  * @throws SqlError with the step's position as `statementIndex`
  */
 export async function commit(database: Queries, collected: Collected): Promise<ResultSet[]> {
@@ -32,8 +32,12 @@ export async function commit(database: Queries, collected: Collected): Promise<R
   } catch (error) {
     if (!isSqlError(error, 'SQL_TOO_LARGE') || error.statementIndex !== undefined) throw error;
   }
-  return interactively(database, collected);
+  return interactively(database, collected, 'commit');
 }
+
+/** Like `commit`, but only for the results. */
+export const tryOut = (database: Queries, collected: Collected): Promise<ResultSet[]> =>
+  interactively(database, collected, 'rollback');
 
 /** With these first lines, a script may have what a dump has. Version 1 refuses the BEGIN. */
 async function asScript(database: Queries, steps: readonly Step[]): Promise<void> {
@@ -47,7 +51,11 @@ async function asScript(database: Queries, steps: readonly Step[]): Promise<void
   }
 }
 
-async function interactively(database: Queries, collected: Collected): Promise<ResultSet[]> {
+async function interactively(
+  database: Queries,
+  collected: Collected,
+  end: 'commit' | 'rollback',
+): Promise<ResultSet[]> {
   const { steps, areKeysOff, timeoutMs } = collected;
   const results: ResultSet[] = [];
   const tx = await database.begin();
@@ -55,13 +63,13 @@ async function interactively(database: Queries, collected: Collected): Promise<R
     tx.extend(timeoutMs);
     if (areKeysOff) await tx.exec(KEYS_OFF);
     for (const { text: sql } of steps) results.push(await tx.execute({ sql }));
-    await tx.commit();
+    await tx[end]();
   } catch (error) {
     await tx.rollback();
     if (isSqlError(error)) error.statementIndex = results.length;
     throw error;
   }
-  return areKeysOff ? [] : results;
+  return results;
 }
 
 /** Converts the position of a failed statement in a script to that of its step. */

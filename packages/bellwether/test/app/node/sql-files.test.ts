@@ -76,6 +76,40 @@ describe('bellwether sql', SLOW, () => {
     expect(await db.all('SELECT * FROM p')).toEqual([{ id: 1, more: 'new' }]);
   });
 
+  it('keeps its own last_insert_rowid() and changes() among other writers', async () => {
+    await db.exec('CREATE TABLE o (a); CREATE TABLE l (id, n); CREATE TABLE other (a)');
+    const done = new AbortController();
+    const others = (async () => {
+      while (!done.signal.aborted) await db.run('INSERT INTO other VALUES (1)');
+    })();
+    const script = `INSERT INTO o (rowid) VALUES (-8), (-9); UPDATE o SET a = 1;
+      SELECT last_insert_rowid(), changes(); INSERT OR IGNORE INTO o (rowid) VALUES (-8);
+      BEGIN; SAVEPOINT s; INSERT INTO l VALUES (last_insert_rowid(), changes()); COMMIT;
+      INSERT INTO l VALUES (last_insert_rowid(), changes());
+      PRAGMA foreign_keys = OFF; INSERT INTO o VALUES (1); SELECT last_insert_rowid()`;
+    const { out, errors } = await sql(script, '--json').finally(() => done.abort());
+    await others;
+    expect(out).toContain('[{"last_insert_rowid()":-9,"changes()":2}]');
+    expect(errors).toContain('line 5: last_insert_rowid() is unknown');
+    expect(await db.all('SELECT * FROM l')).toEqual([
+      { id: -9, n: 0 },
+      { id: 1, n: 1 },
+    ]);
+    await expect(db.get('SELECT changes()')).rejects.toMatchObject({ code: 'SQL_REFUSED' });
+  });
+
+  it('prints the results and errors of a transaction that it rolls back', async () => {
+    await db.exec('CREATE TABLE r (a); INSERT INTO r VALUES (1)');
+    const script = `BEGIN; DELETE FROM r; SELECT count(*) n FROM r; ROLLBACK; SELECT a FROM r; BEGIN;
+      DELETE FROM missing;
+      ROLLBACK`;
+    expect(await sql(script, '--json')).toEqual({
+      code: 1,
+      out: '{"changes":1,"lastInsertRowid":0}\n[{"n":0}]\n[{"a":1}]\n',
+      errors: expect.stringContaining('line 2: no such table'),
+    });
+  });
+
   it('ends a statement after --statement-timeout', async () => {
     const endless = `WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9999)
       SELECT count(*) FROM n a, n b, n c`;
