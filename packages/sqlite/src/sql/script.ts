@@ -14,7 +14,7 @@ import { NO_COMMIT, Sequences, withPortableValues } from './dump.ts';
 import { atStatement } from './failures.ts';
 import { badArgument } from './parameters.ts';
 import { DELETE_ACTIONS } from './pragmas.ts';
-import { isDelete, savepointSql } from './steps.ts';
+import { savepointSql } from './steps.ts';
 import { sourceOf, statementsOf, type Tokens, tokensOf } from './tokens.ts';
 
 /** A transaction logs only `sql`, so that must have the same effect by itself. */
@@ -139,13 +139,6 @@ export function forProposal(script: string): string {
   const statements = classifyScript(script);
   const differs = isOfVersion1(statements) && expectingActions(statements).includes(true);
   return differs ? VERSION_2 + script : script;
-}
-
-/** Whether version 1 could leave out a cascade of this script. */
-export function expectsCascades(script: string): boolean {
-  const statements = classifyScript(script);
-  const expects = expectingActions(statements);
-  return statements.some(({ sql }, at) => expects[at] && isDelete(sql));
 }
 
 /**

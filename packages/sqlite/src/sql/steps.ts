@@ -47,7 +47,7 @@ export const isSavepoint = ({ sql }: BoundStatement): boolean =>
 /** The header switches foreign keys off for the whole transaction. This step says where it asked. */
 export const KEYS_OFF = { sql: 'PRAGMA foreign_keys = OFF', values: [], mode: 'write' } as const;
 
-export function isDelete(sql: string): boolean {
+function isDelete(sql: string): boolean {
   const tokens = [...tokensOf(sql)];
   return keyAt(tokens, verbPosition(tokens)) === 'delete';
 }

@@ -5,7 +5,7 @@ import type { DatabaseClock } from '../clock.ts';
 import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { type Node, untimed } from '../replica.ts';
 import type { Command, WriteCommand } from '../sql/command-codec.ts';
-import { expectsCascades, forProposal } from '../sql/script.ts';
+import { forProposal } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
@@ -94,9 +94,8 @@ export class WriteQueue {
     if (!('sql' in command)) return this.#write(command, options);
     const sql = forProposal(command.sql);
     return this.#write({ ...command, sql }, options).catch((error: unknown) => {
-      // Without a DELETE, the mark only adds checks, which must not hold up an upgrade.
-      const isOptional = sql !== command.sql && !expectsCascades(command.sql);
-      if (!isOptional || !isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw error;
+      // During an upgrade, a script runs as the older replicas would run it.
+      if (sql === command.sql || !isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw error;
       return this.#write(command, options);
     });
   }
