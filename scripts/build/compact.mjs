@@ -8,21 +8,22 @@ const MODULE =
 /** Other modules use the top-level names. */
 const OPTIONS = { compress: false, mangle: { toplevel: false, keepNames: true } };
 
-/** Also keeps the names of private methods. */
-export const ONLY_WHITESPACE = { compress: false, mangle: false };
+/** The minifier shortens private names, so it is given public ones with this prefix. */
+const PRIVATE = '__private__';
 
 /**
  * A rolldown plugin that minifies each module separately, below its comment.
  *
  * @param part selects the modules whose paths contain it
- * @param options of the minifier
+ * @param keepsPrivateNames whether stack traces also name private methods
  */
-export function minifyModules(part, options = OPTIONS) {
+export function minifyModules(part, { keepsPrivateNames = false } = {}) {
   function minify(all, comment, source) {
     if (!comment.includes(part)) return all;
-    const { code, errors } = minifySync('module.js', source, options);
+    const input = keepsPrivateNames ? source.replace(/#(?=[a-z])/g, PRIVATE) : source;
+    const { code, errors } = minifySync('module.js', input, OPTIONS);
     if (errors.length > 0) throw new Error(`cannot minify ${comment}${errors[0].message}`);
-    return `${comment}${code}\n`;
+    return `${comment}${code.replaceAll(PRIVATE, '#')}\n`;
   }
 
   return {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { APP_LOADERS } from './app-loaders.mjs';
 import { mergeByUse } from './chunks.mjs';
-import { minifyModules, NO_INDENTATION, ONLY_WHITESPACE } from './compact.mjs';
+import { minifyModules, NO_INDENTATION } from './compact.mjs';
 import { BUNDLE, entryModules, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import {
   COMMENTS,
@@ -72,7 +72,7 @@ export async function buildConsensusProcess() {
     plugins: [
       filesBeside(BUNDLE),
       DIRECT_BUILTINS,
-      minifyModules('', ONLY_WHITESPACE),
+      minifyModules('', { keepsPrivateNames: true }),
       ONE_BYTE_TEXT,
       NO_INDENTATION,
     ],

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
-import { minifyModules, ONLY_WHITESPACE, withoutIndentation } from './compact.mjs';
+import { minifyModules, withoutIndentation } from './compact.mjs';
 import { BUNDLE, PACKAGES } from './layout.mjs';
 
 /** The file name in the thread's stack traces. */
@@ -76,7 +76,7 @@ async function threadSource() {
     format: 'cjs',
     comments: false,
     codeSplitting: false,
-    plugins: [minifyModules('', ONLY_WHITESPACE)],
+    plugins: [minifyModules('', { keepsPrivateNames: true })],
   });
   const code = withoutIndentation(output[0].code);
   // The thread imports only built-in modules. It has no `require` under --input-type=module.

@@ -13,7 +13,7 @@ import { hasDeleteActions } from './temporary.ts';
 import { keyAt, nameOf, statementsOf, tokensOf } from './tokens.ts';
 import { quoteName } from './values.ts';
 
-export const noResult = (): ResultSet => ({
+const noResult = (): ResultSet => ({
   changes: 0,
   lastInsertRowid: 0,
   columns: [],
