@@ -6,6 +6,9 @@ export const PORTS = { client: 2181, group: 2191, peer: 2888, admin: 8080 } as c
 /** Fast enough to find a flipped bit within a round. */
 const SCRUB = { intervalMs: 2_000, bytesPerSecond: 32 * 1024 * 1024 };
 
+/** Small enough to fill up in a quarter of an hour. */
+const HISTORY = { bytesMax: 16 * 1024 * 1024 };
+
 /** The credentials for membership changes. */
 export const SUPER_USER = 'super:test';
 const SUPER_USER_HASHED = 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
@@ -41,6 +44,7 @@ export function nodeConfig(options: NodeConfigOptions): string {
     limits: { connectionsPerAddressMax: 0 },
     digest: { superUser: SUPER_USER_HASHED },
     scrub: SCRUB,
+    history: HISTORY,
     fourLetterWords: ['*'],
     // The clients use TLS; the checks of this program use the same port in plaintext.
     tls: certificates && {
