@@ -11,9 +11,9 @@ import { machineMs } from './load.ts';
 import { modeOf, type Replica, withVoters } from './replicas.ts';
 
 const FAULTS = [
-  { name: 'SIGTERM', signal: 'SIGTERM', goalMs: 100 },
-  { name: 'kill -9', signal: 'SIGKILL', goalMs: 1_500 },
-  { name: 'freeze', signal: 'SIGSTOP', goalMs: 6_000 },
+  { name: 'SIGTERM', signal: 'SIGTERM' },
+  { name: 'kill -9', signal: 'SIGKILL' },
+  { name: 'freeze', signal: 'SIGSTOP' },
 ] as const;
 /** Positions in `Voters`. */
 const ROLES = [
@@ -72,8 +72,8 @@ async function handOver(signal: Signal, at: number) {
 }
 
 export async function measureHandOvers(rounds: number): Promise<string> {
-  const rows = [['singleton runs elsewhere after', 'goal, ms', 'median', 'worst', 'held twice']];
-  for (const { name, signal, goalMs } of FAULTS) {
+  const rows = [['singleton runs elsewhere after', 'median, ms', 'worst', 'held twice']];
+  for (const { name, signal } of FAULTS) {
     for (const { role, at } of ROLES) {
       const [times, title] = [[] as number[], `${name} of ${role}`];
       let overlaps = 0;
@@ -83,7 +83,7 @@ export async function measureHandOvers(rounds: number): Promise<string> {
         times.push(result.ms);
         overlaps += result.overlaps;
       }
-      rows.push([title, ...[goalMs, median(times), Math.max(...times), overlaps].map(whole)]);
+      rows.push([title, ...[median(times), Math.max(...times), overlaps].map(whole)]);
     }
   }
   return formatTable(rows);
