@@ -10,6 +10,7 @@ export function appendOwn(state: RaftState, kind: EntryKind, data: Uint8Array): 
   const entry: Entry = { index: log.lastIndex + 1, term: state.term, kind, data };
   log.append(entry);
   state.uncommittedBytes += data.length;
+  state.appendedBytes += data.length;
   state.appendsDue = true;
   if (kind === 'membership') followMembership(state, entry);
   return entry;

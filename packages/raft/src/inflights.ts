@@ -9,6 +9,7 @@ export class Inflights {
   readonly #bytesMax: number;
   readonly #indexes: Float64Array;
   readonly #sizes: Float64Array;
+  readonly #stamps: Float64Array;
   #head = 0;
   #count = 0;
   #bytes = 0;
@@ -17,6 +18,7 @@ export class Inflights {
     this.#bytesMax = bytesMax;
     this.#indexes = new Float64Array(messagesMax);
     this.#sizes = new Float64Array(messagesMax);
+    this.#stamps = new Float64Array(messagesMax);
   }
 
   get count(): number {
@@ -27,6 +29,11 @@ export class Inflights {
     return this.#bytes;
   }
 
+  /** The stamp that `add` was given for the oldest message. */
+  get oldestStamp(): number {
+    return this.#stamps[this.#head] as number;
+  }
+
   /**
    * True if no further message may be sent. The one that crosses the byte limit is still allowed.
    */
@@ -35,11 +42,12 @@ export class Inflights {
   }
 
   /** Records a sent message that ends at `lastIndex` and has `bytes` of entry data. */
-  add(lastIndex: LogIndex, bytes: number): void {
+  add(lastIndex: LogIndex, bytes: number, stamp = 0): void {
     assert(this.#count < this.#indexes.length, 'a full window takes no more messages');
     const tail = (this.#head + this.#count) % this.#indexes.length;
     this.#indexes[tail] = lastIndex;
     this.#sizes[tail] = bytes;
+    this.#stamps[tail] = stamp;
     this.#count += 1;
     this.#bytes += bytes;
   }

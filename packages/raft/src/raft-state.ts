@@ -90,6 +90,8 @@ export class RaftState {
   termStartIndex: LogIndex = 0;
   /** Bytes of this term's entries that have not been handed out as committed. */
   uncommittedBytes = 0;
+  /** Entry data that this node has appended as a leader. Only differences matter. */
+  appendedBytes = 0;
   /** The target of a leadership transfer, or NO_NODE. */
   transferTarget: NodeId = NO_NODE;
   transferElapsed = 0;

@@ -6,6 +6,7 @@ import type { RaftState } from './raft-state.ts';
 import type { Entry, LogIndex } from './types.ts';
 
 const NO_ENTRIES: readonly Entry[] = [];
+const CATCH_UP_MESSAGES = 2;
 
 /**
  * Sends every follower what is due. Called once per Ready, so that everything proposed since the
@@ -25,7 +26,21 @@ export function isSendable(state: RaftState, peer: Progress): boolean {
   if (peer.state === 'snapshot') return false;
   if (peer.state === 'probe') return !peer.probeSent;
   if (peer.mustSend || isNoticeDue(state, peer)) return true;
-  return peer.next <= state.log.lastIndex && !peer.inflights.isFull;
+  return takesEntries(state, peer);
+}
+
+/**
+ * A peer that catches up has a smaller window, because reading several full ones from disk stalls
+ * the leader. New writes widen it, so the peer gains on them however distant it is.
+ */
+function takesEntries(
+  { log, config, appendedBytes }: RaftState,
+  { next, inflights }: Progress,
+): boolean {
+  if (next > log.lastIndex || inflights.isFull) return false;
+  if (next > log.commitIndex || inflights.count === 0) return true;
+  const newBytes = appendedBytes - inflights.oldestStamp;
+  return inflights.bytes < CATCH_UP_MESSAGES * config.appendBytesMax + newBytes;
 }
 
 function sendProbe(state: RaftState, peer: Progress, batch: BatchCache): void {
@@ -37,12 +52,12 @@ function sendProbe(state: RaftState, peer: Progress, batch: BatchCache): void {
 }
 
 function sendAhead(state: RaftState, peer: Progress, batch: BatchCache): void {
-  while (peer.next <= state.log.lastIndex && !peer.inflights.isFull) {
+  while (takesEntries(state, peer)) {
     if (isCompacted(state, peer)) return sendSnapshot(state, peer);
     const { entries, bytes } = batch.from(peer.next);
     sendAppend(state, peer, entries);
     peer.next += entries.length;
-    peer.inflights.add(peer.next - 1, bytes);
+    peer.inflights.add(peer.next - 1, bytes, state.appendedBytes);
   }
   if (peer.mustSend) {
     if (isCompacted(state, peer)) return sendSnapshot(state, peer);
