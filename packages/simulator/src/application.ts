@@ -83,6 +83,8 @@ export interface Application {
   readonly hasPartialPartitions?: boolean;
   /** True if the nodes have a witness, which has faults of its own. */
   readonly hasWitness?: boolean;
+  /** True if the service reads its node's status. */
+  readonly needsStatus?: boolean;
   /** Creates the service of one process. `consensus` is always given, and is started with it. */
   createService(place: ServicePlace, consensus?: Consensus): SimulatedService;
   createClients(stage: Stage): Clients;

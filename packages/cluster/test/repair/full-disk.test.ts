@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { diskOutageOf } from '../../src/shared/repair/stuck-disks.ts';
+import { diskOutageOf, lacksWorkingDisks } from '../../src/shared/repair/stuck-disks.ts';
 import { bank, deposit } from '../embedding/accounts.ts';
 import { counter, counterOn, site } from '../groups/hosts.ts';
 
@@ -89,6 +89,21 @@ describe.skipIf(obstacle)(titled('a full disk', obstacle), () => {
     others[0]!.empty();
     expect(await writing).toBe(1);
     await expect.poll(() => diskOutageOf(cluster.status), POLL).toBeUndefined();
+  });
+
+  it("leaves no trace in an idle group's status", async () => {
+    const { start, directory } = await site(3, { stateMachineFor: counter, retention: {} });
+    const disks = [1, 2, 3].map((id) => smallDisk(join(directory, `${id}`)));
+    const hosts = await Promise.all([1, 2, 3].map((id) => start(id)));
+    const groups = await Promise.all(hosts.map((host) => counterOn(host, 'g')));
+    await Promise.all(groups.map((group) => group.readBarrier()));
+    const lacking = () => groups.filter(({ status }) => lacksWorkingDisks(status)).length;
+    for (const disk of disks) disk.fill();
+    const writes = Promise.all(Array.from({ length: 500 }, () => groups[0]!.propose(1)));
+    await expect.poll(lacking, POLL).toBeGreaterThan(0);
+    for (const disk of disks) disk.empty();
+    await writes;
+    await expect.poll(lacking, POLL).toBe(0);
   });
 
   it('holds the writes of a group on a single node, but does not block its stop', async () => {

@@ -52,5 +52,5 @@ export interface NodeOptions {
   readonly firstElection?: () => 'majority' | 'all';
   readonly observer: Observer;
   readonly experiments: Experiments;
-  readonly application: Pick<Application, 'createService' | 'hasGroups'>;
+  readonly application: Pick<Application, 'createService' | 'hasGroups' | 'needsStatus'>;
 }

@@ -168,6 +168,7 @@ export class SimulatedNode {
     groups?.host.useLog();
     this.#tickFor(this.#process, routes);
     const begin = (): void => {
+      if (this.#options.application.needsStatus === true) this.reportStatus();
       host.port().post({ type: 'started', recovered: driver.start() });
       this.#options.onStarted?.();
     };

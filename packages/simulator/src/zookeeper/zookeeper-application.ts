@@ -19,6 +19,7 @@ function wholeNode(name: string, reads: ReadGuarantee): Application {
   let sessions: KeptSessions | undefined;
   return {
     name,
+    needsStatus: true,
     createService: (place, consensus) => {
       assert(sessions !== undefined, 'the clients are created before the services');
       assert(consensus !== undefined, 'a service is made with its consensus');

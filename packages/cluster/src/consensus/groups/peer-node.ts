@@ -20,6 +20,7 @@ export class PeerNode {
   fault: 'silence' | 'stall' | undefined;
   /** If true, this node grants votes to another node that suspects this peer. */
   isInDoubt = false;
+  #isStalled = false;
   beat: Beat | undefined;
   /** True if the peer has been told that this node's beats pause. */
   hasPaused = false;
@@ -59,7 +60,7 @@ export class PeerNode {
 
   /**
    * @param own the lateness of this node's ticks, and whether it could replace a stalled leader
-   * @returns true if `fault` has changed
+   * @returns true if `fault` has changed, or a stall has ended that a group's status may show
    */
   judge(nowMs: number, own: { readonly lateMs: number; readonly isFit: boolean }): boolean {
     // A node without groups sends no such heartbeats.
@@ -69,7 +70,9 @@ export class PeerNode {
     const before = this.fault;
     this.fault = verdict === 'silent' ? 'silence' : isStuck ? 'stall' : undefined;
     this.isInDoubt = verdict !== 'heard' || this.#isStuck(STALL_LIMITS.doubtTolerance);
-    return this.fault !== before;
+    const wasStalled = this.#isStalled;
+    this.#isStalled = this.#isStuck(1);
+    return this.fault !== before || (wasStalled && !this.#isStalled);
   }
 
   #isStuck(tolerance: number): boolean {
