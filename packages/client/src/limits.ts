@@ -20,7 +20,9 @@ export const REQUEST_BYTES_MAX_DEFAULT = FRAME_BYTES_MAX_DEFAULT;
 /** A request smaller than this is never blamed for a closed connection. */
 export const SUSPECT_BYTES_MIN = 64 * 1024;
 /** Time for which the client remembers that a large request caused a disconnect. */
-export const REFUSAL_KEPT_MS = 60_000;
+export const SUSPICION_KEPT_MS = 60_000;
+/** Disconnects before a request's size is blamed: more than restarting five servers causes. */
+export const SUSPECT_CLOSINGS_MIN = 6;
 /** Maximum number of watches per client, of all kinds. */
 export const WATCHES_MAX_DEFAULT = 1_000_000;
 /**

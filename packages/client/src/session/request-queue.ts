@@ -142,12 +142,9 @@ export class RequestQueue {
 
   /** Handles a request whose size may have caused the disconnect, and would cause it again. */
   #onSuspect(request: SessionRequest): void {
-    const isSure = this.sizes.isSure(this.#options.runtime.nowMs());
-    if (request.isRead && !isSure) return this.#requeue(request);
     const why =
-      `the server disconnected after this request of ${request.bytes} bytes, the largest so far: ` +
-      'its jute.maxbuffer is probably lower' +
-      (isSure ? '' : ', unless it crashed or its disk is full');
+      `the servers keep disconnecting after large requests, and this one has ${request.bytes} bytes: ` +
+      'their jute.maxbuffer is probably lower';
     request.failWith('tooLarge', undefined, why);
   }
 
@@ -169,7 +166,7 @@ export class RequestQueue {
     }
     const bytes = writer.endFrame(start);
     const nowMs = this.#options.runtime.nowMs();
-    const refusal = this.sizes.refusalOf(bytes, nowMs);
+    const refusal = this.sizes.refusalOf(bytes);
     if (refusal !== undefined) {
       output.takeBack(start);
       return request.failWith('tooLarge', undefined, refusal);

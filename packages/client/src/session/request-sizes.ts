@@ -1,8 +1,9 @@
 import {
-  REFUSAL_KEPT_MS,
   RESTORE_BYTES_MAX,
   RESTORE_BYTES_MIN,
   SUSPECT_BYTES_MIN,
+  SUSPECT_CLOSINGS_MIN,
+  SUSPICION_KEPT_MS,
 } from '../limits.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
@@ -13,7 +14,8 @@ const RESTORE_HEAD_BYTES = 64;
  * Tracks the maximum request size. A server that receives a request larger than its
  * `jute.maxbuffer` silently closes the connection, which also fails all other in-flight requests.
  * So requests above the configured limit are never sent. A lower server limit is inferred when the
- * connection closes after a request larger than any that has been answered.
+ * connection keeps closing after requests larger than any that has been answered. That ends
+ * retries, but it is a guess, so it never keeps a request from being sent.
  */
 export class RequestSizes {
   readonly #bytesMax: number;
@@ -37,23 +39,12 @@ export class RequestSizes {
   }
 
   /** Returns the reason why a request is too large to send, or undefined if it fits. */
-  refusalOf(bytes: number, nowMs: number): string | undefined {
-    if (bytes > this.#bytesMax) {
-      return (
-        `the request has ${bytes} bytes; the limit is ${this.#bytesMax}: store less, ` +
-        "or raise the servers' jute.maxbuffer and requestBytesMax"
-      );
-    }
-    if (bytes < this.#suspectBytes || !this.isSure(nowMs)) return undefined;
+  refusalOf(bytes: number): string | undefined {
+    if (bytes <= this.#bytesMax) return undefined;
     return (
-      `the request has ${bytes} bytes, and the servers disconnected after one of ` +
-      `${this.#suspectBytes}: their jute.maxbuffer is lower`
+      `the request has ${bytes} bytes; the limit is ${this.#bytesMax}: store less, ` +
+      "or raise the servers' jute.maxbuffer and requestBytesMax"
     );
-  }
-
-  /** Returns true if large requests have recently caused more than one disconnect. */
-  isSure(nowMs: number): boolean {
-    return this.#closings > 1 && nowMs - this.#closedMs < REFUSAL_KEPT_MS;
   }
 
   onAnswered(bytes: number): void {
@@ -70,11 +61,11 @@ export class RequestSizes {
    */
   onClosedByServer(longestBytes: number, nowMs: number): number {
     if (longestBytes < SUSPECT_BYTES_MIN || longestBytes <= this.#answeredBytes) return NONE;
-    if (nowMs - this.#closedMs > REFUSAL_KEPT_MS) this.#forget();
+    if (nowMs - this.#closedMs > SUSPICION_KEPT_MS) this.#forget();
     this.#closings++;
     this.#closedMs = nowMs;
     this.#suspectBytes = Math.min(this.#suspectBytes, longestBytes);
-    return longestBytes;
+    return this.#closings < SUSPECT_CLOSINGS_MIN ? NONE : longestBytes;
   }
 
   /** Records a disconnect while watches were being restored, and halves the restore size. */

@@ -66,33 +66,24 @@ describe('a server with a lower limit than usual', () => {
     expect((await failure(client.setData('/a', 'x'))).code).toBe('marshallingError');
   });
 
-  it('may close the connection, after which no request of that size is sent', async () => {
+  it('may close the connection, which is tooLarge only if it keeps happening, and blocks nothing', async () => {
     const client = await connectForLong();
     takeAtMost(200_000);
     await client.setData('/a', Buffer.alloc(100_000));
     const data = Buffer.alloc(300_000);
-    const states = statesOf(client);
-    for (let i = 0; i < 2; i++) {
-      const [small, large] = [client.setData('/s', 'x'), client.setData('/a', data)].map(failure);
-      expect(await large).toMatchObject({
-        code: 'tooLarge',
-        retryable: false,
-        indeterminate: true,
-      });
-      await small!.catch(() => undefined);
+    const lost = { code: 'connectionLoss', retryable: true, indeterminate: true };
+    for (let i = 0; i < 5; i++) {
+      expect(await failure(client.setData('/a', data))).toMatchObject(lost);
       await world.advance(3_000);
+      await client.setData('/s', 'x');
     }
-    expect(states).toEqual(['suspended', 'reconnected', 'suspended', 'reconnected']);
     const error = await failure(client.setData('/a', data));
-    expect(error).toMatchObject({ code: 'tooLarge', indeterminate: false });
-    expect(error.message).toContain('their jute.maxbuffer is lower');
-    await client.setData('/a', Buffer.alloc(150_000));
-    expect(states).toHaveLength(4);
-    // The limit may have been raised in the meantime.
-    takeAtMost(LIMIT);
-    await world.advance(60_000);
+    expect(error).toMatchObject({ code: 'tooLarge', retryable: false, indeterminate: true });
+    expect(error.message).toContain('their jute.maxbuffer is probably lower');
+    takeAtMost(400_000);
+    await world.advance(3_000);
     await client.setData('/a', data);
-    await client.setData('/a', data);
+    expect(await failure(client.setData('/a', Buffer.alloc(500_000)))).toMatchObject(lost);
   });
 
   it('is not sent an oversized read repeatedly', async () => {
@@ -102,9 +93,9 @@ describe('a server with a lower limit than usual', () => {
     const reading = failure(
       client.multiRead(reads.map((path) => ({ read: 'data', path }) as const)),
     );
-    await world.advance(5_000);
+    await world.advance(9_000);
     expect(await reading).toMatchObject({ code: 'tooLarge', indeterminate: false });
-    expect(one.opCodes).toEqual([OpCode.multiRead, OpCode.multiRead]);
+    expect(one.opCodes).toEqual(Array(6).fill(OpCode.multiRead));
     expect(client.state).toBe('connected');
   });
 
