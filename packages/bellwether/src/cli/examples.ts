@@ -28,7 +28,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   'groups add': 'bellwether groups add kafka --port 2191 --server db1:2181',
   'groups move': 'bellwether groups move kafka --nodes 3,4,5 --server db1:2181',
   'groups remove': 'bellwether groups remove kafka --yes --server db1:2181',
-  transfer: 'bellwether transfer --to 2 --server db1:2181',
+  transfer: 'bellwether transfer --to 2 --server localhost:2181',
   'upgrade-check': 'bellwether upgrade-check --wait 600000',
   'prepare-stop': 'bellwether prepare-stop --wait 100000',
   certificates: 'bellwether certificates --out keys --node db1,10.0.0.1 db2 db3 --client web',

@@ -36,6 +36,7 @@ import { logElection } from './log/zookeeper-lines.ts';
 import { type HandOver, HandOvers } from './members/hand-over.ts';
 import { KnownMembers } from './members/known-members.ts';
 import { memberConfigOf } from './members/member-note.ts';
+import { portMismatch } from './members/port-mismatch.ts';
 import type { NodeConfig } from './node-config.ts';
 import { ownAddress } from './own-address.ts';
 import { PeerMessages } from './peer-messages.ts';
@@ -108,6 +109,9 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   #hasCaughtUp: (() => boolean) | undefined;
   #isRestoring = false;
   #isStarted = false;
+  #portMismatch: string | undefined;
+  /** The version of the member list that `#portMismatch` describes. */
+  #checkedVersion: number | undefined;
 
   /** @param createService must not use the replica's `service` before it returns */
   constructor(options: ReplicaOptions, createService: (replica: Replica) => S) {
@@ -275,7 +279,11 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   view(): NodeView {
-    return { ...viewOf(this.report()), ...this.service.viewFields?.() };
+    return {
+      ...viewOf(this.report()),
+      ...(this.#portMismatch && { portMismatch: this.#portMismatch }),
+      ...this.service.viewFields?.(),
+    };
   }
 
   /** The view with the named groups, whose cost grows with their number. */
@@ -376,7 +384,18 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.service.tick?.();
     this.#tickResources();
     this.#leaderless.tick();
+    this.#checkPeerPort();
     this.waits.check();
+  }
+
+  #checkPeerPort(): void {
+    const { settings, members, status } = this;
+    const version = members.newest?.version;
+    if (settings.groupName !== undefined || !status || version === this.#checkedVersion) return;
+    this.#checkedVersion = version;
+    const text = status.moved ? undefined : portMismatch(settings, members.configs);
+    if (text !== undefined && text !== this.#portMismatch) this.options.log.event('settings', text);
+    this.#portMismatch = text;
   }
 
   /** The default group never rests, because it does the node's work. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { portMismatch } from '../../src/node/members/port-mismatch.ts';
 import { type ClusterHealth, healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
 import { memberListOf, readMemberList } from '../../src/remote/cluster-check/configuration-text.ts';
 import { healthText } from '../../src/remote/cluster-check/health-text.ts';
@@ -244,5 +245,56 @@ describe('connections between nodes without TLS', () => {
     expect(await thirdLine(answerOf(1), answerOf(2), answerOf(3))).toBe('');
     const secure = [1, 2, 3].map((id) => answerOf(id, { peersInClear: [] }));
     expect(await thirdLine(...secure)).toBe('all known connections between nodes use TLS');
+  });
+});
+
+describe('health names the cause', () => {
+  const alone = { mode: null, leader: null };
+
+  test('of a peer port that differs from the list, without an alarm while links work', async () => {
+    const own = { id: 3, role: 'learner', host: 'c', port: 2888, clientPort: 2181 } as const;
+    const settings = { nodeId: 3, members: [own], peerListen: { address: 'c', port: 2888 } };
+    expect(portMismatch(settings, [own])).toBeUndefined();
+    const text = portMismatch(settings, [{ ...own, port: 3888 }])!;
+    expect(text).toMatch(/port 2888, .* c:3888: .*members add 3 c:2888 --client 2181 --learner"/);
+    const third = answerOf(3, { portMismatch: text });
+    expect(await healthOf(answerOf(1), answerOf(2), third)).toMatchObject({
+      status: 'well',
+      notes: [text],
+    });
+    expect(problemsIn(await healthOf(lost(3), answerOf(2), third))[0]).toContain(
+      'correct the peer ports',
+    );
+  });
+
+  test('of a node that copies, even without its view', async () => {
+    const leader = answerOf(1, { peers: viewOf(1).peers.map((it) => ({ ...it, committed: 0 })) });
+    const third = answerOf(3, { mode: null });
+    for (const view of [third.view, undefined]) {
+      const { problems } = await healthOf(leader, answerOf(2), { ...third, view });
+      expect(problems).toMatchObject([{ what: 'node 3 is catching up with the leader' }]);
+    }
+  });
+
+  test('of a removed node', async () => {
+    const health = await healthOf(answerOf(1), answerOf(2), answerOf(3), answerOf(4, alone));
+    expect(health.problems).toHaveLength(1);
+    expect(healthText(health)).not.toContain('no leader');
+  });
+
+  test('of a single node with a full disk', async () => {
+    const repair = { cause: 'diskFull', phase: 'waiting', message: '' } as const;
+    const health = await healthOf(answerOf(1, { ...alone, configuration: '', peers: [], repair }));
+    expect(health.problems).toMatchObject([{ what: 'node 1 has a full disk' }]);
+  });
+
+  test('of a voter of another history, which does not count', async () => {
+    const history = { id: 'a', description: 'a', foreign: [{ node: 2, description: 'b' }] };
+    const health = await healthOf(
+      answerOf(1, { ...alone, history }),
+      answerOf(2, alone),
+      silence(3),
+    );
+    expect(health).toMatchObject({ votersAlive: 1, tolerance: -1 });
   });
 });

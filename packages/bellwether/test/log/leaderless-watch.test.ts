@@ -59,3 +59,18 @@ describe('a node without a leader', () => {
     expect(saidIn(9, [], 4)).toEqual([]);
   });
 });
+
+it('a follower logs its progress until it serves', () => {
+  const lines: string[] = [];
+  let nowMs = 0;
+  const sink = { write: (line: string) => lines.push(line), nowMs: () => nowMs };
+  const log = createLogger({ level: 'info', format: 'text' }, 'server', sink);
+  const status = () => ({ ...statusWith([2]), vitals: { commit: nowMs / 1000 } }) as NodeStatus;
+  const watch = new LeaderlessWatch(log, () => nowMs, status);
+  watch.onLeadership({ ...leadership(2), isServing: false });
+  for (; nowMs < 90_000; nowMs += 1000) {
+    if (nowMs === 40_000) watch.onLeadership(leadership(2));
+    watch.tick();
+  }
+  expect(lines.join().match(/at entry \d+/g)).toEqual(['at entry 15', 'at entry 30']);
+});

@@ -229,6 +229,8 @@ function forReplica(log: Logger): Logger {
   return {
     ...log,
     event(event, message, fields) {
+      // A replica corrects its own address in the member list.
+      if (event === 'settings') return;
       // The first state of a cluster arrives the way a backup does.
       if (event === 'backupRestored' && fields?.['sessionsEnded'] === 0) return;
       const isQuota = event === 'limitReached' && fields?.['resource'] === 'data';

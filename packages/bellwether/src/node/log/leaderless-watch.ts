@@ -6,14 +6,19 @@ import { serverIdOf } from '../../common/server-id.ts';
 /** Much longer than a failover, and than the start of nodes that are started together. */
 const FIRST_MS = 5_000;
 const PAUSE_MS_MAX = 600_000;
+const PROGRESS_MS = 15_000;
 
-/** Logs that there is no leader, and which nodes are unreachable, at growing intervals. */
+/**
+ * Logs that there is no leader, and which nodes are unreachable, at growing intervals. Also logs the
+ * progress of a follower that has a leader but does not serve yet.
+ */
 export class LeaderlessWatch {
   readonly #log: Logger;
   readonly #nowMs: () => number;
   readonly #status: () => NodeStatus | undefined;
   #sinceMs: number | undefined;
   #nextMs = FIRST_MS;
+  #progressAtMs = Infinity;
 
   /**
    * @param nowMs monotonic clock
@@ -26,7 +31,9 @@ export class LeaderlessWatch {
     this.#sinceMs = nowMs();
   }
 
-  onLeadership({ leaderId }: Leadership): void {
+  onLeadership({ leaderId, role, isServing }: Leadership): void {
+    const isCopying = leaderId !== NO_NODE && role !== 'leader' && !isServing;
+    this.#progressAtMs = isCopying ? this.#nowMs() + PROGRESS_MS : Infinity;
     if (leaderId === NO_NODE) this.#sinceMs ??= this.#nowMs();
     else this.#sinceMs = undefined;
   }
@@ -34,6 +41,7 @@ export class LeaderlessWatch {
   tick(): void {
     if (this.#sinceMs === undefined) {
       this.#nextMs = FIRST_MS;
+      if (this.#nowMs() >= this.#progressAtMs) this.#emitProgress();
       return;
     }
     const lastedMs = this.#nowMs() - this.#sinceMs;
@@ -41,6 +49,16 @@ export class LeaderlessWatch {
     if (status === undefined) return;
     this.#nextMs = Math.min(lastedMs * 4, lastedMs + PAUSE_MS_MAX);
     this.#emit(status, Math.round(lastedMs / 1000));
+  }
+
+  #emitProgress(): void {
+    this.#progressAtMs = this.#nowMs() + PROGRESS_MS;
+    const status = this.#status();
+    if (!status?.isMember || (status.repair && status.repair.phase !== 'copying')) return;
+    this.#log.event(
+      'repairProgress',
+      `catching up with the leader: at entry ${status.vitals.commit}`,
+    );
   }
 
   #emit({ isMember, raft, peers, witness }: NodeStatus, seconds: number): void {

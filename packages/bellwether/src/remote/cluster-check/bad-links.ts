@@ -14,6 +14,8 @@ export interface BadLink {
   readonly state: 'relayed' | 'down';
   /** The relaying nodes, from the first node to the second. Empty if the link is down. */
   readonly via: readonly number[];
+  /** Present if an end's peer port is not the one in the member list, which is the likely cause. */
+  readonly hasPortMismatch?: true;
 }
 
 /** Combines the views of both ends, so that each link is listed once. */
@@ -39,6 +41,9 @@ function linkBetween(
   const ends = {
     nodes: [first.id, second.id],
     addresses: [nameOf(first), nameOf(second)],
+    ...([one, other].some(({ answer }) => answer?.view?.portMismatch) && {
+      hasPortMismatch: true as const,
+    }),
   } as const;
   const relaysOf = (from: number, to: number, own: PeerView | undefined) =>
     own === undefined ? reportedRelays(hearsay, from, to) : relaysTo(own);
@@ -73,9 +78,12 @@ const heardMsMaxOf = ({ link }: PeerView): number =>
 const isUnheard = (peer: PeerView | undefined): boolean =>
   peer !== undefined && (!peer.connected || (peer.silentMs ?? 0) > heardMsMaxOf(peer));
 
-export function linkProblem({ nodes, addresses, state, via }: BadLink): Problem {
+export function linkProblem({ nodes, addresses, state, via, hasPortMismatch }: BadLink): Problem {
   const link = `the link between nodes ${nodes.join(' and ')}`;
-  const check = `check the network and firewalls between ${addresses.join(' and ')}, both ways`;
+  const ports = hasPortMismatch
+    ? 'correct the peer ports in the member list, as the health report says; otherwise '
+    : '';
+  const check = `${ports}check the network and firewalls between ${addresses.join(' and ')}, both ways`;
   if (state === 'down') {
     return { what: `${link} is down`, advice: `${check}, and both logs for failed connections` };
   }

@@ -1,6 +1,8 @@
+import { completeCommands } from '../../common/printed-commands.ts';
 import { nameOf, type Server } from '../ask-word.ts';
 import { leftMs, type ServerAnswer } from '../server-answer.ts';
 import { type BadLink, badLinks } from './bad-links.ts';
+import { foreignNodes } from './data-problems.ts';
 import { diskNotes } from './disk-notes.ts';
 import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
@@ -109,8 +111,10 @@ export async function healthIn(
   const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers) }));
   const all = nodes.map(({ health }) => health);
   const isServing = all.some(({ state }) => state === 'serving');
+  const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
+  const foreign = foreignNodes(views, informantAmong(answers)?.view);
   const quorum = quorumOf(
-    all,
+    all.map((it) => (foreign.some((id) => id === it.node) ? { ...it, state: 'silent' } : it)),
     isServing ? 'led' : 'electing',
     informantAmong(answers)?.view?.witness,
   );
@@ -127,7 +131,10 @@ export async function healthIn(
   const away = all.flatMap(({ node, state }) => (ALIVE.has(state) ? [] : (node ?? [])));
   const placement = layout ? zonesReport(layout, { away, leader: leader?.node ?? null }) : null;
   const expiring = expiryNotes(answers);
-  const notes = diskNotes(nodes.flatMap(({ answer }) => answer?.view ?? []));
+  const notes = [
+    ...diskNotes(views),
+    ...views.flatMap(({ portMismatch }) => (portMismatch ? completeCommands(portMismatch) : [])),
+  ];
   const tls = {
     plaintextLinks: plaintext,
     linksInClear: plaintext,

@@ -64,6 +64,16 @@ export function areForeign(one: NodeView | undefined, other: NodeView | undefine
   return refuses(one, other) || refuses(other, one);
 }
 
+/** The nodes that cannot vote with `serving`, or without one, with the most common history. */
+export function foreignNodes(
+  views: readonly NodeView[],
+  serving: NodeView | undefined,
+): readonly number[] {
+  const sides = [...historiesIn(views).values()].sort((a, b) => b.length - a.length);
+  const own = sides.find((nodes) => nodes.some((node) => node === serving?.node)) ?? sides[0];
+  return sides.filter((nodes) => nodes !== own).flat();
+}
+
 /** True if one of these problems explains why the node is not serving. */
 export const hasDataProblem = (view: NodeView | undefined): boolean =>
   view?.repair !== undefined || (view?.history?.foreign.length ?? 0) > 0;

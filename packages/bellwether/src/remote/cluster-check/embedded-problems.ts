@@ -2,7 +2,7 @@
 import type { Findings } from './cluster-health.ts';
 import { type GroupHealth, type GroupMember, NOT_OPENED } from './group-health.ts';
 import { adviceOn } from './group-problems.ts';
-import { anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
+import { ALL_RUNNING, anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { REFUSAL_ADVICE } from './witness-health.ts';
 
@@ -98,6 +98,7 @@ function outageOf(group: GroupHealth): Problem {
       advice: adviceOn(voting.find(({ state, reason }) => state === 'waiting' && reason !== null)),
     };
   const absent = voting.filter(({ state }) => state === 'silent').map(({ node }) => `node ${node}`);
+  if (absent.length === 0) return { what, advice: ALL_RUNNING };
   const which = anyOf(-tolerance, absent);
   return {
     what,

@@ -1,7 +1,7 @@
 import { digits } from '../../common/text/digits.ts';
 import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
 import { BLOCKED, DISK_FULL } from './node-health.ts';
-import { anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
+import { ALL_RUNNING, anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
 import { REFUSAL_ADVICE } from './witness-health.ts';
 
 /** A failed node affects all its groups alike, so one problem names several. */
@@ -108,7 +108,8 @@ function outageOf(
   const names = (some: readonly GroupMember[]): string[] => some.map(({ node }) => `node ${node}`);
   const removed = names(silent.filter(({ reason }) => reason === NOT_A_MEMBER)).join(' and ');
   if (removed === '') {
-    const advice = `start ${anyOf(-tolerance, names(silent))}${lastResort}`;
+    const advice =
+      silent.length === 0 ? ALL_RUNNING : `start ${anyOf(-tolerance, names(silent))}${lastResort}`;
     return { what: `no quorum, ${alive}`, advice };
   }
   return {

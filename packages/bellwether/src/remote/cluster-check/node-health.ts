@@ -79,13 +79,24 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     reason:
       answer?.failure?.reason ??
       answer?.starting ??
-      (answer?.view?.isCatchingUp ? CATCHING_UP : null),
+      (answer?.view?.isCatchingUp || isCopying(found, leader) ? CATCHING_UP : null),
     ...(groupsWaiting !== undefined && { groupsWaiting }),
     ...(blocked.length > 0 && { groupsBlocked: blocked.map(({ group }) => group) }),
     ...(history?.id && { history: history.id }),
     ...(repair && { repair }),
     ...(hasStuckDisk(found, answers) && { hasStuckDisk: true }),
   };
+}
+
+/** Relies on the leader, because over a saturated link the node's own view may not arrive in time. */
+function isCopying({ member, answer }: FoundNode, leader: ServerAnswer | undefined): boolean {
+  if (answer?.state !== 'waiting' || answer.view?.leader === null || answer.view?.repair)
+    return false;
+  const { peers = [], applied = 0 } = leader?.view ?? {};
+  const peer = peers.find(({ node }) => node === member?.id);
+  if (!peer?.connected || peer.hasStuckDisk || (peer.silentMs ?? Infinity) > HEARD_MS_MAX)
+    return false;
+  return (peer.committed ?? Infinity) < applied;
 }
 
 function hasStuckDisk({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): boolean {
@@ -133,14 +144,15 @@ function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]
 }
 
 /** Describes the state for a table cell. */
-export function stateText({ state, reason, repair }: NodeHealth): string {
+export function stateText({ state, reason, repair, role }: NodeHealth): string {
   if (repair !== undefined) return repair.phase === 'blocked' ? 'needs recovery' : 'repairing';
   switch (state) {
     case 'serving':
       return 'serving';
     case 'waiting':
       if (reason === CATCHING_UP) return 'catching up';
-      return reason === null ? 'up, but no leader' : 'starting';
+      if (reason !== null) return 'starting';
+      return role === null ? 'not a member' : 'up, but no leader';
     case 'heard':
       return reason === null
         ? 'reachable by peers'

@@ -11,6 +11,9 @@ export interface Problem {
 export const LAG_ADVICE =
   'it may be catching up after a restart; otherwise its disk, CPU or network is too slow';
 
+/** For a lost quorum when there is no node to start. */
+export const ALL_RUNNING = 'all voters are running: check their logs for a full or stalled disk';
+
 /** Words a choice of `count` among `names`, such as "node 2 or node 3". */
 export function anyOf(count: number, names: readonly string[]): string {
   if (count >= names.length) return names.join(' and ');

@@ -17,7 +17,7 @@ import {
   type NodeHealth,
   type Participant,
 } from './node-health.ts';
-import { anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
+import { ALL_RUNNING, anyOf, IF_DATA_IS_LOST, LAG_ADVICE, type Problem } from './problem.ts';
 import type { Quorum } from './quorum.ts';
 import { resourceProblems } from './resource-problems.ts';
 import { witnessProblems } from './witness-health.ts';
@@ -42,7 +42,7 @@ export function problemsOf(
   const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
   const histories = twoHistories(views, quorum);
   const isExplained =
-    quorum.tolerance >= 0 &&
+    (quorum.tolerance >= 0 || !nodes.some(isSilentVoter)) &&
     views.some((it) => hasDataProblem(it) || it.witness?.refusal !== undefined);
   return [
     ...histories,
@@ -72,6 +72,9 @@ export function problemsOf(
   ];
 }
 
+const isSilentVoter = ({ health }: ExaminedNode): boolean =>
+  health.role === 'voter' && health.state === 'silent';
+
 const isLeading = ({ mode }: NodeHealth): boolean => mode === 'leader' || mode === 'standalone';
 
 /** "node 3", or the address if the id is unknown. */
@@ -82,14 +85,13 @@ export function nodeName({ node, clients }: Pick<Participant, 'node' | 'clients'
 function leaderless(nodes: readonly ExaminedNode[], quorum: Quorum): Problem {
   const { voters, votersAlive, tolerance } = quorum;
   const alive = `${votersAlive} of ${voters} voters ${votersAlive === 1 ? 'answers' : 'answer'}`;
-  const silent = nodes
-    .filter(({ health }) => health.role === 'voter' && health.state === 'silent')
-    .map(({ health }) => nodeName(health));
+  const silent = nodes.filter(isSilentVoter).map(({ health }) => nodeName(health));
   if (tolerance >= 0) {
     const start = silent.length === 0 ? '' : `, and start ${silent.join(' and ')}`;
     const advice = `check their logs for failed peer connections or repairs${start}`;
     return { what: `no leader, though ${alive}`, advice };
   }
+  if (silent.length === 0) return { what: 'no quorum', advice: ALL_RUNNING };
   return {
     what: `no quorum: ${alive}`,
     advice: `start ${anyOf(-tolerance, silent)}; until then nothing can be written`,
@@ -147,7 +149,8 @@ function unfinishedStart({ health, answer }: ExaminedNode): readonly Problem[] {
 }
 
 function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
-  if (health.state !== 'waiting' || answer?.starting !== undefined) return [];
+  if (health.state !== 'waiting' || health.role === null || answer?.starting !== undefined)
+    return [];
   if (hasDataProblem(answer?.view) || answer?.view?.witness?.refusal !== undefined) return [];
   if (health.reason === CATCHING_UP)
     return [

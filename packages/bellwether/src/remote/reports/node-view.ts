@@ -43,6 +43,8 @@ export interface NodeView {
   readonly disk: DiskSpace | null;
   /** Its data or log directory, if it may not create files there. Its open files still work. */
   readonly unwritable?: string;
+  /** Present if its peer port is not the one in the member list: both ports, and the remedy. */
+  readonly portMismatch?: string;
   /** The limits that all groups of the node share. Absent in older releases. */
   readonly quotas?: readonly QuotaView[];
   /** Of all groups of the node. Absent when there are none. */
