@@ -269,7 +269,8 @@ describe('health names the cause', () => {
 
   test('of a node that copies, even without its view', async () => {
     const leader = answerOf(1, { peers: viewOf(1).peers.map((it) => ({ ...it, committed: 0 })) });
-    const third = answerOf(3, { mode: null });
+    const peers = viewOf(3).peers.map((it) => ({ ...it, silentMs: 4_000 }));
+    const third = answerOf(3, { mode: null, peers });
     for (const view of [third.view, undefined]) {
       const { problems } = await healthOf(leader, answerOf(2), { ...third, view });
       expect(problems).toMatchObject([{ what: 'node 3 is catching up with the leader' }]);

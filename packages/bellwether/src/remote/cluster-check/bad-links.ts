@@ -1,7 +1,7 @@
 import { nameOf } from '../ask-word.ts';
 import type { PeerView } from '../reports/node-view.ts';
 import { areForeign } from './data-problems.ts';
-import { type ExaminedNode, HEARD_MS_MAX } from './node-health.ts';
+import { CATCHING_UP, type ExaminedNode, HEARD_MS_MAX } from './node-health.ts';
 import type { Problem } from './problem.ts';
 
 /** A network link that does not work, in one or both directions, between two running nodes. */
@@ -50,6 +50,8 @@ function linkBetween(
   const via =
     relaysOf(first.id, second.id, there) ?? relaysOf(second.id, first.id, back)?.toReversed();
   if (via !== undefined) return { ...ends, state: 'relayed', via };
+  // A copy can fill a slow link, so that the receiver waits seconds for each message.
+  if ((isCopying(one) && isHeard(back)) || (isCopying(other) && isHeard(there))) return undefined;
   // A node that only its peers vouch for may have failed a moment ago.
   const isDown = answers(one) && answers(other) && (isUnheard(there) || isUnheard(back));
   return isDown ? { ...ends, state: 'down', via: [] } : undefined;
@@ -77,6 +79,11 @@ const heardMsMaxOf = ({ link }: PeerView): number =>
 /** A link that drops packets stays connected, so silence counts too. */
 const isUnheard = (peer: PeerView | undefined): boolean =>
   peer !== undefined && (!peer.connected || (peer.silentMs ?? 0) > heardMsMaxOf(peer));
+
+const isHeard = (peer: PeerView | undefined): boolean => peer !== undefined && !isUnheard(peer);
+
+const isCopying = ({ health }: ExaminedNode): boolean =>
+  health.reason === CATCHING_UP || health.repair?.phase === 'copying';
 
 export function linkProblem({ nodes, addresses, state, via, hasPortMismatch }: BadLink): Problem {
   const link = `the link between nodes ${nodes.join(' and ')}`;
