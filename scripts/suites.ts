@@ -53,7 +53,7 @@ const INTEGRATION = [
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
      peer-tls repair/damaged-files repair/full-disk repair/lost-files
-     repair/old-disks repair/rebuild tcp-transport`,
+     repair/grown-cluster repair/old-disks repair/rebuild tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),
   ...tests('dashboard', 'playground/stories'),
