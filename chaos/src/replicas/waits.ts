@@ -39,19 +39,20 @@ export function untilReady(deployment: Deployment, services: readonly Service[])
 }
 
 /**
- * Two losses in a row hit the same jobs of a pair. The survivor then holds those back until it has a
- * partner again, and reports that.
+ * Two losses in a row may hit the same job. The survivors then hold it back until the lost replica
+ * returns, and report that.
  */
-function awaitingPartner(
-  { settings, excuses, events }: Deployment,
+function awaitingReturn(
+  { size, excuses, events, settings }: Deployment,
   replicas: readonly Replica[],
 ): readonly string[] {
-  if (!settings.hasWitness || !excuses.disturbance || replicas.length > 1) return [];
+  const isComplete = replicas.length >= Math.max(size, settings.hasWitness ? 2 : 1);
+  if (!excuses.disturbance || isComplete) return [];
   const reports = events.find('error', events.find('joined').at(-1)?.atMs);
   return reports.flatMap(({ replica, text }) => {
     const [, kind, name] =
       /^(\w+) "(.+?)".* is held back.*crashes in a row: [2-9]/.exec(text) ?? [];
-    if (kind === undefined || replica !== replicas[0]?.name) return [];
+    if (kind === undefined || !replicas.some((it) => it.name === replica)) return [];
     return kind === 'cron' ? kind : `${kind} ${name}`;
   });
 }
@@ -75,7 +76,7 @@ export async function untilServing(
     const samples = deployment.events.find('token', sinceMs).filter(isTheirs);
     const active = [
       ...samples.map(({ resource }) => resource),
-      ...awaitingPartner(deployment, replicas),
+      ...awaitingReturn(deployment, replicas),
     ];
     const idle = resources.find((it) => !active.includes(it));
     return idle && `${idle} does not run`;

@@ -101,6 +101,7 @@ class RecipeSimulation {
           edition: settings.updated.includes(id) ? NEXT_EDITION : THIS_EDITION,
           observer: this.#invariants,
           application: {
+            needsStatus: true,
             createService: (place, consensus) =>
               new ZookeeperService(place, consensus!, this.#sessions),
           },
