@@ -16,6 +16,7 @@ const CONFIG_FILE = 'node.yaml';
 const DISK_FAILURE = /EIO: i\/o error, injected/;
 /** The message explains an exit only if it is this close to the end of the log. */
 const LAST_CHARACTERS = 2_000;
+const REPLACEMENT_POLL_MS = 500;
 
 export interface ChaosNodeOptions {
   readonly id: number;
@@ -108,7 +109,13 @@ export class ChaosNode extends TestServer {
     const { pid } = this;
     if (!this.isRunning || pid === undefined) return;
     signalProcess(which === 'service' ? pid : (consensusProcess(pid) ?? pid), 'SIGKILL');
+    // A node that is still loading replaces its consensus process.
+    const timer = setInterval(() => {
+      const replacement = consensusProcess(pid);
+      if (replacement !== undefined) signalProcess(replacement, 'SIGKILL');
+    }, REPLACEMENT_POLL_MS);
     await this.exitAfter(`the kill of its ${which} process`);
+    clearInterval(timer);
   }
 
   /** Records that the disk is failing, so that an exit which reports it is expected. */
