@@ -21,11 +21,14 @@ export function portMismatch(
   const { host, clientAddress, clientPort, role } = own;
   const id = serverIdOf(nodeId);
   const client =
-    clientAddress && clientPort ? nameOf({ host: clientAddress, port: clientPort }) : clientPort;
-  const flags = `--client ${client ?? 'PORT'}${role === 'learner' ? ' --learner' : ''}`;
+    clientAddress && clientPort
+      ? nameOf({ host: clientAddress, port: clientPort })
+      : (clientPort ?? 'PORT');
+  const peer = nameOf({ host, port });
+  const learner = role === 'learner' ? ' --learner' : '';
   return (
     `node ${id} listens for peers on port ${port}, but the member list has ${nameOf(own)}: ` +
-    `unless that port is forwarded, run "bellwether members add ${id} ${nameOf({ host, port })} ${flags}" ` +
+    `unless that port is forwarded, run "bellwether members add ${id} ${peer} --client ${client}${learner}" ` +
     '(without a quorum, see docs/operating/membership.md)'
   );
 }
