@@ -18,6 +18,7 @@ function learner(restsWhenIdle = true) {
     standings: { standingOf: (id: NodeId) => (id === 1 ? { links } : undefined) },
     transport: {
       send: ({ to }: PeerMessage) => receivers.add(to),
+      isConnected: (id: NodeId) => links.has(id),
       allowRest: (_: NodeId, isAllowed: boolean) => isAllowed,
     },
   };
@@ -32,6 +33,7 @@ function learner(restsWhenIdle = true) {
   };
   pass();
   return {
+    exchange,
     core: owner.core,
     links,
     pass,
@@ -61,6 +63,14 @@ describe('a learner', () => {
     const { core, pass } = learner();
     core.membership = { ...core.membership, voters: [1, 2, 3], learners: [4, 5] };
     expect(pass()).toEqual([1, 2, 4, 5]);
+  });
+
+  it('forgets a former member that has disconnected', () => {
+    const { exchange, core, links, silentMs } = learner();
+    core.membership = { ...core.membership, learners: [3, 6] };
+    links.delete(5);
+    exchange.onVitals({ from: 6, vitals: vitals({}) } as never, 1_000);
+    expect([4, 5, 6].map(silentMs)).toEqual([0, undefined, 0]);
   });
 
   it('sends to all on a server', () => {

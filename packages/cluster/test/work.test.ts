@@ -1,6 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { FollowedEntry } from '../src/shared/work/followed-entry.ts';
 import { FollowerSyncs } from '../src/shared/work/follower-syncs.ts';
+import { WorkCounts } from '../src/shared/work/work-counts.ts';
+
+it('the metrics drop a former member, but not one that is down', () => {
+  const membership = { voters: [1, 2, 3], votersOutgoing: [], learners: [] };
+  const owner = { core: { membership }, transport: { isConnected: () => false } };
+  const counts = new WorkCounts(owner as never, { nowMs: () => 0 } as never, 0, 0);
+  const reported = (led: readonly number[]): number[] => {
+    const status = { id: 1, lastIndex: 0, progress: led.map((nodeId) => ({ nodeId, match: 0 })) };
+    return counts.report(status as never).peerBacklog.map(({ nodeId }) => nodeId);
+  };
+  expect(reported([2, 3])).toEqual([2, 3]);
+  membership.voters = [1, 2];
+  expect(reported([])).toEqual([2]);
+});
 
 describe('the sampled entry', () => {
   const PEERS = new Set([2, 3]);

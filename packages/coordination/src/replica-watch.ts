@@ -79,6 +79,13 @@ export class ReplicaWatch {
     this.reportedIndex = 0;
   }
 
+  /** Forgets former members. A peer that is ahead may have joined in an entry still to come. */
+  keepOnly(members: readonly number[]): void {
+    for (const [id, { waiting }] of this.peers) {
+      if (waiting.length === 0 && !members.includes(id)) this.peers.delete(id);
+    }
+  }
+
   /** Compares the pending checkpoints. Returns a divergence on every call while it lasts. */
   judge(): Divergence | undefined {
     for (const peer of this.peers.values()) this.compare(peer);

@@ -52,6 +52,18 @@ describe('replicas that compare digests', () => {
     expect(flock.worlds[2]!.coordinator.digest()).toBe(flock.worlds[0]!.coordinator.digest());
   });
 
+  it('forget a former member, once its reports are compared', () => {
+    const flock = new Flock(3);
+    const watch = flock.watches[0]!;
+    flock.write('right', [1, 2]);
+    flock.write('wrong', [3]);
+    flock.exchange();
+    watch.keepOnly([1, 2]);
+    expect(watch.judge()).toMatchObject({ differing: [3] });
+    watch.keepOnly([1, 2]);
+    expect(watch.judge()).toBeUndefined();
+  });
+
   it('send nothing if nothing was written', () => {
     const flock = new Flock(3);
     expect(flock.watches[0]!.report()).toBeDefined();

@@ -14,6 +14,7 @@ import { SERVER_LIMITS } from './limits.ts';
 export class ReplicaCheck {
   readonly #watch: ReplicaWatch;
   readonly #options: ReplicaOptions;
+  readonly #members: Replica['members'];
   readonly #stats: ServerStats;
   #reportedMs: number;
   /** The index of the last divergence that was logged. */
@@ -25,6 +26,7 @@ export class ReplicaCheck {
       members.configs.filter(({ role }) => role === 'voter').map(({ id }) => id);
     this.#watch = new ReplicaWatch(tree, voters);
     this.#options = options;
+    this.#members = members;
     this.#stats = stats;
     this.#reportedMs = options.nowMs();
     messages.on(MessageKind.digestReport, (from, message) => this.#watch.onReport(from, message));
@@ -43,6 +45,7 @@ export class ReplicaCheck {
     const report = this.#watch.report();
     // Only the voters' digests decide, so learners do not compare with each other.
     if (report !== undefined) this.#options.consensus.sendToPeers(report, 'routine');
+    this.#watch.keepOnly(this.#members.configs.map(({ id }) => id));
     this.#compare();
   }
 

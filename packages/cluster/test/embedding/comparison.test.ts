@@ -49,6 +49,16 @@ describe('a comparison of replicas', () => {
     expect(own.judge()).toMatchObject({ verdict: 'outvotes', differing: [3] });
   });
 
+  it('forgets a former member, but not a new one that is ahead', () => {
+    const own = comparison();
+    apply(own, 1, 'mine');
+    own.onReport(4, report([1, 'yours']));
+    own.onReport(5, report([1, 'yours'], [2, 'yours']));
+    own.onReport(2, report([1, 'mine']));
+    own.keepOnly([1, 2, 3]);
+    expect(own.judge()).toMatchObject({ verdict: 'outvotes', differing: [5] });
+  });
+
   it('counts no learner', () => {
     const own = comparison([1, 2]);
     apply(own, 1, 'mine');

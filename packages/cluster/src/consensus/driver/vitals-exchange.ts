@@ -5,6 +5,7 @@ import { quorumValue } from '../../shared/detection/quorum-value.ts';
 import { fasterOf } from '../../shared/detection/stall.ts';
 import type { Standing } from '../../shared/detection/standing.ts';
 import type { PeerVitals, Vitals } from '../../shared/detection/vitals.ts';
+import { forgetFormerMembers } from '../../shared/membership/former-members.ts';
 import { participants } from '../../shared/membership/members.ts';
 import type { VitalsMessage } from '../../shared/wire/peer-message.ts';
 import type { LocalNode } from './local-node.ts';
@@ -97,6 +98,10 @@ export class VitalsExchange {
   }
 
   onVitals({ from, vitals }: VitalsMessage, nowMs: number): void {
+    if (!this.#received.has(from)) {
+      const tables = [this.#sentTick, this.#sentStanding, this.#lastHeardMs, this.#arrivedMs];
+      forgetFormerMembers(this.#owner, this.#received, ...tables);
+    }
     this.#received.set(from, { vitals, atMs: nowMs });
   }
 

@@ -3,7 +3,7 @@ import { forgetLeader, NO_NODE, setCommittedElsewhere } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { LocalNode } from '../driver/local-node.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
-import { participants } from '../../shared/membership/members.ts';
+import { forgetFormerMembers } from '../../shared/membership/former-members.ts';
 import type { PeerMessage } from '../../shared/wire/peer-message.ts';
 import type { Acknowledged } from './history-message.ts';
 import type { RepairStatus } from '../../shared/history/history-status.ts';
@@ -96,15 +96,8 @@ export class PeerLogs {
     setCommittedElsewhere(this.#node.core, [...this.#committed.values()]);
   }
 
-  /** Forgets former members that are gone. */
   prune(): void {
-    const { core, transport } = this.#node;
-    const members = participants(core.membership);
-    for (const known of [this.#committed, this.#conflicts, this.#acknowledged]) {
-      for (const peer of known.keys()) {
-        if (!members.has(peer) && !transport.isConnected(peer)) known.delete(peer);
-      }
-    }
+    forgetFormerMembers(this.#node, this.#committed, this.#conflicts, this.#acknowledged);
   }
 
   admits(message: PeerMessage): boolean {

@@ -1,12 +1,8 @@
 import { NO_NODE, type NodeId, partnersOf } from '@bellwether/raft';
 import { type DetectionTiming, DETECTOR_LIMITS } from '../../shared/detection/limits.ts';
 import { processNowMs } from '../../shared/leader-hold.ts';
-import {
-  allVoters,
-  LEAVING_NOTE,
-  type Members,
-  participants,
-} from '../../shared/membership/members.ts';
+import { forgetFormerMembers } from '../../shared/membership/former-members.ts';
+import { allVoters, LEAVING_NOTE, type Members } from '../../shared/membership/members.ts';
 import type { VitalsMessage } from '../../shared/wire/peer-message.ts';
 import { type Stamp, stampOf } from '../../shared/witness/claims.ts';
 import { WITNESS_LIMITS } from '../../shared/witness/limits.ts';
@@ -158,7 +154,7 @@ export class NodeWitness {
   }
 
   onVitals({ from, witness }: VitalsMessage): void {
-    if (!this.peers.has(from)) this.#forgetFormerMembers();
+    if (!this.peers.has(from)) forgetFormerMembers(this.#owner, this.peers);
     this.peers.set(from, witness);
   }
 
@@ -189,13 +185,5 @@ export class NodeWitness {
     if (last?.epoch === epoch && health.nowMs - last.atMs < WITNESS_LIMITS.claimRetryMs) return;
     this.#request = { epoch, atMs: health.nowMs };
     this.#options.service.post({ type: 'claim', claim: { id, epoch, lastIndex: core.lastIndex } });
-  }
-
-  #forgetFormerMembers(): void {
-    const { core, transport } = this.#owner;
-    const members = participants(core.membership);
-    for (const id of this.peers.keys()) {
-      if (!members.has(id) && !transport.isConnected(id)) this.peers.delete(id);
-    }
   }
 }

@@ -195,6 +195,7 @@ export class ReplicaGuard {
     if (members.length > 0) {
       this.#notices.keepOnly(members);
       this.#differences.keepOnly(members);
+      this.#options.comparison.keepOnly(members);
     }
     this.#send();
     this.#judge();

@@ -118,6 +118,16 @@ export class ReplicaComparison {
     for (const key of theirs?.keys() ?? []) if (key <= keyMax) theirs?.delete(key);
   }
 
+  /** Forgets former members. A peer that is ahead may have joined in an entry still to come. */
+  keepOnly(members: readonly NodeId[]): void {
+    const ownIndex = this.#latest.get(this.#options.nodeId) ?? 0;
+    for (const id of this.#others.keys()) {
+      if (members.includes(id) || (this.#latest.get(id) ?? 0) > ownIndex) continue;
+      this.#others.delete(id);
+      this.#latest.delete(id);
+    }
+  }
+
   /** Gives no further verdict on the findings so far. */
   skipKnown(): void {
     this.#settledIndex = this.#latest.get(this.#options.nodeId) ?? 0;

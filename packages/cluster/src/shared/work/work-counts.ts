@@ -2,6 +2,8 @@ import { Summary } from '@bellwether/basics';
 import type { Entry, LogIndex, NodeId, RaftNode, RaftStatus, Ready, Term } from '@bellwether/raft';
 import type { Clock } from '../clock.ts';
 import { commandTimeMs } from '../command.ts';
+import { forgetFormerMembers } from '../membership/former-members.ts';
+import type { Transport } from '../transport/transport.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 import type { ConsensusWork } from './consensus-work.ts';
 import { FollowedEntry } from './followed-entry.ts';
@@ -10,6 +12,7 @@ import { measuredPeers, type PeerSummaries, summaryOf } from './peer-summaries.t
 
 interface Owner {
   readonly core: RaftNode;
+  readonly transport: Pick<Transport, 'isConnected'>;
   /** `timeMs` is the cluster time, if this node knows it. */
   readonly health: { readonly timeMs: number | undefined };
 }
@@ -129,6 +132,8 @@ export class WorkCounts {
 
   /** Returns the current metrics, and samples the followers' backlog. */
   report({ lastIndex, progress, id }: RaftStatus): ConsensusWork {
+    const tables = [this.#backlog, this.#followed.peerMs, this.#syncs.inProgress];
+    forgetFormerMembers(this.#owner, this.#connected, ...tables);
     for (const { nodeId, match } of progress) {
       if (nodeId !== id) summaryOf(this.#backlog, nodeId).add(Math.max(0, lastIndex - match));
     }

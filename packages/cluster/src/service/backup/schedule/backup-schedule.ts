@@ -100,9 +100,16 @@ export class BackupSchedule {
   #onAnnouncement(from: NodeId, announcement: Announcement): void {
     const heardMs = this.#parts.nowMs();
     const before = this.#peers.get(from);
+    if (before === undefined) this.#forgetSilentPeers(heardMs);
     const stateSinceMs = before?.state === announcement.state ? before.stateSinceMs : heardMs;
     this.#peers.set(from, { ...announcement, heardMs, stateSinceMs });
     this.#merge(announcement.record);
+  }
+
+  #forgetSilentPeers(nowMs: number): void {
+    for (const [id, { heardMs }] of this.#peers) {
+      if (nowMs - heardMs >= SCHEDULE_LIMITS.heardForMs) this.#peers.delete(id);
+    }
   }
 
   /** The cluster's time does not go back when the leader changes. */
