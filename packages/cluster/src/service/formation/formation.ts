@@ -27,6 +27,7 @@ import { RedundancyWatch } from './redundancy.ts';
 import { considerRestart, type Leaderless, restartText, shouldGiveUp } from './restart.ts';
 import { SplitWatch } from './split-watch.ts';
 import {
+  areOthersDismissed,
   CommittedCondition,
   hasItsRole,
   isAbandoned,
@@ -92,7 +93,7 @@ export class Formation {
   #leavingSinceMs: number | undefined;
   #hasLeft = false;
   /** Until then, a leaving replica keeps the only copy of the state for a successor. */
-  #lingersUntilMs = 0;
+  #lingersUntilMs: number | undefined;
   #neighbours: readonly NodeId[] = [];
   #problem: string | undefined = 'this replica is starting';
 
@@ -146,7 +147,7 @@ export class Formation {
   leave(neighbours: readonly NodeId[] = []): void {
     this.#neighbours = neighbours;
     this.#witness?.leave();
-    if (this.#leavingSinceMs === undefined) this.#planLinger();
+    if (this.#leavingSinceMs === undefined) this.#planLinger(this.#run?.uptimes.aloneSinceMs);
     this.#leavingSinceMs ??= this.#nowMs;
     this.#problem = 'this replica is leaving the cluster';
     if (this.#cluster === undefined) this.#hasLeft = true;
@@ -172,9 +173,9 @@ export class Formation {
   }
 
   /** In a rolling restart that does not wait for readiness, the successors are still starting. */
-  #planLinger(): void {
+  #planLinger(aloneSinceMs: number | undefined): void {
+    if (this.#lingersUntilMs !== undefined) return;
     const { isDurable, expectedReplicas } = this.#settings;
-    const aloneSinceMs = this.#run?.uptimes.aloneSinceMs;
     if (isDurable || expectedReplicas === 1 || aloneSinceMs === undefined) return;
     this.#lingersUntilMs = aloneSinceMs + FORMATION_LIMITS.successorMs;
     const text = 'this is the last replica: without a dataDir, the state ends unless another joins';
@@ -448,6 +449,8 @@ export class Formation {
   }
 
   #checkLeft(run: Run, status: NodeStatus, fellows: readonly Announcement[]): void {
+    // The status that `leave` saw may have been older than the last peer's departure.
+    if (areOthersDismissed(status)) this.#planLinger(this.#leavingSinceMs);
     const { leaveMsMax, leaderlessMs } = FORMATION_LIMITS;
     const leader = [this.#announce(this.#id), ...fellows].find((it) => it.leader?.id === it.id);
     const isUnknown = leader?.peers.every(({ id }) => id !== this.#id) === true;
@@ -455,7 +458,7 @@ export class Formation {
     const isBehind = (status.members?.version ?? 0) < (leader?.membersVersion ?? 0);
     const isFree = isReleased(status) && isMovingVotes !== true;
     const mayKeepVote = isMovingVotes === undefined || !(isMovingVotes || isBehind);
-    const isClosing = leader?.isClosing === true && this.#nowMs >= this.#lingersUntilMs;
+    const isClosing = leader?.isClosing === true && this.#nowMs >= (this.#lingersUntilMs ?? 0);
     const isLeaderless = this.#nowMs - (run.leaderlessSinceMs ?? Infinity) >= leaderlessMs;
     // The others have stopped with their votes.
     const isLast = this.#settings.isDurable && status.isMember && !reachesMajority(status);

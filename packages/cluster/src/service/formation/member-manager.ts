@@ -81,7 +81,8 @@ export class MemberManager {
       votersKept: votersKept(this.#settings),
     };
     const plan = planMembers(candidates, rules);
-    const isStable = status.raft.membership.votersOutgoing.length === 0;
+    const isStable =
+      status.raft.membership.votersOutgoing.length === 0 && !this.#isPending(members, nowMs);
     // A replica that is still starting or connecting will take over.
     const hasSuccessor = this.#table.announcements.some(
       ({ cluster = own.cluster, isLeaving }) => !isLeaving && cluster?.id === own.cluster?.id,
@@ -214,11 +215,16 @@ export class MemberManager {
     return hasCrashed || downMs >= replaceMs ? 'down' : 'up';
   }
 
+  /** True while the status may not show the latest request yet. */
+  #isPending({ version }: Members, nowMs: number): boolean {
+    const last = this.#requested;
+    return last?.version === version && nowMs - last.atMs < FORMATION_LIMITS.changeRetryMs;
+  }
+
   #request(members: readonly Member[], current: Members, nowMs: number): void {
     const { version } = current;
-    const last = this.#requested;
     // Only one request for a version can succeed.
-    if (last?.version === version && nowMs - last.atMs < FORMATION_LIMITS.changeRetryMs) return;
+    if (this.#isPending(current, nowMs)) return;
     this.#requested = { version, atMs: nowMs };
     this.#node.changeMembers({ ifVersion: version, members });
   }

@@ -48,6 +48,12 @@ export function isReleased({ members, raft }: NodeStatus): boolean {
   return members?.members.find(({ id }) => id === raft.id)?.note === LEAVING_NOTE;
 }
 
+/** True if every other member is leaving, and is to give up its vote. */
+export function areOthersDismissed({ members, raft }: NodeStatus): boolean {
+  const others = members?.members.filter(({ id }) => id !== raft.id);
+  return others?.every(({ note, role }) => note === LEAVING_NOTE && role !== 'voter') === true;
+}
+
 /** True for a replica that has stopped gracefully, and whose vote is not needed. */
 export function hasLeft({ id, role, note }: Member, { peers, raft }: NodeStatus): boolean {
   if (note !== LEAVING_NOTE || role === 'voter' || id === raft.id) return false;
