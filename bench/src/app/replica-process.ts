@@ -11,7 +11,8 @@ import { queueTasks } from '../queues/tasks.ts';
 import { LOAD, machineMs, runWrites } from './load.ts';
 import { type OperationName, OPERATIONS } from './operations.ts';
 
-const { joinCluster } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof Library;
+const ENTRY = pathToFileURL(process.argv[2]!);
+const { joinCluster } = (await import(ENTRY.href)) as typeof Library;
 
 /** Further replicas join one by one, because dozens of starts at once overload one machine. */
 const FOUNDERS = 3;
@@ -36,7 +37,7 @@ function witness(file: string, { fencingToken, isHeld }: Library.SingletonContex
 }
 
 const TASKS = {
-  ...queueTasks(() => app),
+  ...queueTasks(() => app, ENTRY),
 
   /** The client port only tells the benchmark which replica leads. */
   async open({ id, peers, dataDir }: MemberPlace): Promise<void> {

@@ -1,5 +1,6 @@
 // The queues under test, behind one interface. The other benchmarks' replicas load none of them.
 import type { App } from 'bellwether';
+import type * as Recipes from 'bellwether/recipes';
 
 export type SubjectSpec =
   { readonly kind: 'work' | 'recipe' } | { readonly kind: 'bullmq'; readonly port: number };
@@ -33,8 +34,8 @@ function openWork(app: App): Subject {
   };
 }
 
-async function openRecipe({ client }: App): Promise<Subject> {
-  const { Queue } = await import('bellwether/recipes');
+async function openRecipe({ client }: App, entry: URL): Promise<Subject> {
+  const { Queue } = (await import(new URL('recipes.js', entry).href)) as typeof Recipes;
   const queue = new Queue(client, `/${NAME}`);
   await queue.size();
   return {
@@ -83,7 +84,8 @@ async function openBullMq(port: number): Promise<Subject> {
   };
 }
 
-export async function openSubject(app: App, spec: SubjectSpec): Promise<Subject> {
+/** @param entry the module that `app` is from. A recipe must be from the same bundle as its client. */
+export async function openSubject(app: App, spec: SubjectSpec, entry: URL): Promise<Subject> {
   if (spec.kind === 'bullmq') return openBullMq(spec.port);
-  return spec.kind === 'work' ? openWork(app) : openRecipe(app);
+  return spec.kind === 'work' ? openWork(app) : openRecipe(app, entry);
 }

@@ -70,10 +70,10 @@ async function callAlone(ms: number, call: () => Promise<unknown>): Promise<numb
   return timesMs;
 }
 
-export const queueTasks = (app: () => App) => ({
+export const queueTasks = (app: () => App, entry: URL) => ({
   /** @param journalFile gets a line for each run, and for each acknowledged single put */
   async selectQueue(spec: SubjectSpec, journalFile?: string): Promise<void> {
-    subject = subjects.get(spec.kind) ?? (await openSubject(app(), spec));
+    subject = subjects.get(spec.kind) ?? (await openSubject(app(), spec, entry));
     subjects.set(spec.kind, subject);
     if (typeof journalFile === 'string') journal = openSync(journalFile, 'a');
   },
