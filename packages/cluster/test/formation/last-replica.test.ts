@@ -31,9 +31,9 @@ function leader() {
     setAddresses: () => undefined,
     changeMembers: (change: { members: readonly Member[] }) => (members = change.members),
   };
-  const settings = { isDynamic: false, expectedReplicas: 2, maxVoters: 3, isDurable: false };
+  const settings = { isDynamic: false, expectedReplicas: 2, probationMs: 0, isDurable: false };
   const formation = new Formation(
-    { name: 'app', address: placeOf(1), probationMs: 0, ...settings },
+    { name: 'app', address: placeOf(1), maxVoters: 3, ...settings },
     {
       nowMs: () => nowMs,
       newNodeId: () => expect.unreachable(),
