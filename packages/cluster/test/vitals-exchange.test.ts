@@ -7,7 +7,7 @@ import { vitals } from './detection/vitals.ts';
 
 /** Node 3, beside the voters 1 and 2 and the learners 4 and 5, which agree to every rest. */
 function learner(restsWhenIdle = true) {
-  const receivers = new Set<NodeId>();
+  const receivers: NodeId[] = [];
   const links = new Map([2, 3, 4, 5].map((id) => [id, undefined]));
   const membership = { voters: [1, 2], votersOutgoing: [], learners: [3, 4, 5] };
   const owner = {
@@ -17,19 +17,19 @@ function learner(restsWhenIdle = true) {
     core: { leaderId: 1, membership },
     standings: { standingOf: (id: NodeId) => (id === 1 ? { links } : undefined) },
     transport: {
-      send: ({ to }: PeerMessage) => receivers.add(to),
+      send: ({ to }: PeerMessage) => receivers.push(to),
       isConnected: (id: NodeId) => links.has(id),
       allowRest: (_: NodeId, isAllowed: boolean) => isAllowed,
     },
   };
   const timing = { tickMs: 50, ...silenceBoundsFor(100), restsWhenIdle };
   const exchange = new VitalsExchange(owner as never, 2, timing);
-  /** Returns the peers that get vitals in the next second. */
+  /** Returns the receiver of each message in the next second. */
   const pass = (): NodeId[] => {
-    receivers.clear();
+    receivers.length = 0;
     owner.nowMs += 1_000;
     for (let tick = 0; tick < DETECTOR_LIMITS.vitalsTicks; tick += 1) exchange.tick();
-    return [...receivers].filter((id) => id !== owner.id).toSorted((a, b) => a - b);
+    return receivers.toSorted((a, b) => a - b);
   };
   pass();
   return {
@@ -63,6 +63,14 @@ describe('a learner', () => {
     const { core, pass } = learner();
     core.membership = { ...core.membership, voters: [1, 2, 3], learners: [4, 5] };
     expect(pass()).toEqual([1, 2, 4, 5]);
+  });
+
+  it('sends more often in an election once it votes, but only to the voters', () => {
+    const { core, pass } = learner();
+    core.membership = { ...core.membership, voters: [1, 2, 3], learners: [4, 5] };
+    core.leaderId = NO_NODE;
+    const receivers = pass();
+    expect([1, 4].map((id) => receivers.filter((to) => to === id).length)).toEqual([10, 1]);
   });
 
   it('forgets a former member that has disconnected', () => {

@@ -1,6 +1,6 @@
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/consensus/routing/limits.ts';
 import { decodePacket, decodeReport, encodePacket } from '../../src/consensus/routing/packets.ts';
 import type { PeerMessage } from '../../src/shared/wire/peer-message.ts';
@@ -355,4 +355,29 @@ it('delivers a gapless sequence to senders that resend after each change of rout
     }),
     { numRuns: 20 },
   );
+});
+
+describe('in a large cluster', () => {
+  it('a node probes a paused peer less and less often', () => {
+    const mesh = new Mesh(12);
+    const probesIn = (ms: number): number => {
+      const sent = vi.spyOn(mesh.node(1).transport, 'sendPacket');
+      mesh.pass(ms);
+      const { length } = sent.mock.calls;
+      sent.mockRestore();
+      return length;
+    };
+    mesh.node(2).isPaused = true;
+    expect([probesIn(1_000), probesIn(1_600)]).toEqual([8, 4]);
+  });
+
+  it('a cut link is replaced as soon as in a small one', () => {
+    const [small, large] = [3, 12].map((count) => {
+      const mesh = new Mesh(count);
+      mesh.cut(1, 2);
+      return mesh.msUntil(() => mesh.node(1).transport.linkTo(2)?.state === 'relayed');
+    });
+    expect(large).toBe(small);
+    expect(large).toBeLessThan(200);
+  });
 });

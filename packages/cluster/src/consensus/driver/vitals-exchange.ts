@@ -167,11 +167,13 @@ export class VitalsExchange {
   #sendToAll(ticksMin: number): void {
     const { id, core } = this.#owner;
     const { learners } = core.membership;
-    // Learners keep their usual rate among each other, or an election would flood a large cluster.
+    // Links of learners keep their usual rate, or an election would flood a large cluster.
     const isUsual = this.#tick % DETECTOR_LIMITS.vitalsTicks < this.#beatTicks;
-    const skipped = !isUsual && learners.includes(id) ? learners : [id];
+    const skipped = isUsual || ticksMin === 0 ? [] : learners;
+    if (skipped.includes(id)) return;
     for (const peer of participants(core.membership)) {
-      if (!skipped.includes(peer) && this.#resting?.has(peer) !== true) this.#send(peer, ticksMin);
+      const isSkipped = peer === id || skipped.includes(peer) || this.#resting?.has(peer) === true;
+      if (!isSkipped) this.#send(peer, ticksMin);
     }
   }
 

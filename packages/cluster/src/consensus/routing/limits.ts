@@ -17,6 +17,11 @@ export const ROUTING_LIMITS = {
   repeatedLagMs: 500,
   /** Paths that are probed at once. */
   probesMax: 4,
+  /**
+   * All nodes probe a peer that is merely busy, which makes it busier. So with more paths than nine
+   * nodes offer, fewer are probed, and each unanswered attempt doubles the wait up to a factor.
+   */
+  large: { pathsMin: 9, probesMax: 2, backoffMax: 8 },
   /** Nodes between the ends of a path: enough for nine nodes in a chain. */
   relaysMax: 7,
   /** A peer that has just come up gets this long to connect directly. */

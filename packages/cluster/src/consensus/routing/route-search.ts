@@ -21,6 +21,8 @@ export class RouteSearch {
   /** Replies to the probes of an earlier silence are ignored. */
   #round = 0;
   #probedTick: number | undefined;
+  /** The wait after that, in multiples of the usual one. */
+  #backoff = 1;
   #found: (FoundRoute & { readonly tick: number }) | undefined;
   /** When another path last answered while the link stayed silent. */
   #lagTick = -Infinity;
@@ -54,7 +56,8 @@ export class RouteSearch {
     // Two ticks span at least one whole tick, in which the input is read.
     if (found !== undefined)
       return tick - found.tick >= Math.max(2, ticks.grace) ? found : undefined;
-    if (tick - (this.#probedTick ?? -Infinity) >= ticks.probeAfter) this.#probe(candidates());
+    const waitTicks = this.#backoff * ticks.probeAfter;
+    if (tick - (this.#probedTick ?? -Infinity) >= waitTicks) this.#probe(candidates());
     return undefined;
   }
 
@@ -86,7 +89,11 @@ export class RouteSearch {
   #probe(candidates: readonly Relays[]): void {
     const { run, tick, histories, random } = this.#node;
     const paths = [...candidates];
-    while (paths.length > ROUTING_LIMITS.probesMax) {
+    const { large } = ROUTING_LIMITS;
+    const isLarge = paths.length >= large.pathsMin;
+    const { probesMax } = isLarge ? large : ROUTING_LIMITS;
+    this.#backoff = isLarge && this.isActive ? Math.min(2 * this.#backoff, large.backoffMax) : 1;
+    while (paths.length > probesMax) {
       paths.splice(Math.floor(random() * paths.length), 1);
     }
     this.#probedTick = tick;
