@@ -107,6 +107,19 @@ describe('replicas with a witness', { timeout: 120_000 }, () => {
     },
   );
 
+  it('are not replaced by a worker that is cut off from its own host', async () => {
+    const settings = {
+      layout: 'workers',
+      hosts: 3,
+      isDynamic: false,
+      countsHosts: true,
+      expectedReplicas: 3,
+    } as const;
+    expect(await run({ steps: ['stranded-majority'], settings }, 6)).toMatchObject({
+      replacedClusters: 0,
+    });
+  });
+
   it.for(['deleted', 'restored', 'forbidden', 'foreign'])('report a %s record', async (how) => {
     const counts = await run({ steps: ['lost-partner', `${how}-record`] });
     expect(counts[how]).toBeGreaterThan(0);

@@ -194,6 +194,25 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     seedsMax: 40,
   },
   {
+    name: 'worker-ignores-neighbours',
+    what: 'a worker that cannot hear its own host expects the cluster to stop for it',
+    ...FORMED,
+    nodes: 6,
+    plan: {
+      start: 'calm',
+      steps: ['stranded-majority'],
+      settings: {
+        layout: 'workers',
+        hosts: 3,
+        isDynamic: false,
+        countsHosts: true,
+        expectedReplicas: 3,
+      },
+    },
+    patches: [patch(FOUNDING, '||= isNeighbour &&', '&&= isNeighbour &&')],
+    seedsMax: 40,
+  },
+  {
     name: 'no-wait',
     what: 'a replica replaces a cluster before its lease has ended',
     ...FORMED,

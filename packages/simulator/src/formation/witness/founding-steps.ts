@@ -188,7 +188,12 @@ const strandedMajority: Step = {
     const { id } = outsider.record!.cluster;
     deployment.allowLoss('cutOff');
     const end = witness!.disturb('down', namesOf([outsider]));
-    cutOff(deployment, [outsider]);
+    // A worker that cannot hear its own host is not awaited, so it must leave the cluster alone.
+    const hasNeighbours =
+      deployment.settings.countsHosts && site.podsOn(outsider.address.host).length > 1;
+    // Like a new replica, it would take lasting refusals for the end of the others.
+    if (hasNeighbours) site.setFirewall({ inside: [outsider], rejects: [] });
+    else cutOff(deployment, [outsider]);
     // DNS may omit the outsider just when the others remove it from their members.
     if (hasDns(deployment) && random.chance(0.3)) {
       site.isListedFor = (_asker, pod) => pod !== outsider;
@@ -199,7 +204,8 @@ const strandedMajority: Step = {
     yield random.pick([2_000, 10_000]);
     end();
     witness!.disturb(random.pick(['down', 'silent', 'readOnly'] as const), namesOf(others));
-    yield* untilReplaced(deployment, [outsider], id);
+    if (hasNeighbours) yield 30_000;
+    else yield* untilReplaced(deployment, [outsider], id);
     if (random.chance(0.5)) witness!.heal();
     else site.setFirewall(undefined);
     yield 2_000;

@@ -45,6 +45,8 @@ export class Founding {
   #sinceMs: number | undefined;
   /** When each listed address could last have had a replica of the recorded cluster. */
   readonly #hiddenMs = new Map<string, number>();
+  /** True if another worker may run on this host without being heard. */
+  #hasHiddenNeighbour = false;
   /** A write whose answer was lost may take effect at any time, so all name the same cluster. */
   #attempt: (Charter & { readonly claimsId: string }) | undefined;
 
@@ -69,16 +71,19 @@ export class Founding {
 
   /** @param tableMs the time on the table's clock */
   onNoLeader(tableMs: number): void {
-    const { client, table } = this.#parts;
+    const { client, table, settings } = this.#parts;
     const nowMs = client.port.nowMs();
     const isReached = client.confirmedMs > client.failedMs;
     this.#sinceMs = isReached ? (this.#sinceMs ?? nowMs) : undefined;
+    this.#hasHiddenNeighbour = false;
     for (const { address, isListed, outcome, failingSinceMs = tableMs } of table.sightings) {
       const hasRefused =
         outcome === 'refused' && tableMs - failingSinceMs >= FORMATION_LIMITS.refusedMs;
       const isKnown = outcome === 'answered' || outcome === 'vacant' || outcome === 'foreign';
       if (hasRefused || isKnown) this.#hiddenMs.delete(addressText(address));
       else if (isListed) this.#hiddenMs.set(addressText(address), nowMs);
+      const isNeighbour = settings.siblings?.some((it) => isSameAddress(it, address)) === true;
+      this.#hasHiddenNeighbour ||= isNeighbour && !hasRefused && !isKnown;
     }
     for (const [address, atMs] of this.#hiddenMs) {
       if (nowMs - atMs >= this.#waitMs) this.#hiddenMs.delete(address);
@@ -161,6 +166,8 @@ export class Founding {
   #isAwaited(survivor: Survivor | undefined): boolean {
     const { client, settings, table } = this.#parts;
     if (client.record?.isFenced !== true || !table.isOwnListed) return false;
+    // The cluster does not await a worker that should hear of the leader from its neighbours.
+    if (this.#hasHiddenNeighbour) return false;
     return client.record.replicas.some((it) =>
       hasFixedAddresses(settings) ? isSameAddress(it, settings.address) : it.id === survivor?.id,
     );
