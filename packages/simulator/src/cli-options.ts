@@ -98,6 +98,10 @@ const WITH_VALUE: Readonly<Record<string, Take>> = {
   '--jobs': (value) => ({ jobs: Math.ceil(parseNumber('--jobs', value)) }),
 };
 
+const VOTERS_MAX = 9;
+/** Where nodes form their own cluster, the further ones are learners. */
+const REPLICAS_MAX = 12;
+
 const WITHOUT_VALUE: Readonly<Record<string, Partial<CliOptions>>> = {
   '--log': { showsLog: true },
   '--no-shrink': { shrinks: false },
@@ -113,6 +117,9 @@ export function parseCliOptions(args: readonly string[]): CliOptions | undefined
     const given = take === undefined ? WITHOUT_VALUE[name] : take(rest.shift());
     if (given === undefined) throw new UsageError(`unknown option ${name}`);
     Object.assign(options, given);
+  }
+  if (Math.max(...options.nodes) > VOTERS_MAX && !/formation|replicas/.test(options.application)) {
+    throw new UsageError(`--nodes above ${VOTERS_MAX} needs --application formation or replicas`);
   }
   // With --log, parallel runs would interleave their output.
   const runs = (options.lastSeed - options.firstSeed + 1) * options.nodes.length;
@@ -157,8 +164,9 @@ function parseSeeds(
 
 function parseNodes(value: string | undefined): readonly number[] {
   const nodes = (value ?? '').split(',').map(Number);
-  if (nodes.every((count) => Number.isInteger(count) && count >= 1 && count <= 9)) return nodes;
-  throw new UsageError(`--nodes takes numbers from 1 to 9: not '${value ?? ''}'`);
+  if (nodes.every((count) => Number.isInteger(count) && count >= 1 && count <= REPLICAS_MAX))
+    return nodes;
+  throw new UsageError(`--nodes takes numbers from 1 to ${REPLICAS_MAX}: not '${value ?? ''}'`);
 }
 
 function parseApplication(value: string | undefined): CliOptions['application'] {

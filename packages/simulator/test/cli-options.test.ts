@@ -34,7 +34,8 @@ describe('the command line', () => {
   it.each([
     [['--seed', 'x'], "--seed takes a whole number, or A..B: not 'x'"],
     [['--seeds', '9..5'], "--seeds takes a whole number, or A..B: not '9..5'"],
-    [['--nodes', '0'], "--nodes takes numbers from 1 to 9: not '0'"],
+    [['--nodes', '0'], "--nodes takes numbers from 1 to 12: not '0'"],
+    [['--nodes', '10'], '--nodes above 9 needs --application formation or replicas'],
     [['--minutes'], "--minutes takes a number above 0: not ''"],
     [['--strikes', '0'], "--strikes takes numbers above 0, or none: not '0'"],
     [['--faults', 'kill,rain'], "--faults: unknown fault 'rain'"],

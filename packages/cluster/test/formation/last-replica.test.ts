@@ -17,6 +17,7 @@ function statusOf(members: readonly Member[], version: number) {
     raft: { id: 1, role: 'leader', membership, lastIndex: version, commitIndex: version },
     members: { version, members, leaving: [] },
     peers: [{ nodeId: 2, connected: true }],
+    vitals: { loopDelayMs: 0 },
   };
 }
 

@@ -12,8 +12,8 @@ function announcement(id: number): Announcement {
   return { ...place, name: 'app', peers: [], appliedIndex: 0, ...flags };
 }
 
-/** The only voter, node 1, to which node 2 never connects. Its changes take effect at once. */
-function leader() {
+/** The only voter, node 1, to which by default no node connects. Its changes take effect at once. */
+function leader({ connected = false, loopDelayMs = 0 } = {}) {
   const address = announcement(1);
   const settings = { name: 'app', address, isDynamic: true, expectedReplicas: 1, isDurable: false };
   let nowMs = 0;
@@ -30,7 +30,15 @@ function leader() {
     {
       get status() {
         const raft = { id: 1, membership: { voters: [1], votersOutgoing: [], learners: [] } };
-        const status = { members: { version: history.length, members, leaving }, peers: [], raft };
+        const peers = connected
+          ? members.slice(1).map(({ id }) => ({ nodeId: id, connected }))
+          : [];
+        const status = {
+          members: { version: history.length, members, leaving },
+          peers,
+          raft,
+          vitals: { loopDelayMs },
+        };
         return status as unknown as NodeStatus;
       },
       changeMembers: (change) => {
@@ -48,9 +56,9 @@ function leader() {
     { ...settings, maxVoters: 5, probationMs: 0 },
     new Uptimes(),
   );
-  const run = (durationMs: number, heard?: Announcement): void => {
+  const run = (durationMs: number, ...heard: Announcement[]): void => {
     for (const endMs = nowMs + durationMs; nowMs < endMs; nowMs += 50) {
-      if (heard !== undefined) table.hear(heard);
+      for (const one of heard) table.hear(one);
       manager.tick(address, { votersAwaited: 1, neighbours: [] }, nowMs);
     }
   };
@@ -70,4 +78,22 @@ it('gives a replica that is added again its time to connect again', () => {
   expect(history.splice(1).at(-1)).toBe('1v');
   run(4_000, announcement(2));
   expect(history).toEqual(['1v,2v', '1v,2v']);
+});
+
+it.for([
+  { connected: true, loopDelayMs: 0, sizes: [9, 11, 13, 15, 16] },
+  { connected: true, loopDelayMs: 50, sizes: [9, 11] },
+])('grows to $sizes in 6 s if its ticks are $loopDelayMs ms late', ({ sizes, ...conditions }) => {
+  const { run, history } = leader(conditions);
+  run(6_000, ...Array.from({ length: 15 }, (_, at) => announcement(at + 2)));
+  expect([...new Set(history.map((plan) => plan.split(',').length))]).toEqual(sizes);
+});
+
+it('is only delayed by new members that never connect', () => {
+  const { run, history } = leader();
+  const joining = Array.from({ length: 15 }, (_, at) => announcement(at + 2));
+  run(4_000, ...joining);
+  expect(history.at(-1)?.split(',')).toHaveLength(9);
+  run(2_000, ...joining);
+  expect(history.at(-1)?.split(',')).toHaveLength(16);
 });

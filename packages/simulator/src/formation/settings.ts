@@ -27,6 +27,8 @@ export function drawSettings(random: RandomSource, replicas: number): Deployment
   const layout = random.pick(['pods', 'pods', 'hosts', 'workers'] as const);
   const isDurable = random.chance(0.4);
   const hosts = { pods: 0, hosts: replicas, workers: replicas >= 3 ? random.pick([1, 3]) : 1 };
+  // One host has too few ports for a deploy of more.
+  if (replicas > 9) hosts.workers = 3;
   return {
     name: 'simulated',
     layout,

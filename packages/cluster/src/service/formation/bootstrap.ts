@@ -112,6 +112,7 @@ function obstacleAt(sighting: Sighting, { id, settings, nowMs }: Situation): str
 function missingCondition({ settings, table, nowMs }: Situation): string | undefined {
   const { expectedReplicas, isDynamic, isDurable, address, countsHosts, siblings = [] } = settings;
   if (table.lookupProblem !== undefined) return table.lookupProblem;
+  if (!table.isComplete) return 'not every replica has been probed again';
   if (isDurable && nowMs - table.clusterHeardMs < FORMATION_LIMITS.unreachableMs) {
     return 'a replica with data has stopped, and may be restarting';
   }

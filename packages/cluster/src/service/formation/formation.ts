@@ -24,16 +24,24 @@ import { FORMATION_LIMITS } from './limits.ts';
 import { MemberManager } from './member-manager.ts';
 import { PeerTable } from './peer-table.ts';
 import { RedundancyWatch } from './redundancy.ts';
-import { considerRestart, type Leaderless, restartText, shouldGiveUp } from './restart.ts';
+import {
+  considerRestart,
+  isRestartNear,
+  type Leaderless,
+  restartText,
+  shouldGiveUp,
+} from './restart.ts';
 import { SplitWatch } from './split-watch.ts';
 import {
   areOthersDismissed,
   CommittedCondition,
   hasItsRole,
   isAbandoned,
+  isLarge,
   isRegistered,
   isReleased,
   leaderOf,
+  linkedAddresses,
   lostMajorityText,
   reachesMajority,
   searchDelayMsOf,
@@ -68,6 +76,8 @@ interface Run {
   isEstablishing?: boolean;
   /** Why the witness does not let this replica restart the cluster. */
   restartObstacle?: string | undefined;
+  /** True while this replica has to probe all others, however many they are. */
+  isRestartNear?: boolean;
 }
 
 /**
@@ -222,7 +232,12 @@ export class Formation {
   #seek(): void {
     const charter = this.#witness?.founding.takeCharter();
     if (charter !== undefined) return this.#startEmpty(charter);
-    this.#table.search(FORMATION_LIMITS.searchMs);
+    const isBystander =
+      this.#table.announcements.some(({ cluster }) => cluster !== undefined) &&
+      // Every survivor has to hear of that setting.
+      (this.#settings.recoverAfterMs ?? Infinity) === Infinity;
+    if (isBystander && this.#table.isCrowded) this.#table.searchInTurn(FORMATION_LIMITS.searchMs);
+    else this.#table.search(FORMATION_LIMITS.searchMs);
     const situation = { id: this.#id, settings: this.#settings, table: this.#table };
     const step = firstStep({ ...situation, nowMs: this.#nowMs });
     if (step.kind === 'join') return this.#join(step.through, this.#id);
@@ -304,7 +319,7 @@ export class Formation {
     const heard = this.#table.announcements;
     const fellows = heard.filter((it) => it.cluster?.id === cluster.id);
     const isLed = fellows.some(({ leader }) => leader !== undefined);
-    if (hasLeader || isLed) run.survivors = undefined;
+    if (hasLeader || isLed) [run.survivors, run.isRestartNear] = [undefined, false];
     if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
     run.uptimes.update(status, this.#nowMs);
     if (run.isProvisional) this.#establish(run);
@@ -336,11 +351,13 @@ export class Formation {
       survivors: run.survivors,
       own: this.#announce(),
       hasCaughtUp: run.caughtUpMs !== undefined,
+      hasProbedAll: this.#table.isComplete,
       leaderlessMs: this.#nowMs - run.leaderlessSinceMs!,
       nowMs: this.#nowMs,
     };
     const { reason, obstacle } = considerRestart(situation);
     run.restartObstacle = obstacle;
+    run.isRestartNear = isRestartNear(situation);
     if (reason !== undefined) this.#restart(cluster, reason, run);
     else if (!run.hasBeenReady && shouldGiveUp(situation)) this.#giveUp();
   }
@@ -386,10 +403,11 @@ export class Formation {
     const leader = leaderOf(status);
     const isLeaving = this.#leavingSinceMs !== undefined;
     if (leader !== undefined && !isLeaving && isRegistered(status, this.#settings.address)) return;
-    const { leaderProbeMs, searchMs } = FORMATION_LIMITS;
+    const { leaderProbeMs, searchMs, searchMsMax } = FORMATION_LIMITS;
+    const isCrowded = isLarge(status) || this.#table.isCrowded;
     const leaderId = leader?.id ?? fellows.find((it) => it.leader?.id === it.id)?.id;
     const target = fellows.find(({ id }) => id === leaderId) ?? leader;
-    if (target !== undefined) this.#table.probe(target, leaderProbeMs);
+    if (target !== undefined) this.#table.probe(target, isCrowded ? searchMsMax : leaderProbeMs);
     const isReached = target !== undefined && this.#table.at(target)?.outcome === 'answered';
     if (isReached || leaderId === this.#id) return;
 
@@ -398,7 +416,9 @@ export class Formation {
     const { members = [], leaving = [] } = status.members ?? {};
     const voting = leaving.filter(({ id }) => allVoters(status.raft.membership).includes(id));
     for (const member of [...members, ...voting]) this.#table.mention(discoveryAddress(member));
-    this.#table.search(searchMs);
+    if (isCrowded && !run.isRestartNear)
+      this.#table.searchInTurn(searchMs, linkedAddresses(status));
+    else this.#table.search(searchMs);
   }
 
   /** @param isLed whether another replica of this cluster has a leader */

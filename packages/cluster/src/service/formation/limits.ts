@@ -23,7 +23,10 @@ export const FORMATION_LIMITS = {
   leaderProbeMs: 150,
   /** Interval between lookups, and probes of all addresses, by a replica without a leader. */
   searchMs: 400,
-  /** Each probe is a TLS handshake, so with more addresses than this the interval grows. */
+  /**
+   * Each probe is a TLS handshake, so with more addresses than this the interval grows, and more
+   * peers than this are probed in turn.
+   */
   searchedAtOnce: 8,
   searchMsMax: 1_000,
   /** The longest that a member of a large cluster leaves a failover to the voters before it searches. */
@@ -46,6 +49,10 @@ export const FORMATION_LIMITS = {
   probationMs: 30_000,
   /** A connected member counts as down after this much silence. */
   silenceMs: 2_500,
+  /** A large cluster adds this many members at a time, because each links to all others. */
+  joinsAtOnce: 2,
+  /** While the leader's ticks are this late, each addition gets all of `connectMs`. */
+  busyLoopMs: 20,
   /** A new member has this long to connect before it counts as down. */
   connectMs: 5_000,
   /** A voter that has been down for this long is replaced, if a learner is available. */

@@ -185,8 +185,19 @@ export class MemberManager {
         return { ...consensusAddress(announcement), ...rest, ...standingOf(announcement.id) };
       })
       .filter(isFree);
-    const room = FORMATION_LIMITS.replicasMax - up.length;
-    return [...current, ...joining.slice(0, Math.max(0, room))];
+    return [...current, ...joining.slice(0, this.#room(up, nowMs))];
+  }
+
+  /** How many replicas can be added now. A large cluster grows no faster than it can link them. */
+  #room(up: readonly Candidate[], nowMs: number): number {
+    const { replicasMax, searchedAtOnce, joinsAtOnce, busyLoopMs, connectMs } = FORMATION_LIMITS;
+    const isBusy = this.#node.status.vitals.loopDelayMs >= busyLoopMs;
+    const linking = up.filter(({ id }) => {
+      const { seenMs = -Infinity, hasConnected } = this.#presence.get(id) ?? {};
+      return nowMs - seenMs < connectMs && (isBusy || !hasConnected);
+    });
+    const batch = Math.max(searchedAtOnce + 1 - up.length, joinsAtOnce - linking.length);
+    return Math.max(0, Math.min(replicasMax - up.length, batch));
   }
 
   /** A member that has left may be back, but an announcement from before this term does not show it. */

@@ -13,7 +13,7 @@ export interface Sighting {
   readonly address: Address;
   /** True if the latest lookup returned it. */
   isListed: boolean;
-  /** The outcome of this replica's latest probe; undefined before the first. */
+  /** The outcome of this replica's latest probe; undefined before the first, and once outdated. */
   outcome: 'answered' | Exclude<ProbeResult, Announcement> | undefined;
   /** Since when probes have had that outcome. */
   outcomeSinceMs: number;
@@ -28,11 +28,15 @@ export interface Sighting {
   mentionedMs: number;
   probedMs: number;
   isProbing: boolean;
+  /** True if a search has passed it over since the latest outcome. */
+  isSkipped: boolean;
 }
 
 /** True if the address seems to have no replica of this application. */
 export const isRefusal = (outcome: Sighting['outcome']): boolean =>
   outcome === 'refused' || outcome === 'vacant' || outcome === 'foreign';
+
+const isClosed = ({ outcome }: Sighting): boolean => outcome === 'refused' || outcome === 'vacant';
 
 interface PeerTableOptions {
   readonly settings: Pick<FormationSettings, 'name' | 'address' | 'siblings'>;
@@ -50,6 +54,7 @@ export class PeerTable {
   #lookedUpMs = -Infinity;
   #isLookingUp = false;
   #scannedMs = -Infinity;
+  #turnMs = -Infinity;
   /** Why the latest lookup failed; undefined if it succeeded. */
   lookupProblem: string | undefined = 'the first lookup has not finished';
   /** Since when lookups have returned this replica's own address. */
@@ -77,6 +82,17 @@ export class PeerTable {
       if (announcement !== undefined && heardMs >= oldestMs) recent.push(announcement);
     }
     return recent;
+  }
+
+  /** True if so many replicas have been heard that they must not all probe each other. */
+  get isCrowded(): boolean {
+    const heard = this.sightings.filter(({ announcement }) => announcement !== undefined);
+    return heard.length > FORMATION_LIMITS.searchedAtOnce;
+  }
+
+  /** False after `searchInTurn`, until `search` has an outcome for every address that it skipped. */
+  get isComplete(): boolean {
+    return !this.sightings.some(({ isSkipped }) => isSkipped);
   }
 
   at(address: Address): Sighting | undefined {
@@ -116,16 +132,49 @@ export class PeerTable {
 
   /** Probes every address that it knows, and the further ports of hosts with several replicas. */
   search(intervalMs: number): void {
+    this.#search(intervalMs, () => true);
+  }
+
+  /**
+   * The search for a large cluster, where the handshakes of all with all would keep the voters from
+   * electing. It probes one address in turn, and otherwise only those that promise news.
+   *
+   * @param linked the addresses of members to which the node is connected
+   */
+  searchInTurn(intervalMs: number, linked: ReadonlySet<string> = new Set()): void {
+    const nowMs = this.#options.nowMs();
+    const leaders = this.announcements.flatMap(({ leader }) => (leader ? addressText(leader) : []));
+    const skipped = this.#search(intervalMs, ({ address, probedMs }) => {
+      const text = addressText(address);
+      return !linked.has(text) && (probedMs === -Infinity || leaders.includes(text));
+    }).filter((it) => this.#isOfThisCluster(it));
+    for (const sighting of skipped) {
+      sighting.isSkipped = true;
+      if (nowMs - sighting.outcomeAskedMs < FORMATION_LIMITS.announcementMs) continue;
+      [sighting.outcome, sighting.failingSinceMs] = [undefined, undefined];
+    }
+    if (nowMs - this.#turnMs < FORMATION_LIMITS.searchMsMax) return;
+    this.#turnMs = nowMs;
+    const next = nextInTurn(skipped, this.#options.settings.address);
+    if (next !== undefined) this.probe(next.address, intervalMs);
+  }
+
+  /** @returns the addresses that it has left out */
+  #search(intervalMs: number, isWanted: (sighting: Sighting) => boolean): readonly Sighting[] {
     const { siblings = [] } = this.#options.settings;
     this.lookUp(intervalMs);
     for (const address of siblings) this.mention(address);
     const share = this.#sightings.size / FORMATION_LIMITS.searchedAtOnce;
     const eachMs = Math.max(intervalMs, Math.min(intervalMs * share, FORMATION_LIMITS.searchMsMax));
-    for (const { address, outcome } of this.sightings) {
+    const skipped: Sighting[] = [];
+    for (const sighting of this.sightings) {
       // A replica that is still starting must be found soon, and its refusal costs no handshake.
-      this.probe(address, outcome === 'refused' || outcome === 'vacant' ? intervalMs : eachMs);
+      if (isClosed(sighting)) this.probe(sighting.address, intervalMs);
+      else if (isWanted(sighting)) this.probe(sighting.address, eachMs);
+      else skipped.push(sighting);
     }
     if (siblings.length > 0) this.#scanHosts(siblings.map(({ port }) => port));
+    return skipped;
   }
 
   /** A reload can leave a host's listed port free. Only the ports that answer are recorded. */
@@ -211,8 +260,19 @@ export class PeerTable {
     const isFailing = outcome === 'refused' || outcome === 'silent' || outcome === 'denied';
     sighting.failingSinceMs = isFailing ? (sighting.failingSinceMs ?? nowMs()) : undefined;
     sighting.outcome = outcome;
+    sighting.isSkipped = false;
     sighting.outcomeAskedMs = sighting.probedMs;
   }
+}
+
+/** The one probed longest ago. Each replica begins after its own address, which spreads the load. */
+function nextInTurn(sightings: readonly Sighting[], own: Address): Sighting | undefined {
+  const keyOf = ({ address }: Sighting): string =>
+    `${addressText(address) > addressText(own) ? 0 : 1}${addressText(address)}`;
+  const oldestMs = Math.min(...sightings.map(({ probedMs }) => probedMs));
+  return sightings
+    .filter(({ probedMs }) => probedMs === oldestMs)
+    .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))[0];
 }
 
 function newSighting(address: Address): Sighting {
@@ -228,5 +288,6 @@ function newSighting(address: Address): Sighting {
     mentionedMs: 0,
     probedMs: -Infinity,
     isProbing: false,
+    isSkipped: false,
   };
 }

@@ -11,6 +11,8 @@ export interface Leaderless {
   readonly survivors: Survivors;
   readonly own: Announcement;
   readonly hasCaughtUp: boolean;
+  /** See PeerTable.isComplete. */
+  readonly hasProbedAll: boolean;
   readonly leaderlessMs: number;
   readonly nowMs: number;
 }
@@ -22,14 +24,22 @@ interface Verdict {
   readonly obstacle?: string;
 }
 
+/** True if this replica may be the one to restart the cluster, and so has to hear all others. */
+export function isRestartNear(situation: Leaderless): boolean {
+  const { settings, witness, survivors, own, hasCaughtUp, nowMs } = situation;
+  if (!hasCaughtUp || !survivors.isFirstToRestart(own, nowMs)) return false;
+  if (survivors.timeout(nowMs) !== undefined) return true;
+  return settings.recoverAfterMs !== Infinity && (survivors.isLossProven || witness !== undefined);
+}
+
 /** With a witness, a survivor applies for a charter instead. A proof of the loss can do without. */
 export function considerRestart(situation: Leaderless): Verdict {
-  const { settings, witness, survivors, own, hasCaughtUp, nowMs } = situation;
-  if (!hasCaughtUp || !survivors.isFirstToRestart(own, nowMs)) return {};
+  const { witness, survivors, own, hasProbedAll, nowMs } = situation;
+  if (!isRestartNear(situation) || !hasProbedAll) return {};
   const [proof, timeout] = [survivors.proofOfLoss(own, nowMs), survivors.timeout(nowMs)];
   if (witness === undefined) return { reason: proof ?? timeout };
   if (proof !== undefined && !witness.isUsable) return { reason: proof };
-  if (settings.recoverAfterMs === Infinity && timeout === undefined) return {};
+
   // A takeover loses no write, so a proof must not get ahead of it.
   const isLossProven = proof !== undefined && !witness.mayTakeOver;
   const survivor = { ...own, cluster: own.cluster!, isLossProven };

@@ -75,6 +75,17 @@ export function reachesMajority({ peers, raft }: NodeStatus): boolean {
   return isQuorum([raft.id, ...connected], raft.membership.voters);
 }
 
+/** True if the members are too many to all probe each other. */
+export const isLarge = ({ peers }: NodeStatus): boolean =>
+  peers.length > FORMATION_LIMITS.searchedAtOnce;
+
+/** The discovery addresses of the members to which this node is connected. */
+export function linkedAddresses({ members, peers }: NodeStatus): ReadonlySet<string> {
+  const connected = new Set(peers.filter((it) => it.connected).map((it) => it.nodeId));
+  const linked = members?.members.filter(({ id }) => connected.has(id));
+  return new Set(linked?.map((it) => addressText(discoveryAddress(it))));
+}
+
 /** Explains why another replica has this one's id. */
 export function twinText(twin: Located): string {
   return (
@@ -139,12 +150,10 @@ export class CommittedCondition {
 }
 
 /**
- * The time without a leader after which a member probes all others. An ordinary failover is over by
+ * The time without a leader after which a member starts to search. An ordinary failover is over by
  * then. If dozens of replicas probe each other, that delays the election of their voters.
  */
 export function searchDelayMsOf(status: NodeStatus): number {
-  const { searchedAtOnce, searchMs, searchDelayMsMax } = FORMATION_LIMITS;
-  return status.peers.length > searchedAtOnce && reachesMajority(status)
-    ? searchDelayMsMax
-    : searchMs;
+  const { searchMs, searchDelayMsMax } = FORMATION_LIMITS;
+  return isLarge(status) && reachesMajority(status) ? searchDelayMsMax : searchMs;
 }

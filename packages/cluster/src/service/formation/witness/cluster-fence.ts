@@ -15,7 +15,7 @@ import {
 import type { FormationSettings } from '../environment.ts';
 import { FORMATION_LIMITS } from '../limits.ts';
 import type { PeerTable } from '../peer-table.ts';
-import { reachesMajority } from '../standing.ts';
+import { isLarge, reachesMajority } from '../standing.ts';
 
 /** A healthy cluster extends its lease more often than this. */
 const USUAL_AGE_MS = WITNESS_LIMITS.renewMs + WITNESS_LIMITS.pollMs;
@@ -182,15 +182,25 @@ export class ClusterFence implements Fence {
     return Math.max(tableMs - table.ownListedMs, ...agesMs);
   }
 
-  #harmlessAgoMs(address: Address, { members, peers }: NodeStatus, tableMs: number): number {
+  /** An answer stands in for a renewal, and saves a follower its reads. */
+  #isWorthProbing(isConnected: boolean, status: NodeStatus): boolean {
+    const { confirmedMs, failedMs } = this.#parts.client;
+    // While the witness answers, a large cluster is spared the handshakes of all with all.
+    if (isLarge(status) && confirmedMs > failedMs)
+      return !isConnected && status.leadership.leaderId !== NO_NODE;
+    return !isConnected || this.need !== undefined;
+  }
+
+  #harmlessAgoMs(address: Address, status: NodeStatus, tableMs: number): number {
+    const { members, peers } = status;
     const { table, cluster: own } = this.#parts;
     const member = members?.members.find((it) => isSameAddress(discoveryAddress(it), address));
     const peer = peers.find(({ nodeId }) => nodeId === member?.id);
     const heardAgoMs =
       (peer?.witness?.hasLeader === false ? undefined : peer?.silentMs) ?? Infinity;
     if (heardAgoMs < PAUSE_MS) return heardAgoMs;
-    // An answer stands in for a renewal, and saves a follower its reads.
-    if (this.need || peer?.connected !== true) table.probe(address, this.#intervalMs);
+    if (this.#isWorthProbing(peer?.connected === true, status))
+      table.probe(address, this.#intervalMs);
     const { outcome, outcomeAskedMs = 0, announcement } = table.at(address) ?? {};
     const { isContending = false, cluster = own } = announcement ?? {};
     // A successor does not name a cluster that the witness has never known.
