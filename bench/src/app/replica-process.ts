@@ -14,9 +14,8 @@ import { type OperationName, OPERATIONS } from './operations.ts';
 const ENTRY = pathToFileURL(process.argv[2]!);
 const { joinCluster } = (await import(ENTRY.href)) as typeof Library;
 
-/** Further replicas join one by one, because dozens of starts at once overload one machine. */
+/** The replicas that all others list. */
 const FOUNDERS = 3;
-const JOIN_GAP_MS = 2_500;
 const READS = 2_000_000;
 
 let app: Library.App;
@@ -41,7 +40,6 @@ const TASKS = {
 
   /** The client port only tells the benchmark which replica leads. */
   async open({ id, peers, dataDir }: MemberPlace): Promise<void> {
-    await new Promise((resolve) => setTimeout(resolve, Math.max(0, id - FOUNDERS) * JOIN_GAP_MS));
     const listed = peers.filter((peer) => peer.id <= FOUNDERS || peer.id === id);
     const discovery = listed.map(({ host, port }) => `${host}:${port}`);
     const { port } = peers[id - 1]!;

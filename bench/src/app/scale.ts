@@ -14,27 +14,39 @@ const PAUSE_MS = 50;
 /** The time before a fault, the length of a freeze, and the time for which writes are observed in all. */
 const FAULT_MS = { before: 500, frozen: 2_000, observed: 8_000 };
 
-async function pauseAfter(writer: Replica, fault: () => Promise<unknown>): Promise<string> {
-  const writing = writer.ask('writeSteadily', FAULT_MS.observed, PAUSE_MS);
+/** Long enough for all replicas to search for their cluster, and for the links to settle afterwards. */
+const OUTAGE_MS = { frozen: 3_000, observed: 30_000 };
+
+async function pauseAfter(
+  writer: Replica,
+  fault: () => Promise<unknown>,
+  observedMs = FAULT_MS.observed,
+): Promise<string> {
+  const writing = writer.ask('writeSteadily', observedMs, PAUSE_MS);
   const [{ bad, longestMs }] = await Promise.all([writing, sleep(FAULT_MS.before).then(fault)]);
   if (bad > 0) throw new Error(`${bad} writes failed`);
   return whole(longestMs);
 }
 
-/** It stays frozen for longer than a failover, and shorter than its session. */
-async function freeze(leader: Replica): Promise<void> {
-  leader.signal('SIGSTOP');
-  await sleep(FAULT_MS.frozen);
-  leader.signal('SIGCONT');
+async function freeze(replicas: readonly Replica[], ms: number): Promise<void> {
+  for (const replica of replicas) replica.signal('SIGSTOP');
+  await sleep(ms);
+  for (const replica of replicas) replica.signal('SIGCONT');
 }
 
-async function pauseAfterFreeze(replicas: readonly Replica[]): Promise<string> {
+/** They stay frozen for longer than a failover, and shorter than their sessions. */
+async function pauseAfterFreeze(
+  replicas: readonly Replica[],
+  whom: 'leader' | 'majority',
+): Promise<string> {
   const modes = await Promise.all(replicas.map(modeOf));
-  const leader = replicas[modes.indexOf('leader')]!;
-  return pauseAfter(
-    replicas.findLast((one) => one !== leader)!,
-    () => freeze(leader),
+  const voters = ['leader', 'follower'].flatMap((mode) =>
+    replicas.filter((_, at) => modes[at] === mode),
   );
+  const victims = voters.slice(0, whom === 'leader' ? 1 : Math.floor(voters.length / 2) + 1);
+  const writer = replicas.findLast((one) => !victims.includes(one))!;
+  const { frozen, observed } = whom === 'leader' ? FAULT_MS : OUTAGE_MS;
+  return pauseAfter(writer, () => freeze(victims, frozen), observed);
 }
 
 /** Separates the failover from the wait for cores that all replicas share. It cannot be undone. */
@@ -63,14 +75,21 @@ async function measure(replicas: readonly Replica[]): Promise<string[]> {
     whole(longestMs),
     await pauseAfter(writer, () => leader.kill()),
     await pauseAfter(writer, () => leader.open()),
-    await pauseAfterFreeze(replicas),
+    await pauseAfterFreeze(replicas, 'leader'),
+    await pauseAfterFreeze(replicas, 'majority'),
     await pauseWithoutContention(replicas),
   ];
 }
 
 export async function measureScale(counts: readonly number[]): Promise<string> {
   const cpu = ['leader, % of a core', 'follower', 'learner'];
-  const faults = ['leader killed', 'replica joins', 'leader frozen', 'killed, low contention'];
+  const faults = [
+    'leader killed',
+    'replica joins',
+    'leader frozen',
+    'majority frozen',
+    'killed, low contention',
+  ];
   const rows = [['replicas', ...cpu, 'longest write, ms', ...faults]];
   for (const count of counts) {
     rows.push([String(count), ...(await withReplicaCount(count, measure))]);
