@@ -223,10 +223,13 @@ const majorityLoss: Step = {
     const areReplaced = settings.layout === 'pods' && random.chance(0.5);
     deployment.mayLoseMajority = true;
     deployment.mayLoseWrites = voters.length > 2;
-    for (const pod of random.shuffled(voters).slice(0, Math.ceil(voters.length / 2))) {
-      if (areReplaced) pod.stop('kill');
+    const victims = random.shuffled(voters).slice(0, Math.ceil(voters.length / 2));
+    for (const pod of victims) {
+      if (areReplaced || settings.countsHosts) pod.stop('kill');
       else pod.replica.exit();
     }
+    // A worker takes the first free port, which after a reload is not the one that it had.
+    if (settings.countsHosts) for (const pod of victims) deployment.addSuccessor(pod);
     // The remedy that the survivors name.
     const helper = areReplaced && deployment.add({ settings: { recoverAfterMs: 5_000 } });
     yield* untilServing(deployment);

@@ -46,9 +46,9 @@ export interface Announcement extends Located {
   readonly membersVersion?: LogIndex | undefined;
   /** `FencingTokens.highest` of its node. */
   readonly token?: number | undefined;
-  /** Without a leader and a disk: the voters whose processes it knows to have ended. */
+  /** The members whose processes it knows to have ended, while it waits for a leader or a cluster. */
   readonly gone?: readonly NodeId[] | undefined;
-  /** Likewise: true if it can never be elected. */
+  /** Without a leader and a disk: true if it can never be elected. */
   readonly cannotLead?: boolean | undefined;
   /** True if it has no leader, and is waiting to replace the cluster that the witness names. */
   readonly isContending?: boolean | undefined;

@@ -225,6 +225,8 @@ export class Formation {
       recoverAfterMs: Number.isSafeInteger(recoverAfterMs) ? recoverAfterMs : undefined,
       ...(this.#witness?.founding.isContending && { isContending: true }),
       ...(this.#witness?.isReached && { reachesWitness: true }),
+      // Workers may restart on other ports, and only their own machine can tell that the old are free.
+      ...(this.#cluster === undefined && { gone: this.#table.ended }),
       ...this.#run?.survivors?.report,
     };
   }

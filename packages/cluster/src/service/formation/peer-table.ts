@@ -1,3 +1,4 @@
+import type { NodeId } from '@bellwether/raft';
 import {
   addressText,
   isSameAddress,
@@ -26,6 +27,8 @@ export interface Sighting {
   heardMs: number;
   /** When it was last listed, heard from, or named by another replica. */
   mentionedMs: number;
+  /** The replica that others say is there, and when that was first heard. */
+  named?: { readonly id: NodeId; readonly atMs: number };
   probedMs: number;
   isProbing: boolean;
   /** True if a search has passed it over since the latest outcome. */
@@ -93,6 +96,13 @@ export class PeerTable {
   /** False after `searchInTurn`, until `search` has an outcome for every address that it skipped. */
   get isComplete(): boolean {
     return !this.sightings.some(({ isSkipped }) => isSkipped);
+  }
+
+  /** The replicas that others have named on this machine, and whose ports were free after that. */
+  get ended(): readonly NodeId[] {
+    return this.sightings.flatMap(({ named, outcome, outcomeAskedMs }) =>
+      named && outcome === 'vacant' && outcomeAskedMs > named.atMs ? named.id : [],
+    );
   }
 
   at(address: Address): Sighting | undefined {
@@ -201,7 +211,11 @@ export class PeerTable {
     sighting.failingSinceMs = undefined;
     sighting.heardMs = this.#options.nowMs();
     if (announcement.cluster !== undefined) this.clusterHeardMs = sighting.heardMs;
-    for (const peer of announcement.peers) this.mention(peer);
+    for (const peer of announcement.peers) {
+      const place = this.mention(peer);
+      if (place && place.named?.id !== peer.id)
+        place.named = { id: peer.id, atMs: sighting.heardMs };
+    }
   }
 
   /** Adds an address. Returns undefined for this replica's own, and if the table is full. */

@@ -61,8 +61,9 @@ export class Survivors {
     this.#others = voters
       .flatMap((id) => (id === raft.id ? undefined : members && findMember(members, id)) ?? [])
       .map(discoveryAddress);
+    const reporters = [...fellows, ...this.#table.announcements.filter(({ cluster }) => !cluster)];
     for (const voter of this.#others) {
-      const isReported = fellows.some(({ gone }) => gone?.includes(voter.id));
+      const isReported = reporters.some(({ gone }) => gone?.includes(voter.id));
       if (isReported || this.#hasEnded(voter)) this.#gone.add(voter.id);
     }
     const left = new Set(voters.filter((id) => !this.#gone.has(id)));
