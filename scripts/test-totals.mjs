@@ -26,9 +26,8 @@ function failuresIn({ name, status, message, assertionResults }) {
 
 function totalsOfStep(file) {
   const message = readFileSync(file, 'utf8').trim();
-  const [passed, skipped] = ['passed', 'skipped'].map((word) => Number(message.startsWith(word)));
-  const failures = passed + skipped > 0 ? [] : [{ name: basename(file, '.cause'), message }];
-  return { passed, failures, skipped };
+  const failures = message === 'passed' ? [] : [{ name: basename(file, '.cause'), message }];
+  return { passed: 1 - failures.length, failures, skipped: 0 };
 }
 
 function totalsOf(file) {

@@ -1,0 +1,55 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+const SCRIPT = join(import.meta.dirname, '..', '..', '.ci', 'run');
+
+/** Runs `.ci/run` with shell functions in place of its programs. Each step seems to take an hour. */
+function runCi({ commit = 'f'.repeat(40), failing = 'nothing', exitCode = 1 }) {
+  const directory = mkdtempSync(join(tmpdir(), 'bellwether-ci-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [BASH_ENV, CALLS] = [join(directory, 'programs'), join(directory, 'calls')];
+  writeFileSync(
+    BASH_ENV,
+    `git() { echo ${commit}; }
+     dpkg() { false; }
+     node() { true; }
+     timeout() {
+       SECONDS=$((SECONDS + 3600))
+       echo "$*" >>"$CALLS"
+       [[ $* != *"${failing}"* ]] || return ${exitCode}
+     }`,
+  );
+  const env = { PATH: process.env['PATH'], BASH_ENV, CALLS };
+  const { status, stdout } = spawnSync('bash', [SCRIPT], {
+    env,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const slices = /to repeat the long tests: .* long (.*)/.exec(stdout)![1]!.split(' ');
+  return { status, stdout, slices, calls: readFileSync(CALLS, 'utf8') };
+}
+
+describe.runIf(process.platform === 'linux')('.ci/run', () => {
+  it.each(['0', 'f'])('omits nothing on a slow machine, at commit %s', (digit) => {
+    const { status, calls, slices } = runCi({ commit: digit.repeat(40) });
+    expect(status).toBe(0);
+    expect(calls.match(/(?<=--shard=)\S+/g)).toEqual(['1/5', '2/5', '3/5', '4/5', '5/5']);
+    expect(slices.slice(0, 2)).toEqual(['simulator', 'replicas-upgrade']);
+    expect(new Set(slices).size).toBe(4);
+  });
+
+  it('fails if a proof cannot run', () => {
+    const { status, stdout } = runCi({ failing: 'proof -- chaos', exitCode: 77 });
+    expect(status).toBe(1);
+    expect(stdout).toContain('chaos: it cannot run on this machine');
+  });
+
+  it('fails if a program cannot be installed', () => {
+    const { status, stdout } = runCi({ failing: 'apt-get' });
+    expect(status).toBe(1);
+    expect(stdout).toContain('could not install zookeeper');
+  });
+});
