@@ -39,7 +39,7 @@ export class PlacedGroup extends SimulatedGroup {
     for (const node of nodes) {
       if (this.replicaOn(node) !== undefined) continue;
       node.process?.consensus.run(() => {
-        if (this.replicaOn(node) !== undefined) return;
+        if (this.replicaOn(node) !== undefined || node.process?.groups?.isOpeningLate) return;
         const age = this.invariants.committed.lastIndex > 0 ? 'founded' : undefined;
         const settings = { ...this.settingsOn(node.id), age } as const;
         const replica = node.process?.groups?.open(this.number, this.invariants, settings);

@@ -39,6 +39,8 @@ export interface Replica {
 export class ProcessGroups {
   readonly host: GroupHost;
   readonly replicas = new Map<GroupId, Replica>();
+  /** True while the program has not got as far as opening its groups. */
+  isOpeningLate = false;
   readonly #parts: ProcessParts;
 
   constructor(parts: ProcessParts) {

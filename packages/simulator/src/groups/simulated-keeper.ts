@@ -101,6 +101,7 @@ export class SimulatedKeeper {
     const { host } = this.#groups;
     const { membership } = this.#parts.process.driver;
     if (order.type === 'pinned') return membership.onPinnedGroups(order.groups);
+    if (order.type === 'assigned') return void (host.assigned = order.groups);
     if (order.type === 'keep') return host.keepOnly(new Set(order.groups), order.newest);
     assert(order.type === 'place', 'the reconciler gives no other orders');
     this.#parts.groupOf(order.group).invariants.onChangeRequested();

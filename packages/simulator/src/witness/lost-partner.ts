@@ -2,6 +2,7 @@ import { WITNESS_LIMITS } from '@bellwether/cluster/internal';
 import type { ConsensusDriver } from '@bellwether/cluster/testing';
 import type { Clients } from '../application.ts';
 import { commitMsOf } from '../conditions.ts';
+import type { ProcessGroups } from '../groups/process-groups.ts';
 import { Violation } from '../invariants/violation.ts';
 import { boundsUnder } from '../liveness.ts';
 import type { Network } from '../network/network.ts';
@@ -45,18 +46,64 @@ function within(world: World, boundMs: number, what: string, isDone: () => boole
   }
 }
 
-/**
- * Takes one of two healthy nodes away, or their link. Exactly one must continue, in all groups.
- * Leaves everything healed.
- */
-export function checkLostPartner({ network, nodes, clients, settings, witness }: Parts): void {
-  if (nodes.length !== 2 || nodes.some(({ disk }) => disk.isSpoiled)) return;
-  const { world } = network;
-  const random = world.random.fork('lost partner');
+function untilArmed({ network: { world }, nodes, witness }: Parts, groups = 0): void {
   const armMs = boundsUnder(world.conditions).calmMs + WITNESS_LIMITS.retryMsMax;
   const areArmed = (): boolean =>
-    witness.isCalm && nodes.flatMap(driversOf).every((it) => isArmed(it, witness));
+    witness.isCalm &&
+    nodes
+      .map(driversOf)
+      .every((all) => all.length > groups && all.every((it) => isArmed(it, witness)));
   within(world, armMs, 'every group is ready for a takeover', areArmed);
+}
+
+/** Exactly one of two healthy nodes must continue, in all groups. Leaves everything healed. */
+export function checkLostPartner(parts: Parts): void {
+  const { nodes } = parts;
+  if (nodes.length !== 2 || nodes.some(({ disk }) => disk.isSpoiled)) return;
+  untilArmed(parts);
+  const groups = [...(nodes[0]!.process!.groups?.replicas.keys() ?? [])];
+  losePartner(parts);
+  if (groups.length === 0) return;
+  untilArmed(parts, groups.length);
+  cutBeforeOpening(parts, groups);
+}
+
+/** A node restarts, and the link fails when it votes again, but has not opened its groups. */
+function cutBeforeOpening({ network, nodes, witness }: Parts, groups: readonly number[]): void {
+  const { world } = network;
+  const random = world.random.fork('late groups');
+  const { calmMs } = boundsUnder(world.conditions);
+  const [late, other] = random.shuffled(nodes) as [SimulatedNode, SimulatedNode];
+  const leadsAll = (): boolean => driversOf(other).filter(leadsAlone).length > groups.length;
+  const restart = (node: SimulatedNode): ProcessGroups => {
+    if (node.process !== undefined) node.crash('kill');
+    node.start();
+    node.process!.groups!.isOpeningLate = true;
+    return node.process!.groups!;
+  };
+  world.note(`${late.id} restarts, and opens its groups late`);
+  witness.count('lateGroups');
+  late.crash('kill');
+  within(world, calmMs, 'the other node continues', leadsAll);
+  const restarted = (random.chance(0.3) ? nodes : [late]).map(restart);
+  const knowsCatalogue = restarted.length > 1 || random.chance(0.5);
+  if (knowsCatalogue) for (const { host } of restarted) host.assigned = groups;
+  const areVoters = (): boolean => nodes.every(({ process }) => isArmed(process!.driver, witness));
+  within(world, calmMs + WITNESS_LIMITS.retryMsMax, 'both vote', areVoters);
+  for (const link of network.links()) link.cut();
+  if (random.chance(0.5)) network.reset(late.id, other.id);
+  if (random.chance(0.3)) world.after(random.range(0, 4_000), witness.disturb('down'));
+  const open = (): void => restarted.forEach((it) => (it.isOpeningLate = false));
+  world.after(random.pick([0, 200, 3_000]), open);
+  within(world, calmMs + 4_000, 'the node that has the groups leads them all', leadsAll);
+  open();
+  for (const link of network.links()) link.heal();
+}
+
+/** Takes one node away, or the link. */
+function losePartner({ network, nodes, clients, settings, witness }: Parts): void {
+  const { world } = network;
+  const random = world.random.fork('lost partner');
   const victim = random.pick(nodes);
   // A pause stops a simulated clock, on which the default group's leases rely.
   const how = random.pick(['kill', 'power', 'cut', settings.leaseReads ? 'cut' : 'pause'] as const);

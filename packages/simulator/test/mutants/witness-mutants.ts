@@ -86,6 +86,16 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     seedsMax: 400,
   },
   {
+    name: 'unopened-groups-ignored',
+    what: 'a node that has not opened its groups claims before the one that has them',
+    application: 'witness-groups',
+    nodes: 2,
+    patches: [
+      patch('cluster/src/consensus/witness/precedence.ts', '!groups.has(id) &&', 'id < 0 &&'),
+    ],
+    seedsMax: 40,
+  },
+  {
     name: 'groups-sleep-through-loss',
     what: 'an idle group does not notice that it has lost its partner',
     application: 'witness-groups',

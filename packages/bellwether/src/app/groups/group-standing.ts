@@ -78,15 +78,15 @@ export class GroupStanding {
       .map((id) => {
         const peer = node.consensus.status.peers.find((it) => it.nodeId === id);
         if (peer === undefined) return `node ${id} has left the cluster`;
-        if (!peer.connected) return `${peer.address} is down`;
+        if (!peer.connected) return `${peer.address} is down or cut off`;
         return `${peer.address} ${voters.length > 0 ? 'runs without opening it' : 'created it'}`;
       });
     if (missing.length === 0) return 'has no leader, although its voters run: see their logs';
     return (
-      `has no leader (${missing.join(', ')}). Start the replicas that last had it, with their ` +
-      'data directories and a release that opens it; in a shared dataDir, one process for each ' +
-      'folder. If their data is gone for good, ' +
-      `app.removeGroup('${this.#name}') discards what is left of it`
+      `has no leader (${missing.join(', ')}). Reconnect the replicas that last had it, or start ` +
+      'them with their data directories and a release that opens it; in a shared dataDir, one ' +
+      'process for each folder. If their data is gone for good, see ' +
+      'docs/operating/recovery.md#in-an-application'
     );
   }
 }

@@ -64,6 +64,8 @@ export class GroupHost implements SharedParts {
   readonly history: SharedParts['history'];
   readonly witness: SharedParts['witness'];
   vitals: Vitals;
+  /** The groups that the catalogue puts on this node, whether they are open or not. */
+  assigned: readonly GroupId[] | undefined;
   readonly #options: GroupHostOptions;
   readonly #router: GroupRouter;
   readonly #balancer = new Balancer(this);
@@ -97,11 +99,6 @@ export class GroupHost implements SharedParts {
 
   isLegacy(peer: NodeId): boolean {
     return this.#options.defaultGroup.history?.identity?.isLegacy(peer) === true;
-  }
-
-  /** True if a group is still copying its data to this node. */
-  get lacksCopy(): boolean {
-    return [...this.groups.values()].some((group) => group.lacksCopy);
   }
 
   /** Makes every group check whether it has work. */

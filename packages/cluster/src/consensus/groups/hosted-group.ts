@@ -148,6 +148,16 @@ export class HostedGroup {
     return membership.members?.members.find((it) => it.id === id)?.role !== 'learner';
   }
 
+  /** True if a witness could not let this node continue the group alone. */
+  get needsPartner(): boolean {
+    const { core, takeovers } = this.driver;
+    const { voters, votersOutgoing } = core.membership;
+    const { id } = this.#node;
+    const isVoter =
+      voters.includes(id) && (votersOutgoing.length === 0 || votersOutgoing.includes(id));
+    return this.lacksCopy || !isVoter || takeovers.isOvertaken;
+  }
+
   get followedVersion(): number | undefined {
     return this.#members.followedVersion;
   }

@@ -146,6 +146,8 @@ export class RunningGroups {
         return this.host.keepOnly(new Set(order.groups), order.newest);
       case 'pinned':
         return this.#onPinnedGroups?.(order.groups);
+      case 'assigned':
+        return void (this.host.assigned = order.groups);
       case 'leave':
         return this.host.leave('shutdown', () => this.#report({ type: 'left' }));
       default:

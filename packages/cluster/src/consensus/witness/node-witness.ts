@@ -9,6 +9,7 @@ import { WITNESS_LIMITS } from '../../shared/witness/limits.ts';
 import type { PeerWitness, WitnessView } from '../../shared/witness/witness.ts';
 import type { LocalNode } from '../driver/local-node.ts';
 import type { ServicePort } from '../driver/service-port.ts';
+import { type NamedGroups, Precedence } from './precedence.ts';
 
 interface DefaultGroup extends LocalNode {
   readonly membership: { readonly members: Members | undefined };
@@ -31,12 +32,13 @@ interface NodeWitnessOptions {
 export class NodeWitness {
   readonly isConfigured: boolean;
   /** Set by the host of the named groups. */
-  groups: { readonly lacksCopy: boolean; wake(): void } | undefined;
+  groups: NamedGroups | undefined;
   view: WitnessView | undefined;
   /** The latest report of each member that has been heard; undefined if it has no witness. */
   readonly peers = new Map<NodeId, PeerWitness | undefined>();
   readonly #owner: DefaultGroup;
   readonly #options: NodeWitnessOptions;
+  readonly #precedence = new Precedence();
   /** Changes whenever a quiescent group may have something to do. */
   #situation = '';
   #isVerified = false;
@@ -85,7 +87,7 @@ export class NodeWitness {
    * the witness or a leader has had the chance to notice that or, if the witness fails, any member.
    */
   get isUnchecked(): boolean {
-    if (!this.isConfigured || this.#isChecked || this.view?.hasAnswered === true) return false;
+    if (!this.isConfigured || this.#isChecked || (this.view?.answers ?? 0) > 0) return false;
     const { id, core, transport } = this.#owner;
     const { lastIndex, membership, leaderId } = core;
     if (leaderId !== NO_NODE) return false;
@@ -131,6 +133,10 @@ export class NodeWitness {
     return leadership.isServing && !needed.some((peer) => this.isLost(peer));
   }
 
+  get isPartnerFirst(): boolean {
+    return this.groups !== undefined && this.#precedence.isPartnerFirst(this.groups);
+  }
+
   /** True for a peer that was heard since this node started, and has disconnected or is silent. */
   isLost(peer: NodeId): boolean {
     const { transport, health } = this.#owner;
@@ -165,10 +171,11 @@ export class NodeWitness {
     if (!isInUse && (this.#situation === '' || groupStamp === 'unknown')) return;
     const {
       id: own,
-      core: { leaderId },
+      core: { leaderId, membership },
       health,
     } = this.#owner;
     if (leaderId !== NO_NODE && leaderId !== own) this.#followed = { leaderId, atMs: health.nowMs };
+    if (this.groups) this.#precedence.observe(own, membership, this.groups);
     this.#isChecked ||= leaderId !== NO_NODE;
     this.#isVerified ||= view?.committed !== undefined && !this.isBehind;
     const peers = [...this.peers].map(([id, it]) => [this.isLost(id), it?.isReady]);

@@ -51,6 +51,8 @@ export class Takeovers {
   #pairedWith: readonly NodeId[] = [];
   /** Since when this node has had no leader or, as the leader, no commit after `index`. */
   #stuck: { readonly index: LogIndex; readonly sinceMs: number } | undefined;
+  /** The witness's answers up to the time when the partner was lost. */
+  #answersAtLoss = 0;
   #isCheckDue = false;
   #refusal: string | undefined;
   #usedEpoch = 0;
@@ -86,6 +88,11 @@ export class Takeovers {
     };
   }
 
+  /** True if the record shows that the partner may have continued this group alone. */
+  get isOvertaken(): boolean {
+    return this.#partners.length > 0 && this.#objection !== undefined;
+  }
+
   get needsTicks(): boolean {
     const { core, witness } = this.#owner;
     if (core.state.isBarred !== witness.isBarred || this.#dueStamp !== 'none') return true;
@@ -107,6 +114,7 @@ export class Takeovers {
     this.#isCheckDue = false;
     if (this.#kind === 'default') witness.check();
     this.#watchProgress();
+    if (!this.#hasLostPartner) this.#answersAtLoss = witness.view?.answers ?? 0;
     if (this.#isWanted) return this.#tryTakeover();
     const doubt = this.#doubt;
     if (doubt !== undefined)
@@ -201,11 +209,13 @@ export class Takeovers {
     return isIntact && !isDeparting && stallOf(health.vitals) !== 'disk';
   }
 
-  /** A node that is still copying a named group lets its partner try first. */
+  /** The partner's head start counts answers too, because it is of no use while the witness fails. */
   get #mayClaim(): boolean {
     const { witness } = this.#owner;
     if (this.#kind === 'named') return witness.mayGroupsClaim;
-    return this.#isOverdue || witness.groups?.lacksCopy !== true;
+    if (!witness.isPartnerFirst) return true;
+    const answers = witness.view!.answers - this.#answersAtLoss;
+    return this.#isOverdue && (!this.#hasLostPartner || answers >= WITNESS_LIMITS.headStartAnswers);
   }
 
   /** Why the partner may have continued without this node. */

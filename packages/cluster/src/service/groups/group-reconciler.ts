@@ -69,6 +69,7 @@ export class GroupReconciler {
   #isReconcilePlanned = false;
   #membersVersion: number | undefined;
   #pinnedText = '[]';
+  #assignedText: string | undefined;
 
   constructor(options: ReconcilerOptions, replicas: OpenReplicas) {
     this.#options = options;
@@ -123,6 +124,7 @@ export class GroupReconciler {
     const founded = [...catalogue.groups.values()].filter(hasFounders);
     this.#known = new Map(founded.map((group) => [group.id, group]));
     this.#reportPinned();
+    this.#reportAssigned();
     const removed = [...before.values()].filter(({ id }) => !this.#known.has(id));
     if (removed.length > 0) this.#closeRemoved(removed.map(({ id }) => id));
     for (const group of removed) onChange(group, undefined);
@@ -171,6 +173,15 @@ export class GroupReconciler {
     const text = JSON.stringify(groups);
     if (text !== this.#pinnedText) this.#options.channels.order({ type: 'pinned', groups });
     this.#pinnedText = text;
+  }
+
+  #reportAssigned(): void {
+    const { catalogue, channels, defaultGroup } = this.#options;
+    const own = [...this.#known.values()].filter((it) => livesOn(it, defaultGroup.nodeId));
+    const groups = own.map(({ id }) => id);
+    if (catalogue.newest === 0 || groups.join() === this.#assignedText) return;
+    this.#assignedText = groups.join();
+    channels.order({ type: 'assigned', groups });
   }
 
   #bootstrapRestored(): void {

@@ -325,7 +325,7 @@ export class RecordKeeper {
       failedRequests,
       claims: this.record?.claims,
       committed: this.record && { index: this.record.index, term: this.record.term },
-      hasAnswered: this.#client.hasAnswered,
+      answers: this.#client.answers,
       allowsOneCopy,
       leadUntilMs: this.isReplaced ? 0 : (fence?.leadUntilMs ?? Infinity),
     };

@@ -46,6 +46,8 @@ export type GroupControl =
   | { readonly type: 'keep'; readonly groups: readonly GroupId[]; readonly newest: GroupId }
   /** The groups that the automatic removal of a dead voter must consider. */
   | { readonly type: 'pinned'; readonly groups: readonly PlacedGroup[] }
+  /** The groups that the catalogue puts on this node. */
+  | { readonly type: 'assigned'; readonly groups: readonly GroupId[] }
   /** The node is about to stop, and must hand over its leaderships. */
   | { readonly type: 'leave' };
 

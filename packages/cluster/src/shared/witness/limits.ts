@@ -30,6 +30,8 @@ export const WITNESS_LIMITS = {
   lostMs: { silent: 400, late: 200 },
   /** A voter that is heard, but neither votes nor acknowledges, is dropped after this long. */
   patienceMs: 2_000,
+  /** A voter that lets its partner claim first also waits for this many answers of the witness. */
+  headStartAnswers: 4,
   /** A renewal lets a cluster without disks lead for at least this long. */
   leaseMsMin: 8_000,
   /** The record's bound on the fencing tokens is this many of their margins ahead. */

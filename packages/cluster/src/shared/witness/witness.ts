@@ -64,8 +64,8 @@ export interface WitnessView extends WitnessContact {
   readonly claims: Claims | undefined;
   /** The default group has committed this entry. */
   readonly committed: EntryId | undefined;
-  /** True once a request of this process has succeeded. */
-  readonly hasAnswered: boolean;
+  /** The requests of this process that have succeeded. */
+  readonly answers: number;
   /** False if the minimum of copies is above one. */
   readonly allowsOneCopy: boolean;
   /** From this time on the process's clock, the node must not lead. */
