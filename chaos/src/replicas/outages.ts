@@ -16,7 +16,7 @@ import {
 
 /* The loss of machines, of disks and of majorities. */
 
-/** By then the last announcements of a cluster that was stopped have expired. */
+/** By then the last announcements of a cluster that has ended have expired. */
 const SPLIT_END_MS = 6_000;
 
 /** The oldest machine loses its power. Its replacement may have its volume. */
@@ -124,7 +124,7 @@ const majorityLoss: Step = {
   },
 };
 
-/** A long partition defeats the bootstrap. Both clusters report it, and the operator stops one. */
+/** A long partition defeats the bootstrap. One cluster yields. With disks, the operator stops either. */
 const splitStart: Step = {
   name: 'split-start',
   isLong: true,
@@ -139,18 +139,25 @@ const splitStart: Step = {
     const fromMs = nowMs();
     const added = hosts.map((host) => deployment.add({ host }));
     const split = { fromMs, toMs: Infinity, services: added.map(({ name }) => name) };
-    const stopped = random.pick([old, added]);
     deployment.splits.push(split);
-    deployment.excuses = { disturbance: true, emptyStart: stopped === old };
+    deployment.excuses = { disturbance: true };
     await untilReady(deployment, added);
     await untilServing(deployment, deployment.replicasOf(added));
     await heal();
     for (const side of [old, added]) await untilReported(deployment, side, 'SPLIT_CLUSTER', fromMs);
-    await sleep(1_000);
-    await deployment.end(stopped, 'kill');
+    const names = deployment.replicasOf(old).map(({ name }) => name);
+    const hasOldYielded = deployment.events
+      .find('error', fromMs)
+      .some((it) => names.includes(it.replica) && it.text.includes('That one continues'));
+    const [winner, loser] = hasOldYielded ? [added, old] : [old, added];
+    const ended = settings.hasDisks ? random.pick([winner, loser]) : loser;
+    deployment.excuses = { disturbance: true, emptyStart: ended === old };
+    if (settings.hasDisks) await deployment.end(ended, 'kill');
+    await untilServing(deployment, deployment.replicas);
     await sleep(SPLIT_END_MS);
     split.toMs = nowMs();
-    return `the ${stopped === old ? 'first' : 'second'} cluster is stopped`;
+    const how = ended === loser ? 'has yielded' : 'is stopped';
+    return `the ${ended === old ? 'first' : 'second'} cluster ${how}`;
   },
 };
 

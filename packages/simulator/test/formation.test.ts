@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { replicasApplication } from '../src/formation/simulate-formation.ts';
 import { ALL_APPLICATIONS, simulateAny } from '../src/index.ts';
 import { describeFailure } from '../src/summary.ts';
 
@@ -25,4 +26,17 @@ describe.each(['formation', 'replicas'] as const)('%s', { timeout: 120_000 }, (n
   it('depends on its seed alone', async () => {
     expect((await run(7, 3)).digest).toBe((await run(7, 3)).digest);
   });
+});
+
+it.for([
+  { cause: 'a bootstrap', seed: 1, settings: {} },
+  { cause: 'a bootstrap with disks', seed: 2, settings: { isDurable: true } },
+  { cause: 'recoverAfterMs', seed: 23, settings: { recoverAfterMs: 20_000 } },
+])('one cluster continues after a split by $cause', async ({ seed, settings }) => {
+  const application = replicasApplication({
+    settings: { ...settings, hasWitness: false },
+    start: 'calm',
+    steps: ['split-start'],
+  });
+  expect(describeFailure(await simulateAny({ seed, nodes: 3, application })).join('\n')).toBe('');
 });

@@ -113,6 +113,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
           host,
           managedNodeOf(parts.node.consensus, {
             isMovingVotes: () => host.#keeper.isMovingVotes,
+            groupEntries: () => host.#keeper.committedEntries,
             missingCopy: () => host.missingCopy,
           }),
         ];

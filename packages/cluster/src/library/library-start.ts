@@ -52,7 +52,12 @@ export function usesDiscovery<Options>(given: unknown): given is WithDiscovery<O
 /** More elections than another cluster can have had in the seconds since it was last heard. */
 const UNSEEN_TERMS = 100;
 
-interface NodeHooks extends Partial<Pick<RunningNode, 'isMovingVotes' | 'tokens' | 'missingCopy'>> {
+interface NodeHooks extends Partial<
+  Pick<
+    RunningNode,
+    'isMovingVotes' | 'groupEntries' | 'tokens' | 'missingCopy' | 'setSuspended' | 'saveState'
+  >
+> {
   readonly promotionChecks?: number;
   readonly onStatus?: () => void;
 }
@@ -72,6 +77,7 @@ export function managedNodeOf(
     },
     promotionMs: promotionChecks * LIMITS.membershipCheckMsMax,
     missingCopy: () => missingCopyOf(consensus.status),
+    setSuspended: (isSuspended) => consensus.setSuspended(isSuspended),
     ...hooks,
     watchStatus(listener) {
       consensus.onStatus = () => {

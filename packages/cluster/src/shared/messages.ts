@@ -85,6 +85,8 @@ export type ServiceRequest =
   | { readonly type: 'notifyOfBlocks'; readonly notices: BlockNotices }
   | { readonly type: 'renewLease'; readonly request: LeaseRequest }
   | { readonly type: 'witness'; readonly view: WitnessView }
+  /** A suspended node leads no group. */
+  | { readonly type: 'suspend'; readonly isSuspended: boolean }
   /** Starts an election above this term. */
   | { readonly type: 'skipTerms'; readonly term: Term }
   | {

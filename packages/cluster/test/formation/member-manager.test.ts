@@ -47,6 +47,7 @@ function leader({ connected = false, loopDelayMs = 0 } = {}) {
         history.push(members.map(({ id, role }) => `${id}${role[0]}`).join());
       },
       setAddresses: () => undefined,
+      setSuspended: () => undefined,
       setWitness: () => undefined,
       watchClaims: () => undefined,
       promotionMs: 0,

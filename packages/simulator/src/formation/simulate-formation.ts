@@ -156,7 +156,7 @@ class Scenario {
   }
 
   *#named(name: string, random: RandomSource): Script {
-    const step = WITNESS_STEPS.find((it) => it.name === name);
+    const step = [...WITNESS_STEPS, ...STEPS].find((it) => it.name === name);
     assert(step?.isPossible(this.deployment) === true, `the step ${name} is possible`);
     yield* this.#perform({ ...step, allowsFault: false }, random);
   }

@@ -2,6 +2,7 @@ import { Violation } from '../invariants/violation.ts';
 import type { Deployment } from './deployment.ts';
 import { pickVictim } from './faults.ts';
 import type { Pod } from './pod.ts';
+import { split } from './split.ts';
 import { type Script, until, untilEnded, untilReady, untilServing, untilSettled } from './waits.ts';
 import { BAD_JOBS } from './workload.ts';
 
@@ -240,28 +241,12 @@ const majorityLoss: Step = {
   },
 };
 
-/** A long partition defeats the bootstrap. Both clusters report it, and the operator stops one. */
+/** A long partition defeats the bootstrap, or outlasts `recoverAfterMs`. */
 const splitStart: Step = {
   name: 'split-start',
   isPossible: ({ settings, pods }) =>
     settings.layout === 'pods' && settings.expectedReplicas <= 3 && pods.length <= 3,
-  *run(deployment) {
-    const { pods: old, site, random, settings } = deployment;
-    const inside = Array.from({ length: settings.expectedReplicas }, () => deployment.add());
-    deployment.isSplit = true;
-    site.setFirewall({ inside, rejects: ['inside', 'outside'] });
-    yield* untilServing(deployment, inside);
-    for (const { replica } of deployment.pods) replica.formation!.errors.length = 0;
-    site.setFirewall(undefined);
-    const reports = (side: readonly Pod[]): boolean =>
-      side.some(({ replica }) => replica.formation!.errors.includes('SPLIT_CLUSTER'));
-    yield* until(deployment, () => (reports(old) && reports(inside) ? undefined : 'no report'));
-    yield 1_000;
-    for (const pod of random.pick([old, inside])) pod.stop('kill');
-    // By then the other cluster's last announcements have expired.
-    yield 6_000;
-    deployment.isSplit = false;
-  },
+  run: split,
 };
 
 /** A simulated crash gives no sign, so a singleton is held back only after its second. */

@@ -48,7 +48,8 @@ export const REGISTER_WORKLOAD: Workload = {
           Object.assign(new Register(), { onFatal }),
           LIBRARY_TUNING,
         );
-        consensus.onStatus = () => onDone(managedNodeOf(consensus));
+        consensus.onStatus = () =>
+          onDone(managedNodeOf(consensus, { saveState: (done) => done('a file') }));
       },
       stopNode: () => replica.stopNode(),
     });

@@ -111,7 +111,7 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
     what: 'the cluster that remains after a split keeps its own, lower tokens',
     application: 'replicas',
     nodes: 1,
-    patches: [patch(`${FORMATION}/split-watch.ts`, 'tokens.raiseAbove(this.#floor);', '')],
+    patches: [patch(`${FORMATION}/split-watch.ts`, 'node.tokens.raiseAbove(this.#floor);', '')],
     seedsMax: 150,
   },
 ];

@@ -289,6 +289,10 @@ export class EmbeddedBackend implements Backend {
       this.groups?.onServerStarted(
         new GroupNode(server.node, voters, (name) => server.routes.usersOf(name)),
       );
+    return this.#managed(server);
+  }
+
+  #managed(server: EmbeddedServer): RunningNode {
     const onStatus = (): void => {
       this.#majority.onStatus(server.consensus.status, realTime.nowMs());
       this.#replaceOutdatedSession(server);
@@ -298,6 +302,16 @@ export class EmbeddedBackend implements Backend {
       tokens: server.tokens,
       promotionChecks: PROMOTION_CHECKS,
       isMovingVotes: () => server.node.groups.keeper.isMovingVotes,
+      groupEntries: () => server.node.groups.keeper.committedEntries,
+      setSuspended: (isSuspended) => {
+        // If the cluster resumes, it raises its tokens, and so replaces the session.
+        if (isSuspended) this.#lease.fail();
+        server.consensus.setSuspended(isSuspended);
+      },
+      saveState: (done) => {
+        const { coordinator } = server.replica.service;
+        this.#platform.saveState(coordinator, this.#settings.backups?.directory).then(done, done);
+      },
       onStatus,
     });
   }

@@ -10,6 +10,7 @@ import {
 } from '@bellwether/cluster/internal';
 import { type ProcessLimits, processLimits } from '../../node/resources/budgets.ts';
 import type { System } from '../../node/system.ts';
+import { saveAbandonedState } from './abandoned-state.ts';
 
 export type ReplicaNode = Pick<
   DiscoveredNode,
@@ -25,6 +26,7 @@ export interface Platform {
   readonly processNowMs: () => number;
   /** Without it, the replica has no quotas. */
   readonly processLimits?: () => ProcessLimits;
+  readonly saveState: typeof saveAbandonedState;
   /** Names the znodes of the replica's locks. */
   readonly uuid: () => string;
 }
@@ -34,5 +36,6 @@ export const REAL_PLATFORM: Platform = {
   createConsensus: nodeConsensus,
   processNowMs,
   processLimits,
+  saveState: saveAbandonedState,
   uuid: () => randomUUID(),
 };

@@ -22,8 +22,7 @@ export class SessionLease implements Lease {
   readonly #durationMs: number;
   readonly #nowMs: () => number;
   readonly #missed = new MissedTime(realTime);
-  readonly #failure = new AbortController();
-  readonly failed: AbortSignal = this.#failure.signal;
+  #failure = new AbortController();
   #renewal: Renewal | undefined;
   /** The missed time that no longer affects the current deadline. */
   #settledMissedMs = 0;
@@ -32,6 +31,10 @@ export class SessionLease implements Lease {
   constructor(durationMs: number, nowMs: () => number) {
     this.#durationMs = durationMs;
     this.#nowMs = nowMs;
+  }
+
+  get failed(): AbortSignal {
+    return this.#failure.signal;
   }
 
   get period(): LeasePeriod | undefined {
@@ -49,6 +52,7 @@ export class SessionLease implements Lease {
     const hold = new SharedHold(undefined, this.#nowMs);
     const renewal = { client, consensus, sessionId, hold };
     this.#renewal = renewal;
+    if (this.failed.aborted) this.#failure = new AbortController();
     this.#settledMissedMs = this.#missed.totalMs();
     consensus.onLeaseBegan = () => this.#confirm(renewal);
     consensus.renewLease({
@@ -63,7 +67,7 @@ export class SessionLease implements Lease {
     if (this.#renewal !== undefined) this.#renewal.isEnded = true;
   }
 
-  /** Ends all holds at once. */
+  /** Ends all holds of the current session at once. */
   fail(): void {
     this.end();
     this.#failure.abort();

@@ -97,6 +97,8 @@ export class ServiceRequests {
       case 'witness':
         this.#owner.takeovers.onChange();
         return this.#owner.witness.onView(request.view);
+      case 'suspend':
+        return this.#owner.witness.setSuspended(request.isSuspended);
       case 'notifyOfBlocks':
         return void (this.#blocks = new BlockNotifier(request.notices));
       case 'skipTerms':

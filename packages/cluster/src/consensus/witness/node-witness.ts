@@ -42,6 +42,7 @@ export class NodeWitness {
   /** Changes whenever a quiescent group may have something to do. */
   #situation = '';
   #isVerified = false;
+  #isSuspended = false;
   /** True once this node has led or followed. */
   #isChecked = false;
   /** The leader that this node has followed last, and until when. */
@@ -59,6 +60,7 @@ export class NodeWitness {
   }
 
   get isBarred(): boolean {
+    if (this.#isSuspended || !this.isConfigured) return this.#isSuspended;
     if (this.isOutdated || this.isUnchecked) return true;
     const untilMs = this.view?.leadUntilMs ?? Infinity;
     return untilMs < Infinity && (this.#options.processNowMs ?? processNowMs)() >= untilMs;
@@ -157,6 +159,12 @@ export class NodeWitness {
   onView(view: WitnessView): void {
     this.view = view;
     this.check();
+  }
+
+  /** Bars all groups, with or without a witness, while another cluster continues instead. */
+  setSuspended(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended;
+    this.groups?.wake();
   }
 
   onVitals({ from, witness }: VitalsMessage): void {

@@ -109,7 +109,7 @@ export class Takeovers {
   /** Called after all pending input has been read, and before the core's work is done. */
   poll(): void {
     const { core, witness } = this.#owner;
-    if (witness.isConfigured) this.#updateBar();
+    this.#updateBar();
     if (!this.#isCheckDue && core.leaderId !== NO_NODE) return;
     this.#isCheckDue = false;
     if (this.#kind === 'default') witness.check();

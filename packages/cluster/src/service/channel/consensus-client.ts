@@ -271,6 +271,10 @@ export class ConsensusClient implements Consensus {
     this.#post({ type: 'witness', view });
   }
 
+  setSuspended(isSuspended: boolean): void {
+    this.#post({ type: 'suspend', isSuspended });
+  }
+
   watchClaims(listener: (claim: ClaimRequest) => void): void {
     this.#onClaim = listener;
   }

@@ -1,5 +1,6 @@
 import { NODE_ID_MAX, type LogIndex, type NodeId } from '@bellwether/raft';
 import { LIMITS } from '../../shared/limits.ts';
+import { isCount } from '../../shared/membership/json.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 
@@ -20,6 +21,16 @@ export interface ClusterName {
   readonly id: string;
   /** The clusters that this one was restarted from, the latest first. */
   readonly replaces: readonly string[];
+  /** The number of entries that had formed the state from which it was restarted. */
+  readonly inherited?: number | undefined;
+}
+
+/** How two clusters of one application agree on which of them continues. */
+export interface Contest {
+  /** The length of this cluster's history; absent until it is known. */
+  readonly entries?: number | undefined;
+  readonly prevailsOver: readonly string[];
+  readonly yieldsTo: readonly string[];
 }
 
 /**
@@ -54,6 +65,8 @@ export interface Announcement extends Located {
   readonly isContending?: boolean | undefined;
   /** True if its latest request to the witness has succeeded. */
   readonly reachesWitness?: boolean | undefined;
+  /** Present while it knows of another cluster. */
+  readonly contest?: Contest | undefined;
   /** Its setting, which the survivors of a cluster follow too. */
   readonly recoverAfterMs?: number | undefined;
 }
@@ -122,7 +135,18 @@ export function isLocated(value: unknown): boolean {
 
 export function isClusterName(value: unknown): value is ClusterName {
   if (!isObject(value)) return false;
-  return isText(value['id']) && isList(value['replaces'], FORMATION_LIMITS.replacedMax, isText);
+  return (
+    isText(value['id']) && isClusterList(value['replaces']) && isCount(value['inherited'] ?? 0)
+  );
+}
+
+const isClusterList = (value: unknown): boolean =>
+  isList(value, FORMATION_LIMITS.replacedMax, isText);
+
+function isContest(value: unknown): boolean {
+  if (!isObject(value)) return false;
+  const { entries = 0, prevailsOver, yieldsTo } = value;
+  return isCount(entries) && isClusterList(prevailsOver) && isClusterList(yieldsTo);
 }
 
 function isAnnouncement(value: unknown): value is Announcement {
@@ -142,6 +166,7 @@ function isAnnouncement(value: unknown): value is Announcement {
     (value['application'] === undefined ||
       isList(value['application'], FORMATION_LIMITS.addressesMax, isText)) &&
     (cluster === undefined || isClusterName(cluster)) &&
+    (value['contest'] === undefined || isContest(value['contest'])) &&
     (leader === undefined || isLocated(leader)) &&
     isList(peers, FORMATION_LIMITS.addressesMax, isLocated) &&
     [isRunning, isLeaving, isClosing, cannotLead, isContending, reachesWitness].every(

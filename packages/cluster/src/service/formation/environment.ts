@@ -70,6 +70,12 @@ export interface ManagedNode extends WitnessedNode {
   setAddresses(addresses: readonly PeerAddress[]): void;
   /** True while a named group needs this node to follow the members; undefined if it has none. */
   isMovingVotes?(): boolean | undefined;
+  /** The entries that its open named groups have committed. */
+  groupEntries?(): number;
+  /** A suspended node leads no group, and its holds end. */
+  setSuspended(isSuspended: boolean): void;
+  /** Writes the state to a file, and passes on its path. A node without a disk must have this. */
+  saveState?(done: (result: string | Error) => void): void;
 }
 
 /** Everything that a formation needs from outside. The simulator supplies its own. */

@@ -31,7 +31,8 @@ import {
   restartText,
   shouldGiveUp,
 } from './restart.ts';
-import { SplitWatch } from './split-watch.ts';
+import { Retreat } from './retreat.ts';
+import { historyLengthOf, SplitWatch } from './split-watch.ts';
 import {
   areOthersDismissed,
   CommittedCondition,
@@ -61,6 +62,7 @@ interface Run {
   readonly released: CommittedCondition;
   readonly overrides: AddressOverrides;
   readonly uptimes: Uptimes;
+  readonly retreat: Retreat;
   /** The voters that the cluster needs before this node is first ready. */
   votersMin: number;
   manager?: { readonly term: number; readonly members: MemberManager } | undefined;
@@ -115,7 +117,6 @@ export class Formation {
   ) {
     this.#settings = settings;
     this.#environment = environment;
-    this.#splits = new SplitWatch(environment);
     this.#redundancy = settings.address.port === 0 ? undefined : new RedundancyWatch(environment);
     this.#id = stored?.id ?? environment.newNodeId();
     this.#tickedMs = environment.nowMs();
@@ -127,6 +128,7 @@ export class Formation {
       announce: () => this.#announce(),
       isAbandoned: (address) => isAbandoned(this.#run?.node.status, address),
     });
+    this.#splits = new SplitWatch(environment, this.#table);
     const parts = { settings, environment, table: this.#table };
     this.#witness = environment.witness && new FormationWitness(environment.witness, parts);
     if (stored !== undefined) this.#start(stored, []);
@@ -209,7 +211,8 @@ export class Formation {
     const locate = (it: Located): Located | undefined =>
       isAbandoned(status, it) ? [own, ...heard()].find(({ id }) => id === it.id) : it;
     const members = status?.members?.members.flatMap((it) => locate(discoveryAddress(it)) ?? []);
-    const leader = status && !this.#run?.isProvisional ? leaderOf(status) : undefined;
+    const admitsNone = this.#run?.isProvisional || this.#run?.retreat.isSuspended;
+    const leader = status && !admitsNone ? leaderOf(status) : undefined;
     return {
       name: this.#settings.name,
       ...own,
@@ -222,6 +225,7 @@ export class Formation {
       appliedIndex: status?.raft.appliedIndex ?? 0,
       membersVersion: status?.members?.version,
       token: this.#run?.node.tokens.highest,
+      contest: this.#splits.contest,
       recoverAfterMs: Number.isSafeInteger(recoverAfterMs) ? recoverAfterMs : undefined,
       ...(this.#witness?.founding.isContending && { isContending: true }),
       ...(this.#witness?.isReached && { reachesWitness: true }),
@@ -270,8 +274,9 @@ export class Formation {
     this.#environment.onEvent(reason, 'warn');
   }
 
-  #bootstrap(id: NodeId, replaces: readonly string[], charter?: Charter): void {
-    const cluster = charter?.cluster ?? { id: this.#environment.newClusterId(), replaces };
+  #bootstrap(id: NodeId, replaces: readonly string[], charter?: Charter, inherited?: number): void {
+    const name = charter?.cluster ?? { id: this.#environment.newClusterId(), replaces };
+    const cluster = inherited === undefined ? name : { ...name, inherited };
     if (this.#settings.address.port !== 0) {
       this.#environment.onEvent(`bootstrapping cluster ${cluster.id} as node ${id}`, 'info');
     }
@@ -299,6 +304,7 @@ export class Formation {
     this.#cluster = record.cluster;
     this.#run = undefined;
     if (this.#leavingSinceMs === undefined) this.#problem = 'this replica is starting';
+    this.#splits.reset();
     this.#witness?.detach();
     // A replica with a disk may have restarted since its charter.
     const isChartered =
@@ -308,7 +314,14 @@ export class Formation {
     this.#environment.startNode({ ...record, members, ...floor }, (node) => {
       const [ready, released] = [new CommittedCondition(), new CommittedCondition()];
       const [overrides, uptimes] = [new AddressOverrides(), new Uptimes()];
-      this.#run = { node, ready, released, overrides, uptimes, votersMin, isProvisional };
+      const { isDurable } = this.#settings;
+      const retreat = new Retreat({
+        node,
+        cluster: record.cluster,
+        isDurable,
+        environment: this.#environment,
+      });
+      this.#run = { node, ready, released, overrides, uptimes, retreat, votersMin, isProvisional };
       this.#witness?.attach(node, record.cluster);
     });
   }
@@ -318,8 +331,7 @@ export class Formation {
     // A node that replays the log may follow a leader that its membership does not name yet.
     const hasLeader = status.leadership.leaderId !== NO_NODE;
     run.leaderlessSinceMs = hasLeader ? undefined : (run.leaderlessSinceMs ?? this.#nowMs);
-    const heard = this.#table.announcements;
-    const fellows = heard.filter((it) => it.cluster?.id === cluster.id);
+    const fellows = this.#table.announcements.filter((it) => it.cluster?.id === cluster.id);
     const isLed = fellows.some(({ leader }) => leader !== undefined);
     if (hasLeader || isLed) [run.survivors, run.isRestartNear] = [undefined, false];
     if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
@@ -330,18 +342,58 @@ export class Formation {
     this.#lead(run, status);
     this.#contactLeader(run, status, fellows);
     if (this.#leavingSinceMs !== undefined) return this.#checkLeft(run, status, fellows);
+    const winner = this.#findWinner(run, cluster, hasLeader);
+    if (winner !== undefined) return this.#yield(run, winner);
+    if (run.retreat.isSuspended) return this.#resume(run);
     this.#checkReady(run, status, isLed);
     if (this.#problem === undefined) this.#redundancy?.check(status, this.#nowMs);
-    const successor = heard.find(
-      (it) =>
-        it.leader && (it.cluster?.replaces.includes(cluster.id) || this.#witness?.isSuccessor(it)),
-    );
-    if (hasLeader) return this.#splits.check(run.node, cluster, heard, this.#nowMs);
-    if (this.#settings.isDurable) return;
-    if (successor !== undefined) return this.#join(successor, this.#environment.newNodeId());
+    if (hasLeader || this.#settings.isDurable) return;
+    const successor = this.#successorOf(cluster);
+    if (successor !== undefined) return this.#follow(run, cluster, successor);
     const charter = this.#witness?.founding.takeCharter();
     if (charter) return this.#restart(cluster, 'the cluster has lost its majority', run, charter);
     if (!isLed) this.#survive(run, cluster, fellows);
+  }
+
+  /** Another cluster that continues instead of this replica's, without being its successor. */
+  #findWinner(run: Run, cluster: ClusterName, hasLeader: boolean): Announcement | undefined {
+    const { node, caughtUpMs = Infinity, leaderlessSinceMs = Infinity, survivors } = run;
+    const { settleMs, giveUpMs } = FORMATION_LIMITS;
+    const isCountable = this.#nowMs - caughtUpMs >= (this.#settings.isDurable ? settleMs : 0);
+    const superseded = this.#witness?.superseded ?? [];
+    if (hasLeader) run.retreat.onLeader();
+    this.#splits.check({ node, cluster, hasLeader, isCountable, superseded }, this.#nowMs);
+    const { winner } = this.#splits;
+    // A survivor may not restart its cluster beside another, and would otherwise wait for good.
+    const isStranded = survivors?.isLossProven && this.#nowMs - leaderlessSinceMs >= giveUpMs;
+    if (winner !== undefined || !isStranded || !run.hasBeenReady) return winner;
+    if (this.#witness?.mayTakeOver === true || this.#successorOf(cluster)) return undefined;
+    return this.#table.announcements.find(({ leader }) => leader !== undefined);
+  }
+
+  #yield(run: Run, winner: Announcement): void {
+    if (!run.retreat.isSuspended) this.#splits.retireTokens(run.node);
+    const problem = run.retreat.yieldTo(winner, this.#nowMs);
+    if (problem === undefined) this.#join(winner, this.#environment.newNodeId());
+    else this.#problem = problem;
+  }
+
+  #resume(run: Run): void {
+    run.retreat.resume();
+    run.leaderlessSinceMs = undefined;
+    this.#problem = 'waiting for a leader';
+  }
+
+  #successorOf({ id }: ClusterName): Announcement | undefined {
+    return this.#table.announcements
+      .filter((it) => it.leader && !this.#splits.prevailsOver(it))
+      .find((it) => it.cluster?.replaces.includes(id) || this.#witness?.isSuccessor(it));
+  }
+
+  #follow(run: Run, cluster: ClusterName, successor: Announcement): void {
+    const isAhead = historyLengthOf(run.node, cluster) > (successor.cluster?.inherited ?? 0);
+    if (run.hasBeenReady && isAhead && !run.retreat.saveBeforeJoining(this.#nowMs)) return;
+    this.#join(successor, this.#environment.newNodeId());
   }
 
   #survive(run: Run, cluster: ClusterName, fellows: readonly Announcement[]): void {
@@ -443,6 +495,9 @@ export class Formation {
     const isAlone = !run.hasBeenReady && status.raft.membership.voters.join() === `${this.#id}`;
     if (run.isProvisional || (isAlone && this.#witness?.mayBeReplaced))
       return this.#wait(this.#witness?.obstacle ?? 'waiting for the witness');
+    // It has not had to search either, and its cluster may have yielded to another.
+    const isEarly = this.#nowMs - (run.caughtUpMs ?? Infinity) < FORMATION_LIMITS.searchMs;
+    if (isAlone && isEarly && this.#table.isUnexplored) return;
     const isMember = isRegistered(status, address) && status.leadership.isServing;
     // A replica that serves already stays ready through a failover or its own promotion.
     if (this.#problem === undefined && status.isMember) return;
@@ -523,6 +578,11 @@ export class Formation {
       0,
       FORMATION_LIMITS.replacedMax,
     );
-    this.#bootstrap(this.#environment.newNodeId(), replaces, charter);
+    this.#bootstrap(
+      this.#environment.newNodeId(),
+      replaces,
+      charter,
+      historyLengthOf(node, cluster),
+    );
   }
 }

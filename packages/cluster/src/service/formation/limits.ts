@@ -13,7 +13,7 @@ export const FORMATION_LIMITS = {
   announcementBytesMax: 64 * 1024,
   /** Connections to the discovery port that are open at once. */
   connectionsMax: 256,
-  /** Clusters that an announcement lists as replaced. */
+  /** Clusters that an announcement lists as replaced, or in a contest. */
   replacedMax: 8,
   tickMs: 50,
   /** A longer gap between ticks is a pause of this process, and is not held against its peers. */
@@ -72,6 +72,8 @@ export const FORMATION_LIMITS = {
   giveUpMs: 5_000,
   /** Interval at which a replica repeats why it is waiting. */
   reportMs: 10_000,
+  /** The same for the report of a second cluster. */
+  splitReportMs: 60_000,
   /** A replica that is leaving stops after this long, even if it still votes. */
   leaveMsMax: 15_000,
   /** The last replica without a disk waits for a successor until this long after its last peer. */

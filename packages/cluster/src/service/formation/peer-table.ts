@@ -98,6 +98,12 @@ export class PeerTable {
     return !this.sightings.some(({ isSkipped }) => isSkipped);
   }
 
+  /** True until a lookup has succeeded, and each of its addresses has been probed. */
+  get isUnexplored(): boolean {
+    const isOpen = ({ isListed, outcome }: Sighting): boolean => isListed && outcome === undefined;
+    return this.lookupProblem !== undefined || this.sightings.some(isOpen);
+  }
+
   /** The replicas that others have named on this machine, and whose ports were free after that. */
   get ended(): readonly NodeId[] {
     return this.sightings.flatMap(({ named, outcome, outcomeAskedMs }) =>

@@ -85,6 +85,14 @@ export class GroupKeeper {
     });
   }
 
+  /** The sum over the open groups. */
+  get committedEntries(): number {
+    return [...this.#started.values()].reduce(
+      (sum, it) => sum + it.consensus.status.raft.commitIndex,
+      0,
+    );
+  }
+
   /** The replicas that have started, and whose consensus has not closed. */
   get replicas(): readonly Replica[] {
     return Array.from(this.#started.values(), ({ replica }) => replica);

@@ -26,6 +26,7 @@ export function simulatedPlatform(replica: SimulatedReplica): Platform {
     // Session passwords and the names of znodes are part of the log, and so of its checksums.
     system: { randomBytes: (count) => new Uint8Array(count).fill(1) },
     uuid: () => UUID.replaceAll('0', () => Math.floor(16 * Math.random()).toString(16)),
+    saveState: () => Promise.resolve('a file'),
     processNowMs: () => replica.clock.nowMs(),
   };
 }

@@ -71,6 +71,11 @@ export class FormationWitness {
     return (this.#member?.keeper.record?.index ?? 0) > 0;
   }
 
+  /** The clusters that the record names as replaced by this replica's. */
+  get superseded(): readonly string[] {
+    return this.#member?.keeper.record?.replaces ?? [];
+  }
+
   /** True until the witness has failed, or has shown neither a successor nor later writes. */
   get mayBeReplaced(): boolean {
     const { isReplaced = false, isUnverified = false } = this.#member?.keeper ?? {};
