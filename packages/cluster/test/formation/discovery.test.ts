@@ -204,7 +204,7 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
     expect(await b.read({ account: 'ann' })).toBe(5);
   });
 
-  it('the terms continue above those of a second cluster', async (test) => {
+  it('a second cluster yields, and the terms continue above its own', async (test) => {
     const start = starter(test.onTestFinished);
     const discovery = await hosts(2);
     const events: string[] = [];
@@ -212,12 +212,13 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
     const options = { discovery, expectedReplicas: 1 };
     const reporting = { ...options, onEvent: (text: string) => events.push(text) };
     const a = await start('a', reporting);
+    for (let count = 0; count < 20; count += 1) await a.propose(deposit('bob'));
+    const lower = a.leadership.term;
     const b = await start('b', options);
-    await vi.waitUntil(() => events.some((text) => text.includes('two clusters')), 50_000);
-    expect(a.leadership.term).toBeLessThan(b.leadership.term);
     const { term } = b.leadership;
-    await b.stop();
-    await vi.waitUntil(() => a.leadership.term > term, 50_000);
+    expect(lower).toBeLessThan(term);
+    await vi.waitUntil(() => events.some((text) => text.includes('two clusters')), 50_000);
+    await vi.waitUntil(() => a.leadership.term > term && b.leadership.role !== 'leader', 50_000);
     expect(await a.propose(deposit('ann', 5))).toBe(5);
   });
 
