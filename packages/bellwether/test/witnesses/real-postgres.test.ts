@@ -26,7 +26,7 @@ function newPool(config: PoolConfig = {}): Pool {
 const newRow = () => ({ table: randomUUID(), key: String.raw`it's \ "羊"; --` });
 
 /** A replica that adds one to a counter for each line of its input. */
-function startReplica(ports: readonly number[], port: number): ManagedProcess {
+function startReplica(ports: readonly number[], port: number, eachLine = ''): ManagedProcess {
   const discovery = ports.map((it) => `127.0.0.1:${it}`);
   const options = { discovery, port, dataDir: scratchDirectory(), log: 'info' };
   const source = `
@@ -38,6 +38,7 @@ function startReplica(ports: readonly number[], port: number): ManagedProcess {
     app.on('error', ({ code }) => console.log(code));
     (await import('node:http')).createServer(app.handler).listen(${port + 2}, '127.0.0.1');
     for await (const id of createInterface(process.stdin)) {
+      ${eachLine}
       console.log(id + ' ' + (await app.counter('visits').add()));
     }`;
   const command = [process.execPath, '--input-type=module', '--eval', source] as const;
@@ -173,6 +174,36 @@ describe.skipIf(whyNoPostgres())(titled('a row of a real PostgreSQL', whyNoPostg
     await server.resume();
     expect(await read(witness)).toBe('b');
   });
+
+  it(
+    'lets no outdated replica serve after the other has left a BEGIN',
+    { timeout: 120_000 },
+    async () => {
+      const admin = newPool();
+      const forget = async () =>
+        void (await admin.query('DROP TABLE IF EXISTS bellwether_witness'));
+      onTestFinished(forget);
+      const first = await findFreePortBlock(6);
+      const ports = [first, first + 3];
+      const a = startReplica(ports, first, "await pool.query('BEGIN');");
+      const b = startReplica(ports, first + 3);
+      await untilRedundant(ports);
+      await b.kill();
+      b.start();
+      expect(await add(b)).toBe(1);
+      await untilRedundant(ports);
+      expect(await add(a)).toBe(2);
+      await b.kill();
+      expect(await add(a)).toBe(3);
+      await a.kill();
+      b.start();
+      const adding = add(b);
+      const waiting = b.process!.waitForOutput(/continued (alone|without)/).then(() => 'waits');
+      expect(await Promise.race([adding, waiting])).toBe('waits');
+      a.start();
+      expect(await adding).toBe(4);
+    },
+  );
 
   it(
     'lets either of two replicas continue, also after its restart',

@@ -10,6 +10,10 @@ export const STORE_LIMITS = {
   /** Writes in one call, while others change the rest of the object. */
   writesMax: 5,
   statementTimeoutMs: 3_000,
+  /** Connections inside the program's transactions that one request passes over. */
+  occupiedMax: 100,
+  /** They return to the pool if it has no other within this time. */
+  holdOccupiedMs: 250,
   keyCharactersMax: 255,
 } as const;
 

@@ -7,7 +7,11 @@ import { ClusterError } from '../../../shared/errors.ts';
 import type { Witness } from '../../../shared/witness/witness.ts';
 import { namedByCluster } from './default-name.ts';
 import { STORE_LIMITS } from './limits.ts';
-import { AbortablePool, type PostgresPool } from './postgres-pool.ts';
+import { DirectConnections } from './postgres-direct.ts';
+import { findPlace, type Place } from './postgres-place.ts';
+import { type PostgresPool, Transactions } from './postgres-pool.ts';
+import { codeOf, OWNS_TRANSACTION, type Rows } from './postgres-session.ts';
+import { actAs, encoded, literal, PREAMBLE, textIn } from './postgres-sql.ts';
 
 /** Options of `postgresWitness`. */
 export interface PostgresWitnessOptions {
@@ -19,19 +23,11 @@ export interface PostgresWitnessOptions {
 
 const OPTIONS: KnownOptions<PostgresWitnessOptions> = { key: 'text', table: 'text' };
 
-const PREAMBLE = [
-  'SET TRANSACTION ISOLATION LEVEL READ COMMITTED',
-  `SET LOCAL lock_timeout = ${STORE_LIMITS.statementTimeoutMs}`,
-  `SET LOCAL statement_timeout = ${STORE_LIMITS.statementTimeoutMs}`,
-  'SET LOCAL synchronous_commit = on',
-  // This function fails on a standby, whose rows may be outdated.
-  'SELECT txid_current() WHERE pg_is_in_recovery()',
-].join('; ');
-
 const SQLSTATE = {
   undefinedTable: '42P01',
   insufficientPrivilege: '42501',
   readOnly: '25006',
+  inRecovery: '0A000',
   undefinedColumn: '42703',
   lockTimeout: '55P03',
   cancelled: '57014',
@@ -40,18 +36,12 @@ const SQLSTATE = {
 const DUPLICATES = new Set<unknown>(['23505', '42P07', '42710']);
 const COLUMNS = '(key text PRIMARY KEY, value text NOT NULL)';
 
-type Rows = readonly { readonly value?: string }[];
-
 const refusal = (message: string): ClusterError =>
   new ClusterError('BAD_OPTIONS', `witness: ${message}`);
-const codeOf = (error: unknown): unknown => Reflect.get(Object(error) as object, 'code');
-
-/** Such a message takes no parameters. Hexadecimal is safe with every setting and encoding. */
-const literal = (text: string): string =>
-  `convert_from(decode('${Buffer.from(text).toString('hex')}', 'hex'), 'UTF8')`;
 
 /**
  * A witness in a row of PostgreSQL. It creates its table, and borrows a connection for each request.
+ * It never joins or ends a transaction that the program has left open on that connection.
  *
  * @param pool a `Pool` of the package `pg`, connected to the primary
  * @throws ClusterError BAD_OPTIONS
@@ -67,7 +57,7 @@ export function postgresWitness(pool: PostgresPool, options: PostgresWitnessOpti
   if (!/^([\w-]{1,63}\.)?[\w-]{1,63}$/.test(table)) {
     throw refusal("table must be NAME or SCHEMA.NAME, of up to 63 letters, digits, '_' and '-'");
   }
-  const open = (key: string): Witness => new RowWitness(new AbortablePool(pool), table, key);
+  const open = (key: string): Witness => new RowWitness(pool, table, key);
   const { key } = options;
   if (typeof key !== 'string') return namedByCluster('key', ({ name }) => open(name));
   const { keyCharactersMax } = STORE_LIMITS;
@@ -75,77 +65,102 @@ export function postgresWitness(pool: PostgresPool, options: PostgresWitnessOpti
   throw refusal(`key must be 1 to ${keyCharactersMax} printable characters`);
 }
 
+/** Returns SQL, given the table's qualified name. */
+type Statement = (table: string) => string;
+
+const CREATE: Statement = (table) => `CREATE TABLE IF NOT EXISTS ${table} ${COLUMNS}`;
+
 class RowWitness implements Witness {
   readonly description: string;
-  readonly #pool: AbortablePool;
-  /** Both as SQL. */
+  readonly #transactions: Transactions;
+  readonly #direct: DirectConnections | undefined;
+  /** The option `table`. */
   readonly #table: string;
+  /** As SQL. */
   readonly #key: string;
+  /** Set by the first request that succeeds, and never changed. */
+  #place: Place | undefined;
 
-  constructor(pool: AbortablePool, table: string, key: string) {
+  constructor(pool: PostgresPool, table: string, key: string) {
     this.description = `PostgreSQL row ${JSON.stringify(key)} of ${table}`;
-    this.#pool = pool;
-    this.#table = `"${table.replace('.', '"."')}"`;
+    this.#transactions = new Transactions(pool, `/* witness in ${table} */`);
+    this.#direct = DirectConnections.of(pool);
+    this.#table = table;
     this.#key = literal(key);
   }
 
-  readonly read: Witness['read'] = async ({ signal }) => {
-    const statement = `SELECT value FROM ${this.#table} WHERE key = ${this.#key}`;
-    return (await this.#run(statement, signal))[0]?.value;
-  };
+  readonly read: Witness['read'] = async ({ signal }) =>
+    textIn(await this.#run(this.#select, signal), 'value');
 
   readonly compareAndSet: Witness['compareAndSet'] = async (expected, next, { signal }) => {
-    const statement =
+    const write: Statement = (table) =>
       expected === undefined
-        ? `INSERT INTO ${this.#table} (key, value) VALUES (${this.#key}, ${literal(next)}) ` +
-          'ON CONFLICT (key) DO NOTHING'
-        : `UPDATE ${this.#table} SET value = ${literal(next)} ` +
-          `WHERE key = ${this.#key} AND value = ${literal(expected)}`;
-    return (await this.#run(`${statement} RETURNING key`, signal)).length > 0;
+        ? `INSERT INTO ${table} (key, value) SELECT ${this.#key}, ${literal(next)} ` +
+          `WHERE ${OWNS_TRANSACTION} ON CONFLICT (key) DO NOTHING`
+        : `UPDATE ${table} SET value = ${literal(next)} ` +
+          `WHERE key = ${this.#key} AND value = ${literal(expected)} AND ${OWNS_TRANSACTION}`;
+    const rows = await this.#run((table) => `${write(table)} RETURNING NULL AS written`, signal);
+    return rows.some((row) => 'written' in row);
   };
 
-  async #run(statement: string, signal: AbortSignal): Promise<Rows> {
+  readonly #select: Statement = (table) =>
+    `SELECT ${encoded('value')} AS value FROM ${table} WHERE key = ${this.#key}`;
+
+  async #run(statement: Statement, signal: AbortSignal): Promise<Rows> {
+    let place = this.#place;
     try {
-      return await this.#transact(statement, signal).catch(async (error: unknown) => {
-        if (codeOf(error) !== SQLSTATE.undefinedTable) throw error;
-        await this.#createTable(signal);
-        return this.#transact(statement, signal);
-      });
+      place ??= await this.#findPlace(signal);
+      const rows = await this.#runWithTable(place, statement, signal);
+      this.#place ??= { ...place, exists: true };
+      return rows;
     } catch (cause) {
-      const remedy = this.#remedyFor(codeOf(cause));
+      const remedy = this.#remedyFor(codeOf(cause), place?.table ?? this.#table);
       if (remedy === undefined) throw cause;
       throw new Error(`${(cause as Error).message}. ${remedy}`, { cause });
     }
   }
 
-  async #createTable(signal: AbortSignal): Promise<void> {
+  #findPlace(signal: AbortSignal): Promise<Place> {
+    return findPlace(this.#table, {
+      transactions: this.#transactions,
+      direct: this.#direct,
+      signal,
+      hasRecord: async (place) =>
+        textIn(await this.#transact(place, this.#select, signal), 'value') !== undefined,
+    });
+  }
+
+  async #runWithTable(place: Place, statement: Statement, signal: AbortSignal): Promise<Rows> {
     try {
-      await this.#transact(`CREATE TABLE IF NOT EXISTS ${this.#table} ${COLUMNS}`, signal);
+      if (place.exists) return await this.#transact(place, statement, signal);
     } catch (error) {
-      if (!DUPLICATES.has(codeOf(error))) throw error;
+      if (codeOf(error) !== SQLSTATE.undefinedTable) throw error;
     }
+    await this.#transact(place, CREATE, signal).catch((error: unknown) => {
+      if (!DUPLICATES.has(codeOf(error))) throw error;
+    });
+    return this.#transact(place, statement, signal);
   }
 
-  async #transact(statement: string, signal: AbortSignal): Promise<Rows> {
-    const results = await this.#pool.query(`${PREAMBLE}; ${statement}`, signal);
-    if (Array.isArray(results)) return (results.at(-1) as { readonly rows: Rows }).rows;
-    throw new Error('the pool does not return a result for each statement. Use the package pg');
+  #transact({ table, role }: Place, statement: Statement, signal: AbortSignal): Promise<Rows> {
+    return this.#transactions.run(`${PREAMBLE}; ${actAs(role)}; ${statement(table)}`, signal);
   }
 
-  #remedyFor(code: unknown): string | undefined {
+  #remedyFor(code: unknown, table: string): string | undefined {
     switch (code) {
       case SQLSTATE.insufficientPrivilege:
         return (
-          `As an administrator, run: CREATE TABLE IF NOT EXISTS ${this.#table} ${COLUMNS}; ` +
-          `GRANT SELECT, INSERT, UPDATE ON ${this.#table} TO the_role`
+          `As an administrator, run: ${CREATE(table)}; ` +
+          `GRANT SELECT, INSERT, UPDATE ON ${table} TO the_role`
         );
       case SQLSTATE.readOnly:
+      case SQLSTATE.inRecovery:
         return 'The server is a standby or read-only. Connect the pool to the primary';
       case SQLSTATE.undefinedColumn:
         return `The table must have the columns ${COLUMNS}. Choose another with the option table`;
       case SQLSTATE.lockTimeout:
       case SQLSTATE.cancelled:
-        return `Look in pg_locks for a transaction that blocks ${this.#table}`;
+        return `Look in pg_locks for a transaction that blocks ${table}`;
       default:
         return undefined;
     }
