@@ -24,7 +24,7 @@ const minimal = (pool: Pool): PostgresPool => ({
   async connect() {
     const client = await pool.connect();
     return {
-      query: (text) => client.query(text.toString()),
+      query: (text) => client.query(text.trim()),
       release: (destroy) => client.release(destroy),
       on: (event, listener) => client.on(event, listener),
       removeListener: (event, listener) => client.removeListener(event, listener),
@@ -159,6 +159,17 @@ describe.skipIf(whyNoPostgres())(titled("a witness on a program's pool", whyNoPo
     });
     await expectToWork(pool, '"é""羊"');
   });
+
+  it.each(['connect', 'acquire'] as const)(
+    "finds the path of a listener of '%s' past a BEGIN",
+    async (event) => {
+      await store('tenant', 'own');
+      const pool = newPool().on('acquire', () => {});
+      pool.on(event, (client) => void client.query('SET search_path = tenant'));
+      await leave(pool, 'BEGIN');
+      expect(await read(open(pool))).toBe('own');
+    },
+  );
 
   it('survives a hook that cannot run in a transaction', () =>
     expectToWork(newPool().on('connect', (client) => void client.query('DISCARD ALL'))));

@@ -33,9 +33,14 @@ const AS_AT_LOGIN = `${actAs(undefined)}; SET LOCAL search_path TO DEFAULT`;
 export async function findPlace(table: string, search: Search): Promise<Place> {
   const { transactions, signal, hasRecord } = search;
   const statements = [PREAMBLE, lookUp(table, 'borrowed'), AS_AT_LOGIN, lookUp(table, 'login')];
-  const rows = await transactions.run(statements.join('; '), signal);
-  const [borrowed, login] = [placeIn(rows, table, 'borrowed'), placeIn(rows, table, 'login')];
+  let rows = await transactions.run(statements.join('; '), signal);
+  const login = placeIn(rows, table, 'login');
   const intended = await intendedPlace(table, login, search);
+  if (intended === undefined && search.direct !== undefined) {
+    // The first answer may be that of a direct connection, which no hook has prepared.
+    rows = await transactions.runBorrowed(statements.join('; '), signal);
+  }
+  const borrowed = placeIn(rows, table, 'borrowed');
   const places = [intended ?? login, borrowed].filter((it) => it !== undefined);
   const permitted = places.filter((it) => it.isPermitted);
   const existing = permitted.filter((it) => it.exists);
@@ -58,8 +63,8 @@ async function intendedPlace(
   login: Place | undefined,
   { direct, signal }: Search,
 ): Promise<Place | undefined> {
-  if (direct === undefined || direct.hasCheckoutHooks) return undefined;
-  if (direct.hooks.length === 0) return login;
+  if (direct === undefined) return undefined;
+  if (direct.hooks.length === 0) return direct.hasCheckoutHooks ? undefined : login;
   return untilAborted(signal, () => placeAfterHooks(table, direct, signal));
 }
 

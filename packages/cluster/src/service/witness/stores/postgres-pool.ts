@@ -44,7 +44,7 @@ export class Transactions {
   async run(statements: string, signal: AbortSignal): Promise<Rows> {
     const runOnce = async (session: Session | undefined): Promise<Rows | undefined> =>
       session && this.#runOn(session, statements, signal).finally(() => session.release());
-    if (this.#direct === undefined) return this.#search(statements, signal);
+    if (this.#direct === undefined) return this.runBorrowed(statements, signal);
     if (!this.#avoidsPool) {
       const rows = await runOnce(await this.#borrowed.take(signal));
       if (rows !== undefined) return rows;
@@ -52,11 +52,11 @@ export class Transactions {
     }
     // The server may allow no more connections than the pool has.
     const session = await this.#direct.take(signal).catch(() => undefined);
-    return (await runOnce(session)) ?? this.#search(statements, signal);
+    return (await runOnce(session)) ?? this.runBorrowed(statements, signal);
   }
 
-  /** Holds on to the occupied sessions, so that the pool hands out another. */
-  async #search(statements: string, signal: AbortSignal): Promise<Rows> {
+  /** Uses only the pool. It holds on to the occupied sessions, so that the pool hands out another. */
+  async runBorrowed(statements: string, signal: AbortSignal): Promise<Rows> {
     const held: Session[] = [];
     // In this order, the program's next query gets the connection that it would have got anyway.
     const releaseAll = (): void => held.toReversed().forEach((it) => it.release());

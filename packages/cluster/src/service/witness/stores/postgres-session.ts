@@ -46,7 +46,7 @@ export class Session {
   #queued: Promise<unknown> | undefined;
 
   constructor(client: PostgresClient) {
-    this.#client = client as PgClient;
+    this.#client = client;
     client.on('error', ignore);
   }
 
