@@ -52,10 +52,9 @@ import { checkId, checkMember, checkOptions } from './options-check.ts';
 import type { Leadership, NodeStatus } from '../shared/service.ts';
 import type { ConsensusMember } from '../shared/consensus-options.ts';
 import { MaterialWatch } from '../shared/transport/material-watch.ts';
-import type { Image } from '../service/backup/image.ts';
 import type { BackupSchedule } from '../service/backup/schedule/backup-schedule.ts';
 import { keepHistoryBases } from './backup/history-bases.ts';
-import { librarySchedule } from './backup/library-schedule.ts';
+import { librarySchedule, type ScheduledState } from './backup/library-schedule.ts';
 
 /** Unanswered requests made through this node, including abandoned reads. */
 export interface PendingWork {
@@ -408,7 +407,7 @@ export class Cluster<
   }
 
   /** Acts on the option `backups`. A host passes the source of all its groups. @internal */
-  scheduleBackups(source: { image(): Promise<Image> }): void {
+  scheduleBackups(source: ScheduledState): void {
     this.#schedule = librarySchedule(this.inspection, this.#parts.consensus, source);
   }
 

@@ -34,6 +34,8 @@ export interface DatabaseFacts {
   engine(): string;
   describeCheck(result: unknown): CheckedPart | undefined;
   isImporting(): boolean;
+  /** True if no table has a row, apart from the lists of migrations. */
+  isBlank?(): boolean;
 }
 
 export const databaseFactsOf = (stateMachine: object): DatabaseFacts | undefined =>

@@ -123,6 +123,11 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     return this.#appliedIndex;
   }
 
+  /** False unless the state is known to hold no data. */
+  get isBlank(): boolean {
+    return this.#machine.isBlank;
+  }
+
   /** The error that stopped the node. */
   get failure(): ClusterError | undefined {
     return this.#failure;

@@ -7,12 +7,15 @@ export function backupProblems(views: readonly Pick<NodeView, 'backups'>[]): rea
   const found = known.flatMap(({ predecessor }) => predecessor ?? []);
   const [newest] = found.sort((a, b) => b.timeMs - a.timeMs);
   if (newest === undefined) return scheduleProblems(known);
-  const { node, file, timeMs } = newest;
+  const {
+    node,
+    file,
+    timeMs,
+    remedy = `run "bellwether restore ${shellWord(file)}" there`,
+  } = newest;
   const problem = {
     what: `this cluster started empty, but an earlier one left a backup from ${new Date(timeMs).toISOString()} on node ${node}`,
-    advice:
-      `if its data was lost, run "bellwether restore ${shellWord(file)}" there; ` +
-      "otherwise move that cluster's backups out of the directory",
+    advice: `if its data was lost, ${remedy}; otherwise move that cluster's backups out of the directory`,
   };
   // An empty cluster takes no backup, so it is not overdue.
   return [problem, ...scheduleProblems(known.filter(({ last, failure }) => last ?? failure))];

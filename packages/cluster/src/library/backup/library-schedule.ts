@@ -15,16 +15,23 @@ interface ScheduledNode extends Pick<ScheduleParts, 'listen'> {
   readonly database: DatabaseFacts | undefined;
 }
 
+/** The state of a `Cluster`, or of all groups of a `ClusterHost`. */
+export interface ScheduledState {
+  /** False unless it is known to hold no data. */
+  readonly isBlank: boolean;
+  image(): Promise<Image>;
+}
+
 /** Starts the scheduled backups of a `Cluster` or a `ClusterHost`, if it has that option. */
 export function librarySchedule(
   { options, listen, database }: ScheduledNode,
   consensus: ConsensusClient,
-  source: { image(): Promise<Image> },
+  source: ScheduledState,
 ): BackupSchedule | undefined {
   const { backups, dataDir, clusterId = 'bellwether', onEvent } = options;
   if (backups === undefined) return undefined;
-  const event: ScheduleParts['log']['event'] = (name, text, { file, reason }) => {
-    const line = `${text}: ${reason ?? file}`;
+  const event: ScheduleParts['log']['event'] = (name, text, { file, reason, advice }) => {
+    const line = `${text}: ${reason ?? file}${advice === undefined ? '' : `; ${advice}`}`;
     if (onEvent !== undefined) onEvent(line);
     else if (name !== 'scheduledBackupTaken') process.emitWarning(line, 'ClusterDataWarning');
   };
@@ -38,6 +45,11 @@ export function librarySchedule(
     consensus,
     listen,
     source: {
+      get contents() {
+        return source.isBlank ? 'empty' : 'written';
+      },
+      remedyFor: ({ file }) =>
+        `stop the cluster, call restoreBackup(${JSON.stringify(file)}, { to: directories }), and start it on those`,
       isPremature: () => database?.isImporting() === true,
       save: async (file, downGroups) => saveScheduled(await source.image(), file, downGroups),
     },

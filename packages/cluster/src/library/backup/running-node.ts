@@ -32,7 +32,7 @@ import { PeerStreams } from '../../service/backup/peer-streams.ts';
 type Parts = Pick<ClusterParts<unknown, unknown, unknown, unknown>, 'consensus'> & {
   readonly service: Pick<
     ClusterParts<unknown, unknown, unknown, unknown>['service'],
-    'barrier' | 'beginBackup' | 'appliedIndex' | 'leadership' | 'onOtherMessage'
+    'barrier' | 'beginBackup' | 'appliedIndex' | 'leadership' | 'onOtherMessage' | 'isBlank'
   >;
 };
 
@@ -65,6 +65,10 @@ export class ReplicaBackups {
     this.parts = parts;
     this.#clusterId = clusterId;
     registry.set(cluster, this);
+  }
+
+  get isBlank(): boolean {
+    return this.parts.service.isBlank;
   }
 
   write(file: string, options: CallOptions): Promise<BackupInfo> {
@@ -168,6 +172,14 @@ export class GroupBackups {
     );
   }
 
+  /** True if every group is open on this node, and known to hold no data. */
+  get areBlank(): boolean {
+    return [...this.#catalogue.groups.keys()].every((name) => {
+      const cluster = this.#find(name);
+      return cluster !== undefined && registry.get(cluster)?.isBlank === true;
+    });
+  }
+
   /** Returns false if the message is of another kind. */
   onMessage(from: NodeId, bytes: Uint8Array): boolean {
     return this.#streams.onMessage(from, bytes);
@@ -249,6 +261,10 @@ export class HostBackups {
     const { consensus, service } = this.#defaultGroup.parts;
     this.#groups = new GroupBackups({ consensus, catalogue }, find);
     service.onOtherMessage = (from, bytes) => this.#groups.onMessage(from, bytes);
+  }
+
+  get isBlank(): boolean {
+    return this.#groups.areBlank;
   }
 
   write(file: string, options: HostBackupOptions): Promise<BackupInfo> {

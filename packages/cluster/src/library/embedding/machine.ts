@@ -1,6 +1,7 @@
 import { isUint8Array } from 'node:util/types';
 import { kindOf } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
+import { databaseFactsOf } from '../database-facts.ts';
 import { assert } from '../../shared/assert.ts';
 import { isClusterError } from '../../shared/errors.ts';
 import { FIRST_VERSION } from '../../shared/membership/self-report.ts';
@@ -36,6 +37,7 @@ export class Machine<Command, Result, Query, Answer> {
   readonly #machine: AnyStateMachine<Command, Result, Query, Answer>;
   readonly #shouldCompare: ((command: Command) => boolean) | undefined;
   #isCompared = true;
+  #hasChanged = false;
   #versionUsed = FIRST_VERSION;
   #restoring: SnapshotPieces | undefined;
 
@@ -54,6 +56,13 @@ export class Machine<Command, Result, Query, Answer> {
   /** True if replicas compare the result of the latest `apply`. */
   get isCompared(): boolean {
     return this.#isCompared;
+  }
+
+  /** False unless the state is known to hold no data. A durable one may have opened some. */
+  get isBlank(): boolean {
+    return this.isDurable
+      ? databaseFactsOf(this.#machine)?.isBlank?.() === true
+      : !this.#hasChanged;
   }
 
   /** True while the state is being replaced and must not be read. */
@@ -108,6 +117,7 @@ export class Machine<Command, Result, Query, Answer> {
     // A pooled copy is cheaper, but a state in memory could pin the whole pool with it.
     const own = this.isDurable ? Buffer.from(bytes) : new Uint8Array(bytes);
     const command = codec === undefined ? (own as Command) : codec.decode(own);
+    this.#hasChanged = true;
     this.#isCompared = this.#shouldCompare?.(command) ?? true;
     try {
       const result = this.#machine.apply(command, context);
@@ -129,6 +139,7 @@ export class Machine<Command, Result, Query, Answer> {
   }
 
   beginRestore(): void {
+    this.#hasChanged = true;
     const sink: RestoreSink = this.#inMemory.restore();
     this.#restoring = new SnapshotPieces(sink, (version) => this.require(version));
   }

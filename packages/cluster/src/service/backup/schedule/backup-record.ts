@@ -6,7 +6,10 @@ export interface BackupStatus {
   /** Present only if no backup has succeeded since. */
   readonly failure?: FailedBackup;
   /** The last backup of an earlier history, if this node has one and the cluster started empty. */
-  readonly predecessor?: Pick<GoodBackup, 'timeMs' | 'node' | 'file'>;
+  readonly predecessor?: Pick<GoodBackup, 'timeMs' | 'node' | 'file'> & {
+    /** How to restore it. Absent on a server. */
+    readonly remedy?: string;
+  };
   readonly everyMs: number;
   /** The age of the last good backup, or of the schedule while there is none. */
   readonly ageMs: number;

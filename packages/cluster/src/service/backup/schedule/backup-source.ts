@@ -9,13 +9,23 @@ export interface ScheduleLog {
   ): void;
 }
 
+/** The newest backup of a cluster that this one has replaced. */
+export interface EarlierBackup {
+  readonly file: string;
+  readonly timeMs: number;
+  readonly hasManifest: boolean;
+}
+
 /** The product's part of scheduled backups. */
 export interface BackupSource {
   /**
-   * empty: every group is known to hold no data. restored: a backup has replaced the state. Without
-   * it, the backups of an earlier cluster are not reported.
+   * empty: every group is known to hold no data. restored: a backup has replaced the state.
    */
   readonly contents?: 'empty' | 'written' | 'restored';
+  /** Whether a file without a manifest is a backup of this product, under this name. */
+  recognizes?(file: string): Promise<boolean>;
+  /** How to restore a predecessor's backup, if not as on a server. It completes a sentence. */
+  remedyFor?(backup: EarlierBackup): string;
   /** True while a backup would lack data that is about to arrive, as during an import. */
   isPremature?(): boolean;
   /** True if this node's last backup should be followed by another at once. */

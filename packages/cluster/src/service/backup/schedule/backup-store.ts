@@ -2,10 +2,12 @@ import { readFileSync } from 'node:fs';
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PRIVATE_FILE, readIdentity, RealFileSystem } from '@bellwether/storage';
-import { readManifest } from '../archive-file.ts';
+import { nameInClusterId } from '../../../shared/generated-id.ts';
+import { isArchive, readManifest } from '../archive-file.ts';
 import { historyTag, tagOf } from '../other-history.ts';
 import type { BackupsConfig } from '../settings.ts';
 import type { BackupRecord } from './backup-record.ts';
+import type { BackupSource, EarlierBackup } from './backup-source.ts';
 
 /**
  * Keeps the record in the data directory, so that a restart of all nodes does not cause a backup.
@@ -13,6 +15,11 @@ import type { BackupRecord } from './backup-record.ts';
 const RECORD_FILE = 'last-backup.json';
 
 const BACKUP_FILE = /^\d{8}T\d{6}Z-[\da-f]{8}\.backup(\.partial)?$/;
+
+const timeInName = (name: string): number =>
+  Date.parse(name.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5'));
+
+type Examined = EarlierBackup | 'unrelated';
 
 export interface StoreOwner {
   readonly dataDir: string;
@@ -37,6 +44,8 @@ function readRecord(dataDir: string): (BackupRecord & { readonly tag: string }) 
 export class BackupStore {
   readonly #config: BackupsConfig;
   readonly #node: StoreOwner;
+  /** The files of the latest search, by name. One without a manifest may have to be read whole. */
+  #examined = new Map<string, Examined>();
   #saving: Promise<void> = Promise.resolve();
 
   constructor(config: BackupsConfig, node: StoreOwner) {
@@ -73,13 +82,15 @@ export class BackupStore {
   }
 
   /**
-   * The newest backup of an earlier history with this cluster id, if this history began empty. A
+   * The newest backup of an earlier history with this cluster's name, if this history began empty. A
    * history that has a backup after `sinceMs` belongs to another running cluster.
    */
-  async findPredecessor(sinceMs: number): Promise<{ file: string; timeMs: number } | undefined> {
-    const { dataDir, clusterId } = this.#node;
+  async findPredecessor(sinceMs: number, source: BackupSource): Promise<EarlierBackup | undefined> {
+    const { dataDir } = this.#node;
     if (readIdentity(new RealFileSystem(), dataDir)?.origin !== 'bootstrap') return undefined;
     const names = await readdir(this.#config.directory).catch(() => []);
+    const known = this.#examined;
+    this.#examined = new Map();
     const seen = new Set([this.#tag()]);
     for (const name of names
       .filter((it) => BACKUP_FILE.test(it))
@@ -87,14 +98,25 @@ export class BackupStore {
       .reverse()) {
       const [, tag = ''] = name.split(/[-.]/);
       if (seen.has(tag)) continue;
-      const file = join(this.#config.directory, name);
-      const manifest = await readManifest(file).catch(() => undefined);
-      if (manifest === undefined) continue;
+      const backup = known.get(name) ?? (await this.#examine(name, source).catch(() => undefined));
+      if (backup === undefined) continue;
+      this.#examined.set(name, backup);
       seen.add(tag);
-      const timeMs = manifest.createdMs;
-      if (manifest.clusterId === clusterId && timeMs < sinceMs) return { file, timeMs };
+      if (backup !== 'unrelated' && backup.timeMs < sinceMs) return backup;
     }
     return undefined;
+  }
+
+  /** Returns 'unrelated' for the backup of a cluster with another name. @throws if it is unreadable */
+  async #examine(name: string, source: BackupSource): Promise<Examined> {
+    const file = join(this.#config.directory, name);
+    if (source.recognizes !== undefined && !(await isArchive(file))) {
+      const isOwn = await source.recognizes(file);
+      return isOwn ? { file, timeMs: timeInName(name), hasManifest: false } : 'unrelated';
+    }
+    const { clusterId, createdMs } = await readManifest(file);
+    const isOwn = nameInClusterId(clusterId) === nameInClusterId(this.#node.clusterId);
+    return isOwn ? { file, timeMs: createdMs, hasManifest: true } : 'unrelated';
   }
 
   /** The files that are the newest to hold some group. @param names the oldest first */

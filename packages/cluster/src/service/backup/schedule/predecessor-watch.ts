@@ -1,13 +1,16 @@
+import type { BackupStatus } from './backup-record.ts';
 import type { BackupSource, ScheduleLog } from './backup-source.ts';
 import type { BackupStore } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
+
+type Found = Omit<NonNullable<BackupStatus['predecessor']>, 'node'>;
 
 /** Notices that a cluster has started empty where an earlier one left backups: its disks were lost. */
 export class PredecessorWatch {
   readonly #store: BackupStore;
   readonly #source: BackupSource;
   readonly #log: ScheduleLog;
-  #found: Awaited<ReturnType<BackupStore['findPredecessor']>>;
+  #found: Found | undefined;
   #searchedMs = -Infinity;
   #isSearching = false;
 
@@ -17,7 +20,7 @@ export class PredecessorWatch {
     this.#log = log;
   }
 
-  get found(): { readonly file: string; readonly timeMs: number } | undefined {
+  get found(): Found | undefined {
     return this.#found && this.#source.contents !== 'restored' ? this.#found : undefined;
   }
 
@@ -38,11 +41,13 @@ export class PredecessorWatch {
     const { contents } = this.#source;
     const isRecent = timeMs - sinceMs < SCHEDULE_LIMITS.predecessorMsMax;
     const matters = contents === 'empty' || (contents === 'written' && isRecent);
-    const found = matters ? await this.#store.findPredecessor(sinceMs) : undefined;
+    const found = matters ? await this.#store.findPredecessor(sinceMs, this.#source) : undefined;
+    const remedy = found && this.#source.remedyFor?.(found);
     if (found !== undefined && this.#found === undefined) {
       const text = 'this cluster started empty, but an earlier one has left a backup';
-      this.#log.event('predecessorFound', text, { file: found.file });
+      const advice = remedy && { advice: `if its data was lost, ${remedy}` };
+      this.#log.event('predecessorFound', text, { file: found.file, ...advice });
     }
-    this.#found = found;
+    this.#found = found && { file: found.file, timeMs: found.timeMs, ...(remedy && { remedy }) };
   }
 }
