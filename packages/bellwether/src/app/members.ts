@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type CallOptions } from '@bellwether/basics';
+import { NO_OPTIONS, type CallOptions, JsonLossWarning } from '@bellwether/basics';
 import type { DataAndStat } from '@bellwether/client';
 import { withDeadline } from '@bellwether/client/internal';
 import { ChildrenCache, PersistentEphemeral } from '@bellwether/client/recipes';
@@ -46,6 +46,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   /** A script only reads the list. */
   readonly #own: PersistentEphemeral | undefined;
   readonly #cache: ChildrenCache;
+  readonly #lossWarning: JsonLossWarning;
   /** The data that this replica last asked to publish. */
   #latest: Buffer;
   #entries = new Map<string, Entry<Metadata>>();
@@ -55,6 +56,8 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     super({ captureRejections: true });
     const { client, root, replica } = context;
     const data = encodeMember(replica, metadata);
+    this.#lossWarning = new JsonLossWarning(context.warn);
+    this.#lossWarning.check(metadata, 'metadata');
     this.#context = context;
     this.#latest = data;
     const path = `${root}/members/${encodeName(replica.id)}`;
@@ -105,6 +108,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
       throw new ClusterError('BAD_OPTIONS', 'setMetadata: a script is not a member; use a map');
     }
     const data = encodeMember(replica, metadata);
+    this.#lossWarning.check(metadata, 'metadata');
     await withDeadline(client.runtime, options, async (signal) => {
       this.#latest = data;
       await own.setData(data, { signal });

@@ -1,4 +1,4 @@
-import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
+import { JsonLossWarning, NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { checkNoOptions, checkOptions, type NoOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
@@ -49,6 +49,7 @@ const REGISTER_OPTIONS: KnownOptions<RegisterOptions> = {
 export class ServiceRegistry {
   readonly #client: Client;
   readonly #path: string;
+  readonly #lossWarning = new JsonLossWarning((text) => process.emitWarning(text, 'JsonWarning'));
 
   /** @param path the registry's znode, created if missing; its children are the services */
   constructor(client: Client, path: string, options?: NoOptions) {
@@ -78,7 +79,9 @@ export class ServiceRegistry {
       enabled: true,
     };
     const path = joinPath(joinPath(this.#path, name), instance.id);
-    const node = await keepEphemeral(this.#client, path, encodeInstance(instance), options);
+    const data = encodeInstance(instance);
+    this.#lossWarning.check(instance.payload, `service ${JSON.stringify(name)}: payload`);
+    const node = await keepEphemeral(this.#client, path, data, options);
     return new Registration(this.#client, node, instance, details.health);
   }
 

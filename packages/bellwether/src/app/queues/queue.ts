@@ -1,4 +1,10 @@
-import { CALL_OPTIONS, type CallOptions, kindOf, NO_OPTIONS } from '@bellwether/basics';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  JsonLossWarning,
+  kindOf,
+  NO_OPTIONS,
+} from '@bellwether/basics';
 import {
   checkOptions as checkRequest,
   retry,
@@ -69,12 +75,14 @@ export class AppQueue<T = unknown> {
   readonly #producer: Producer;
   readonly #admin: QueueAdmin;
   readonly #takers = new Takers();
+  readonly #lossWarning: JsonLossWarning;
   #consumer: Consumer | undefined;
 
   /** @internal Use `app.queue(name)`. */
   constructor(scope: QueueScope, owner: QueueOwner) {
     this.#scope = scope;
     this.#owner = owner;
+    this.#lossWarning = new JsonLossWarning(scope.context.warn);
     this.#producer = new Producer(scope);
     this.#admin = new QueueAdmin(scope.store.client, scope.store.path, scope.context.wallMs);
   }
@@ -90,7 +98,8 @@ export class AppQueue<T = unknown> {
   }
 
   /**
-   * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival.
+   * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. The
+   * first value whose contents JSON drops, such as a Set or an Error, causes a warning in the log.
    *
    * @throws ClusterError QUEUE_FULL, PROPOSAL_TOO_LARGE or BAD_OPTIONS; the client's errors
    */
@@ -261,6 +270,7 @@ export class AppQueue<T = unknown> {
   #encode(value: T, options: QueueItemOptions, source: string): EncodedItem {
     const data = encodeJson(value, `an item of ${source}`, QUEUE_LIMITS.itemBytesMax);
     checkItemOptions(options, source);
+    this.#lossWarning.check(value, `${source}: value`);
     return { data, options };
   }
 
