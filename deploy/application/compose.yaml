@@ -1,4 +1,5 @@
 # Replicas of your application that use joinCluster without disks. Replace `shop` with its name.
+# An application with a queue or a database needs disks: start from examples/shop/compose.yaml.
 # SHOP_SECRET=$(openssl rand -hex 32) docker compose up --scale app=3
 services:
   app:

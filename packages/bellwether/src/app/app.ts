@@ -41,6 +41,7 @@ import { openLock, openSemaphore, type AppLock } from './locks/lock.ts';
 import { AppMembers } from './members.ts';
 import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from './limits.ts';
 import { checkName } from './object-path.ts';
+import { warnOfMemoryOnly } from './queues/memory-only.ts';
 import type { AppQueueOptions } from './queues/options.ts';
 import type { AppQueue } from './queues/queue.ts';
 import { Queues } from './queues/queues.ts';
@@ -65,6 +66,8 @@ export interface OpenAppOptions {
   readonly drainTimeoutMs?: number | undefined;
   readonly restartTimeoutMs?: number | undefined;
   readonly failFast?: boolean | undefined;
+  /** True if queues would have no disk, and the program has not accepted that. */
+  readonly warnsOfQueues?: boolean | undefined;
   readonly log: Logger;
   /** Cancels the opening, which waits for as long as the cluster has no leader. */
   readonly signal?: AbortSignal | undefined;
@@ -143,7 +146,9 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#context = context;
     this.#options = options;
     this.#maps = maps;
-    this.#queues = new Queues(context, this.#activity);
+    this.#queues = new Queues(context, this.#activity, (name) => {
+      if (options.warnsOfQueues) warnOfMemoryOnly(context, name);
+    });
     this.#counters = new Counters(context);
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');

@@ -29,6 +29,8 @@ export interface Backend {
   readonly replica: ReplicaIdentity;
   /** True if the servers are external. */
   readonly hasServers?: boolean;
+  /** True if a script's replicas have no disks, and do not accept that for their queues. */
+  readonly lacksDisk?: boolean | undefined;
   /** Why this replica cannot serve requests, or undefined if it can. */
   readonly problem: string | undefined;
   /** An error after which this replica never serves again, so that its process should restart. */

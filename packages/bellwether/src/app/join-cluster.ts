@@ -11,6 +11,7 @@ import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
 import { pm2DrainWarning, pm2StartWarning, pm2Warning } from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
+import { lacksDisk } from './queues/memory-only.ts';
 import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
 import { settlesWithin } from './within.ts';
 
@@ -101,8 +102,9 @@ async function join<Metadata>(
   log: Logger,
   onClosing: (() => void) | undefined,
 ): Promise<App<Metadata>> {
+  const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
   try {
-    return await openApp<Metadata>(backend, { ...settings, log, onClosing });
+    return await openApp<Metadata>(backend, { ...settings, log, onClosing, warnsOfQueues });
   } catch (error) {
     await backend.close();
     throw error;

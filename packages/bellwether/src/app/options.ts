@@ -36,6 +36,11 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    */
   readonly dataDir?: string | undefined;
   /**
+   * Accepts that a cluster without `dataDir` loses its queues when all replicas stop. Otherwise the
+   * log, `bellwether health` and the dashboard warn of that. Default: false.
+   */
+  readonly allowMemoryOnly?: boolean | undefined;
+  /**
    * After this long without a majority, the survivors start a new cluster from the newest state
    * among them. The latest writes may be lost, and a network partition that lasts this long results
    * in two clusters. Not available with `dataDir`. At least 5,000. Default: only when the missing
@@ -103,6 +108,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   replicaName: 'text',
   metadata: true,
   dataDir: 'text',
+  allowMemoryOnly: 'flag',
   backups: true,
   history: true,
   recoverAfterMs: 'positive',
@@ -128,6 +134,7 @@ const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS
 
 const EMBEDDED_VARIABLES: Variables<JoinOptions> = {
   ...NODE_VARIABLES,
+  allowMemoryOnly: ['BELLWETHER_ALLOW_MEMORY_ONLY', 'flag'],
   leaseMs: ['BELLWETHER_LEASE_MS', 'integer'],
   recoverAfterMs: ['BELLWETHER_RECOVER_AFTER_MS', 'integer'],
   memoryQuotaBytes: ['BELLWETHER_MEMORY_QUOTA_BYTES', 'integer'],
@@ -140,7 +147,7 @@ const EMBEDDED_ONLY = Object.keys({
   clientPort: true,
   backups: true,
   history: true,
-}).filter((option) => option !== 'signal') as (keyof JoinOptions)[];
+}).filter((option) => !['signal', 'allowMemoryOnly'].includes(option)) as (keyof JoinOptions)[];
 
 /** @throws ClusterError BAD_OPTIONS, naming every invalid option */
 export function settingsOf<Metadata>(

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { titled } from '@bellwether/testbed';
+import { findFreePortBlock, titled } from '@bellwether/testbed';
 import { joinCluster } from 'bellwether';
 import { chromium } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
@@ -11,7 +11,15 @@ test.skipIf(NO_CHROMIUM)(
   titled("shows an application's data and jobs under a prefix", NO_CHROMIUM),
   async () => {
     const dashboard = { authorize: () => true };
-    const app = await joinCluster({ name: 'shop', dashboard, log: false, closeOnSignals: false });
+    const port = await findFreePortBlock(2);
+    const network = { port, discovery: [`localhost:${port}`] };
+    const app = await joinCluster({
+      name: 'shop',
+      ...network,
+      dashboard,
+      log: false,
+      closeOnSignals: false,
+    });
     onTestFinished(() => app.close());
     app.cron('report', '0 3 * * *', () => undefined);
     await app.map('flags').set('beta', true);
@@ -33,6 +41,8 @@ test.skipIf(NO_CHROMIUM)(
 
     await page.goto(base);
     await page.getByRole('heading', { name: /is the leader/ }).waitFor();
+    app.queue('mail');
+    await page.getByText('queues are only in memory').waitFor();
     await page.getByRole('link', { name: 'Znodes' }).click();
     await page.getByRole('searchbox').fill('flags');
     await page

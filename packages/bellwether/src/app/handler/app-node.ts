@@ -6,6 +6,7 @@ import type { GroupFigures } from '../../node/reports/node-report.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
+import { memoryOnlyNotes } from '../queues/memory-only.ts';
 
 /** Starts answering the checks of the other replicas. */
 export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {
@@ -16,7 +17,8 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     groups: groupReports(),
     name: settings.replicaName ?? hostname(),
   }));
-  return { product: 'app', defaultGroup, keeper: node.groups.keeper, views, groupReports };
+  const notes = () => memoryOnlyNotes(settings, defaultGroup.service.coordinator);
+  return { product: 'app', defaultGroup, keeper: node.groups.keeper, views, groupReports, notes };
 }
 
 /** A group that the program has closed still votes, and one that has failed is no longer open. */

@@ -30,6 +30,8 @@ export interface Welcome {
   readonly version: number;
   readonly sessionTimeoutMs: number;
   readonly isDurable: boolean;
+  /** True if a queue deserves a warning. Absent in older releases. */
+  readonly lacksDisk?: boolean;
   readonly refusal?: Refusal | undefined;
 }
 

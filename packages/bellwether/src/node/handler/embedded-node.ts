@@ -13,4 +13,6 @@ export interface EmbeddedNode {
   readonly keeper: GroupKeeper | undefined;
   readonly views: PeerViews;
   groupReports(): readonly GroupReport[];
+  /** The product's own additions to the notes of a health check. */
+  notes?(): readonly string[];
 }

@@ -64,9 +64,15 @@ export class PeerCheck {
       const isFragile = group.state === 'healthy' && lacksCopies(group, health.toleranceMax);
       return isFragile ? { ...group, state: 'degraded' } : group;
     });
-    const notes = health.notes?.map((note) => withNames(note, names));
+    const notes = [...(health.notes ?? []), ...(this.#node.notes?.() ?? [])].map((note) =>
+      withNames(note, names),
+    );
     // The advice on zones names a server's commands.
-    const changed = { placement: null, ...(groups && { groups }), ...(notes && { notes }) };
+    const changed = {
+      placement: null,
+      ...(groups && { groups }),
+      ...(notes.length > 0 && { notes }),
+    };
     return { health: { ...health, ...changed }, answers, names };
   }
 

@@ -56,7 +56,7 @@ export interface ClusterHealth extends Quorum {
   readonly placement: ZonesReport | null;
   /** Certificates and revocation lists that expire soon and are not problems; absent when none. */
   readonly expiring?: readonly string[];
-  /** Recent repairs of disks, and unused addresses, which are not problems; absent when none. */
+  /** Repairs of disks, unused addresses and queues without disks: not problems; absent when none. */
   readonly notes?: readonly string[];
   /** Causes before their consequences, and otherwise the most severe first. */
   readonly problems: readonly Problem[];

@@ -78,6 +78,11 @@ function Headline({ live, cluster }: Known) {
           <span>{capital(advice)}</span>
         </Notice>
       ))}
+      {health?.notes?.map((note) => (
+        <Notice key={note} tone="warn">
+          <span>{capital(note)}</span>
+        </Notice>
+      ))}
     </section>
   );
 }

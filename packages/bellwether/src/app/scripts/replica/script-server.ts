@@ -6,6 +6,7 @@ import { type AppGroups, problemOf } from '../../groups/app-groups.ts';
 import { refusingHost } from '../../groups/group-host.ts';
 import type { AppSettings } from '../../options.ts';
 import { settlesWithin } from '../../within.ts';
+import { lacksDisk } from '../../queues/memory-only.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { type Greeting, type Refusal, SCRIPT_VERSION, type Welcome } from '../protocol.ts';
 import { adminCalls, databasesOf } from './admin-calls.ts';
@@ -49,7 +50,12 @@ export class ScriptServer {
   accept(greeting: unknown, socket: Socket, answer: (welcome: Welcome) => void): void {
     if (socket.destroyed) return;
     const { sessionTimeoutMs, dataDir } = this.#replica.settings;
-    const welcome = { version: SCRIPT_VERSION, sessionTimeoutMs, isDurable: dataDir !== undefined };
+    const welcome = {
+      version: SCRIPT_VERSION,
+      sessionTimeoutMs,
+      isDurable: dataDir !== undefined,
+      lacksDisk: lacksDisk(this.#replica.settings),
+    };
     const decision = this.#decide(Object(greeting) as Greeting, socket);
     if (typeof decision === 'function') {
       answer(welcome);

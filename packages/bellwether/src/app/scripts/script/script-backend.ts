@@ -54,6 +54,7 @@ export async function connectToReplicas(
     client,
     replica,
     groups,
+    lacksDisk: first.welcome.lacksDisk === true && settings.allowMemoryOnly !== true,
     signs: new CrashSigns(client),
     backups: remoteBackups(groups.admin),
     get problem() {

@@ -1,0 +1,58 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
+import { settingsOf } from '../../../src/app/options.ts';
+import { findFreePortPairs } from '../../../src/testing/ports.ts';
+import { scratchDirectory } from '../../support/scratch.ts';
+import { get, SLOW } from './handler-calls.ts';
+import { healthOf, logInto } from './reports.ts';
+import { start } from './shop.ts';
+
+const RISK = 'only in memory';
+
+async function startReplicas(count: number, options: JoinOptions = {}) {
+  const ports = await findFreePortPairs(count);
+  const discovery = ports.map((port) => `localhost:${port}`);
+  const network = { name: 'shop', discovery, secret: 'x'.repeat(32) };
+  const lines: string[] = [];
+  const shared = { ...network, log: logInto(lines), closeOnSignals: false };
+  const [app] = await Promise.all(ports.map((port) => start({ ...shared, port, ...options })));
+  const script = await connectToCluster(shared);
+  onTestFinished(() => script.close());
+  const warnings = () => lines.filter((it) => it.startsWith('warn') && it.includes(RISK));
+  return { app: app!, script, warnings, health: () => healthOf(network) };
+}
+
+it('warns once of queues without a disk, and stays healthy and ready', SLOW, async () => {
+  const { app, warnings, health } = await startReplicas(3);
+  expect((await health()).out).not.toContain(RISK);
+  for (const name of ['mail', 'mail', 'bills']) app.queue(name);
+  expect(warnings()).toEqual([expect.stringMatching(/queue "mail".*dataDir.*allowMemoryOnly/)]);
+  await expect.poll(health, SLOW).toMatchObject({ code: 0, out: expect.stringContaining(RISK) });
+  expect(await get(app.handler, 'ready')).toMatch(/^200/);
+});
+
+it('warns of a queue that only a script uses', SLOW, async () => {
+  const { script, warnings, health } = await startReplicas(1);
+  await script.queue('mail').put(1);
+  expect(warnings()).toHaveLength(1);
+  expect((await health()).out).toContain(RISK);
+});
+
+it.each(['dataDir', 'allowMemoryOnly'])('does not warn with %s', SLOW, async (option) => {
+  const value = option === 'dataDir' ? scratchDirectory() : true;
+  const { app, script, warnings, health } = await startReplicas(1, { [option]: value });
+  await Promise.all([app.queue('mail').put(1), script.queue('mail').put(2)]);
+  expect(warnings()).toEqual([]);
+  expect(await health()).toMatchObject({ code: 0, out: expect.not.stringContaining(RISK) });
+});
+
+it('does not warn a process that runs alone', async () => {
+  const lines: string[] = [];
+  await (await start({ log: logInto(lines) })).queue('mail').put(1);
+  expect(lines.join()).not.toContain(RISK);
+});
+
+it('reads the intention from the environment, and accepts it with servers', () => {
+  expect(settingsOf({}, { BELLWETHER_ALLOW_MEMORY_ONLY: 'true' }).allowMemoryOnly).toBe(true);
+  expect(settingsOf({ allowMemoryOnly: true }, { BELLWETHER_SERVERS: 'zk' }).servers).toBe('zk');
+});
