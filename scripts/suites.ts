@@ -75,7 +75,7 @@ const LONG = [
   'examples/{redis-cache,service-discovery,sharded-store,shop}/test/*.test.ts',
   ...tests(
     'bellwether',
-    `app/containment/* app/placement/*
+    `app/containment/* app/node/predecessors app/placement/*
      cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure
      e2e/security-matrix fuzz/* interop/agents interop/apache-* interop/backup interop/bad-links
      interop/c-client interop/consolidation interop/containers interop/curator interop/discovery

@@ -16,6 +16,7 @@ import {
 } from '@bellwether/cluster/internal';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
 import { DataError } from '../../common/data-error.ts';
+import { shellWord } from '../../common/printed-commands.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { MessageKind } from '../../node/peer-messages.ts';
 import type { Replica } from '../../node/replica.ts';
@@ -24,6 +25,7 @@ import { readTreeTag, tagOfReplica } from '../../zookeeper/backup-format/tree-ta
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { BackupFiles, TreeRestore } from '../backend.ts';
+import { contentsOfTree, isTreeBackupOf } from '../backups/tree-contents.ts';
 import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
 
@@ -31,7 +33,7 @@ import type { ServerParts } from './server-parts.ts';
 export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
   const {
     node,
-    settings: { dataDir },
+    settings: { dataDir, name },
   } = parts;
   const { defaultGroup, consensus } = node;
   const catalogue = defaultGroup.catalogue.state;
@@ -45,6 +47,14 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     );
   let wasSavedWithoutGroups = false;
   return {
+    get contents() {
+      const ofTree = contentsOfTree(defaultGroup.service.coordinator, name);
+      return ofTree === 'empty' && !groups.areBlank ? 'written' : ofTree;
+    },
+    recognizes: (file) => isTreeBackupOf(name, file),
+    remedyFor: ({ file, hasManifest }) =>
+      `stop all replicas, run "bellwether restore ${shellWord(file)} --to DIR` +
+      `${hasManifest ? '' : ` --cluster-id ${name}.restored`}", and give each a copy of DIR as its dataDir`,
     // An application's first backup may precede its first database.
     isOutdated: () =>
       wasSavedWithoutGroups && parts.groups?.all.some(({ state }) => state === 'open') === true,

@@ -21,7 +21,7 @@ export interface BackupSource {
   /**
    * empty: every group is known to hold no data. restored: a backup has replaced the state.
    */
-  readonly contents?: 'empty' | 'written' | 'restored';
+  readonly contents: 'empty' | 'written' | 'restored';
   /** Whether a file without a manifest is a backup of this product, under this name. */
   recognizes?(file: string): Promise<boolean>;
   /** How to restore a predecessor's backup, if not as on a server. It completes a sentence. */
