@@ -23,6 +23,7 @@ export type { ReadOptions } from './library/embedding/calls.ts';
 export type { LeaderTerm } from './library/embedding/leader-term.ts';
 export type { ClusterEvents } from './library/embedding/notifier.ts';
 export type { Divergence } from './library/embedding/replica-comparison.ts';
+export type { AddNodeOptions } from './library/embedding/member-changes.ts';
 export type { NodeOptions, ReportedMembers } from './library/embedding/server-names.ts';
 export type { GroupInfo, GroupOptions, HostEvents, HostOptions } from './library/host-options.ts';
 export type { WithDiscovery } from './library/library-start.ts';

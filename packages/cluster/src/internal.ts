@@ -66,6 +66,7 @@ export { LIMITS } from './shared/limits.ts';
 export type * from './shared/log-note.ts';
 export * from './shared/membership/group-quorums.ts';
 export { membersInEntry } from './shared/membership/members-codec.ts';
+export { editedMembers, type MembersState } from './shared/membership/members-edit.ts';
 export type * from './shared/membership/members.ts';
 export { allVoters, participants } from './shared/membership/members.ts';
 export { isZone, ZONE_RULE } from './shared/membership/zones.ts';

@@ -3,6 +3,7 @@ import { readZooServer } from '../common/server-line.ts';
 import { UserError } from '../common/user-error.ts';
 import { nameOf, type Server } from './ask-word.ts';
 import { type ClusterHealth, describeOutage } from './cluster-check/cluster-health.ts';
+import type { MemberList } from './cluster-check/configuration-text.ts';
 import { groupObstacleTo, type RoleChange } from './cluster-check/member-verdict.ts';
 import { groupOutages } from './cluster-check/group-problems.ts';
 import { findMembers, type ReportedMember } from './cluster-check/members-report.ts';
@@ -40,15 +41,38 @@ const CHECK_MS_MAX = 1_000;
 export async function checkedChange(
   servers: readonly Server[],
   timeoutMs: number,
-  plan: (members: readonly ReportedMember[]) => MemberChange,
+  plan: (members: readonly ReportedMember[], leaving: readonly number[]) => MemberChange,
 ): Promise<CheckedChange> {
   const { health, report } = await findMembers(servers, Math.min(timeoutMs, CHECK_MS_MAX));
   if (health.leader === null) throw new UserError(describeOutage(health));
-  const planned = plan(report?.members ?? []);
+  const planned = plan(report?.members ?? [], stillLeaving(health));
   const obstacle = groupObstacleTo(health, planned.roles);
   if (obstacle) throw new UserError(`refused: ${obstacle.reason}\n  ${obstacle.advice}`);
   const outages = groupOutages(health.groups ?? []).map(({ what }) => `warning: ${what}`);
   return { ...planned, notes: [...planned.notes, ...outages], health };
+}
+
+/** The removed members that still vote, because a new voter does not yet. */
+export const stillLeaving = ({ nodes }: ClusterHealth): readonly number[] =>
+  nodes.flatMap(({ node, phase }) => (phase === 'leaves' ? (node ?? []) : []));
+
+/**
+ * The notes of a change that was accepted, including its effect on earlier removals.
+ *
+ * @param after the members in the server's answer
+ */
+export function notesAfter(
+  { notes, health, roles }: CheckedChange,
+  after: MemberList | undefined,
+): readonly string[] {
+  const ofEarlier = stillLeaving(health)
+    .filter((id) => roles.leaving?.includes(id) !== true)
+    .map((id) =>
+      after?.members.some((member) => member.id === id) === true
+        ? `node ${id} stays a member: its removal is cancelled`
+        : `node ${id} still leaves, as an earlier change decided: to keep it, add it again`,
+    );
+  return [...notes, ...ofEarlier];
 }
 
 /**
@@ -82,12 +106,20 @@ export function planJoin(
   return { change: { joining: `server.${id}=${line}`, ...leavingOf(replaced) }, roles, notes };
 }
 
-/** An unknown id is not an error: a removal may be repeated after a lost response. */
+/**
+ * An unknown id is not an error: a removal may be repeated after a lost response.
+ *
+ * @param leaving see `stillLeaving`
+ */
 export function planRemoval(
   ids: readonly number[],
   members: readonly ReportedMember[],
+  leaving: readonly number[],
 ): MemberChange {
-  const unknown = nonMemberNotes(ids, members);
+  const unknown = nonMemberNotes(
+    ids.filter((id) => !leaving.includes(id)),
+    members,
+  );
   const gone = `removed: ${ids.join(',')}; stop these nodes if they are still running`;
   const notes = unknown.length === ids.length ? unknown : [gone, ...unknown];
   return { change: leavingOf(ids), roles: { leaving: ids }, notes };

@@ -118,6 +118,49 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
   );
 
   it(
+    'keeps a dead node whose replacement is undone, also after a restart',
+    () =>
+      withCluster(
+        async (cluster) => {
+          const [one, two, three] = cluster.nodes as [TestNode, TestNode, TestNode];
+          const before = await peersOf(cluster);
+          const [peerPort, clientPort] = await findFreePorts(2);
+          const typo = ['4', `127.0.0.1:${peerPort}`, '--client', `${clientPort}`];
+          const replace = async (): Promise<void> => {
+            await cluster.waitUntilServing();
+            const added = await members(cluster, 'add', ...typo, '--replace', '3', ...SUPER);
+            expect(added.out, added.err).toMatch(/: 1, 2, 4$/m);
+          };
+          await three.kill();
+          await replace();
+          await cluster.killAll();
+          for (const node of [one, two]) node.start();
+          await cluster.waitUntilServing();
+          const undone = await members(cluster, 'remove', '4', ...SUPER);
+          expect(undone.out, undone.err).toMatch(/: 1, 2, 3$/m);
+          expect(undone.out).toContain('node 3 stays a member: its removal is cancelled');
+          await expect.poll(() => peersOf(cluster)).toEqual(before);
+
+          await cluster.startAll();
+          await one.kill();
+          await cluster.waitUntilServing();
+          await write(three, '/through-3');
+
+          // A command that names the whole membership gets exactly that.
+          await cluster.startAll();
+          await replace();
+          const scale = ['scale', '2', '--first-id', '1', '--address', 'node-{id}.test:1'];
+          expect(await members(cluster, ...scale, '--wait', '60000', ...SUPER)).toMatchObject({
+            code: 0,
+          });
+          await expect.poll(() => peersOf(cluster)).toEqual(before.slice(0, 2));
+        },
+        { config: CONFIG },
+      ),
+    TEST_TIMEOUT_MS,
+  );
+
+  it(
     'removes the leader, which disconnects its clients, and restores without it',
     () =>
       withCluster(

@@ -5,6 +5,7 @@ import type { BackupInfo, HostBackupOptions } from './backup/backup-options.ts';
 import { HostBackups } from './backup/running-node.ts';
 import type { ConsensusMember } from '../shared/consensus-options.ts';
 import { checkCall, withSteps, type CallOptions } from '../service/call-timeout.ts';
+import { ADD_NODE_OPTIONS, type AddNodeOptions } from './embedding/member-changes.ts';
 import type { ReportedMembers } from './embedding/server-names.ts';
 import { ClusterError, isClusterError } from '../shared/errors.ts';
 import type { DiscoveredNode } from '../service/formation/discovered-node.ts';
@@ -22,8 +23,9 @@ import {
   pinnedGroups,
   refusalOfMembers,
 } from '../shared/membership/group-quorums.ts';
+import { memberOf } from '../shared/membership/initial-membership.ts';
 import { participants, type Member } from '../shared/membership/members.ts';
-import { checkOptions } from './options-check.ts';
+import { checkMember, checkOptions } from './options-check.ts';
 import type { ClusterOptions } from './options.ts';
 import { missingCopyOf, missingVoteOf } from '../shared/repair/missing-copy.ts';
 import type { NodeStatus } from '../shared/service.ts';
@@ -251,19 +253,25 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   /**
    * Like `Cluster.addNode`. Groups placed on all nodes add the new node automatically. A demotion
-   * is refused if it would cost a group its quorum or its last voter.
+   * or a replacement is refused if it would cost a group its quorum or its last voter.
    */
-  addNode(node: ConsensusMember, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
+  addNode(node: ConsensusMember, options: AddNodeOptions = NO_OPTIONS): Promise<ReportedMembers> {
     const add: Steps<ReportedMembers> = async (signal) => {
       checkManualMembers(this.#discovered, 'addNode');
-      if (node?.role === 'learner') {
-        await this.#checkGroups(signal, (members) =>
-          members.map((it) => (it.id === node.id ? { ...it, role: 'learner' } : it)),
-        );
+      checkMember(node);
+      const { replace } = options;
+      if (node.role === 'learner' || replace !== undefined) {
+        await this.#checkGroups(signal, (members) => [
+          ...members.filter(({ id }) => id !== node.id && id !== replace),
+          memberOf(node),
+        ]);
       }
-      return this.#cluster.addNode(node, { signal });
+      return this.#cluster.addNode(node, { signal, replace });
     };
-    return this.#inSteps('the membership change', options, add);
+    return this.#inSteps('the membership change', options, add, {
+      ...GROUP_OPTIONS,
+      ...ADD_NODE_OPTIONS,
+    });
   }
 
   /**
@@ -330,9 +338,14 @@ export class ClusterHost extends EventEmitter<HostEvents> {
   }
 
   /** Runs several steps under one timeout. */
-  #inSteps<T>(what: string, options: GroupOptions, steps: Steps<T>): Promise<T> {
+  #inSteps<T>(
+    what: string,
+    options: GroupOptions,
+    steps: Steps<T>,
+    known = GROUP_OPTIONS,
+  ): Promise<T> {
     const { requestTimeoutMs: timeoutMs } = this.#options;
-    const kind = { what, afterwards: 'mayHappen', known: GROUP_OPTIONS, timeoutMs } as const;
+    const kind = { what, afterwards: 'mayHappen', known, timeoutMs } as const;
     return withSteps(kind, options, steps);
   }
 

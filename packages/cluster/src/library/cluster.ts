@@ -14,6 +14,7 @@ import type { MakeConsensus } from '../service/channel/consensus-client.ts';
 import type { ReadOptions } from './embedding/calls.ts';
 import { lead } from './embedding/lead.ts';
 import type { LeaderTerm } from './embedding/leader-term.ts';
+import { ADD_NODE_OPTIONS, type AddNodeOptions } from './embedding/member-changes.ts';
 import { Notifier, type ClusterEvents } from './embedding/notifier.ts';
 import {
   checkCall,
@@ -46,7 +47,6 @@ import {
 import { databaseFactsOf } from './database-facts.ts';
 import { type Inspection, LeadershipTimes } from './inspection.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
-import type { Member } from '../shared/membership/members.ts';
 import type { ClusterOptions } from './options.ts';
 import { checkId, checkMember, checkOptions } from './options-check.ts';
 import type { Leadership, NodeStatus } from '../shared/service.ts';
@@ -340,19 +340,20 @@ export class Cluster<
    */
   async addNode(
     node: ConsensusMember,
-    options: CallOptions = NO_OPTIONS,
+    options: AddNodeOptions = NO_OPTIONS,
   ): Promise<ReportedMembers> {
     checkManualMembers(this.#discovered, 'addNode');
     checkMember(node);
-    const decided = await this.#parts.members.change(options, (members) => [
-      ...members.filter(({ id }) => id !== node.id),
-      memberOf(node),
-    ]);
-    return reported(decided);
+    checkCall(options, ADD_NODE_OPTIONS);
+    const { replace, ...call } = options;
+    if (replace !== undefined) checkId(replace);
+    const edit = { joining: [memberOf(node)], leaving: replace === undefined ? [] : [replace] };
+    return reported(await this.#parts.members.change(call, edit));
   }
 
   /**
    * Removes a member, which may be the leader or this node. Stop the removed node afterwards.
+   * Removing a node that was added with `replace`, before it votes, cancels the replacement.
    *
    * @returns the committed target membership
    * @throws ClusterError as `addNode`
@@ -360,8 +361,7 @@ export class Cluster<
   async removeNode(id: NodeId, options: CallOptions = NO_OPTIONS): Promise<ReportedMembers> {
     checkManualMembers(this.#discovered, 'removeNode');
     checkId(id);
-    const without = (members: readonly Member[]) => members.filter((member) => member.id !== id);
-    return reported(await this.#parts.members.change(options, without));
+    return reported(await this.#parts.members.change(options, { leaving: [id] }));
   }
 
   /**

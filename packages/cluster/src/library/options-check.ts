@@ -8,6 +8,7 @@ import {
   SEGMENT_BYTES_MIN,
 } from '@bellwether/storage';
 import type { ConsensusMember, ConsensusTiming } from '../shared/consensus-options.ts';
+import type { Member } from '../shared/membership/members.ts';
 import type { LogRetention } from '../shared/retention.ts';
 import { EMBEDDING_LIMITS } from '../shared/embedding/limits.ts';
 import { ENTRY_ID } from './embedding/machine-failure.ts';
@@ -56,7 +57,8 @@ export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   onEvent: true,
   onFatal: true,
 };
-const MEMBER: KnownOptions<ConsensusMember> = {
+/** A program may pass a reported member back. The fields that the cluster sets are then ignored. */
+const MEMBER: KnownOptions<Member> = {
   id: true,
   host: true,
   port: true,
@@ -64,6 +66,8 @@ const MEMBER: KnownOptions<ConsensusMember> = {
   priority: true,
   note: true,
   zone: true,
+  stateMachineVersion: true,
+  replaces: true,
 };
 const TIMING: KnownOptions<ConsensusTiming> = {
   tickMs: 'positive',

@@ -35,3 +35,36 @@ it('hosts keep a node that a group needs, even a dead one', { timeout: 120_000 }
   await one.removeGroup('solo');
   await expect.poll(ids, PATIENTLY).toEqual([1, 2, 3]);
 });
+
+it('hosts undo a replacement and a move, across a restart', { timeout: 120_000 }, async () => {
+  const { start, peers } = await site(3, { stateMachineFor: counter });
+  const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
+  await one.createGroup('all');
+  await one.createGroup('pinned', { nodes: [1, 2, 3] });
+  await one.createGroup('moved', { nodes: [1, 2] });
+  const moved = await counterOn(two, 'moved');
+  const groups = await Promise.all(['all', 'pinned'].map((name) => counterOn(two, name)));
+  for (const group of groups) await group.propose(1);
+  const before = one.members?.members;
+  await three.stop();
+
+  const { members } = await one.addNode(peers[3]!, { replace: 3 });
+  // A program may pass a reported member back.
+  await one.addNode({ ...members[2]!, priority: 2 });
+  const moving = two.moveGroup('moved', { nodes: [2, 4] });
+  await expect.poll(() => moved.status.raft.membership.learners, PATIENTLY).toEqual([4]);
+  await Promise.all([two.moveGroup('moved', { nodes: [1, 2] }), moving]);
+  await expect
+    .poll(() => moved.status.raft.membership, PATIENTLY)
+    .toMatchObject({ voters: [1, 2], learners: [] });
+  await one.stop();
+  await start(1);
+  expect((await two.removeNode(4)).members).toEqual(before);
+
+  await start(3);
+  for (const node of [two, ...groups]) {
+    await expect
+      .poll(() => node.status.raft.membership, PATIENTLY)
+      .toMatchObject({ voters: [1, 2, 3], learners: [] });
+  }
+});

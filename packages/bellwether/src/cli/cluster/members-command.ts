@@ -15,7 +15,9 @@ changes its address or role.`;
 
 const REMOVE_HELP = `
 The change is refused if a named group would lose its quorum or its last voter: move that group
-first. The command returns when the groups no longer need the removed nodes.`;
+first. The command returns when the groups no longer need the removed nodes.
+
+Removing a node that was added with --replace, before it votes, keeps the old voter.`;
 
 export function addMembers(program: Command, onExitCode: (code: number) => void): void {
   const members = program

@@ -8,6 +8,7 @@ import {
   type CheckedChange,
   checkedChange,
   type Joining,
+  notesAfter,
   planJoin,
   planRemoval,
   explainReconfigError,
@@ -57,7 +58,9 @@ export async function removeMembers(
   options: MembersOptions,
 ): Promise<number> {
   const { server, timeout } = options;
-  const checked = await checkedChange(server, timeout, (members) => planRemoval(ids, members));
+  const checked = await checkedChange(server, timeout, (members, leaving) =>
+    planRemoval(ids, members, leaving),
+  );
   const list = await reconfigure(checked, options);
   const { nodes, groups = [] } = checked.health;
   const isDown = (id: number): boolean =>
@@ -83,11 +86,9 @@ async function reconfigure(
   return readMemberList(Buffer.from(data ?? []).toString()) ?? NO_MEMBERS;
 }
 
-function printChange(
-  { notes }: CheckedChange,
-  { version, members }: MemberList,
-  options: MembersOptions,
-): number {
+function printChange(checked: CheckedChange, list: MemberList, options: MembersOptions): number {
+  const { version, members } = list;
+  const notes = notesAfter(checked, list);
   const ids = members.map(({ id }) => id);
   const text = options.json
     ? JSON.stringify({ versionText: version, version, members: ids }, undefined, 2)

@@ -7,7 +7,7 @@ import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts
 import { stillInGroups } from '../../remote/cluster-check/member-verdict.ts';
 import { resizeObstacle, restartObstacle } from '../../remote/cluster-check/resize-verdict.ts';
 import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
-import { planJoin, explainReconfigError } from '../../remote/member-change.ts';
+import { planJoin, explainReconfigError, stillLeaving } from '../../remote/member-change.ts';
 import { withClient } from '../with-client.ts';
 import { awaitMembers, INCOMPLETE } from './await-members.ts';
 import type { MembersOptions } from './members.ts';
@@ -82,7 +82,9 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
   if (lines.length + removed.length > 0) {
     // Change only the membership version that was checked.
     const fromConfig = report === undefined ? -1 : Number.parseInt(report.version, 16);
-    const change = { joining: lines.join(','), leaving: removed.join(','), fromConfig };
+    // A node that is being replaced would stay if only its successor were removed.
+    const leaving = [...removed, ...stillLeaving(health).filter((id) => !members.includes(id))];
+    const change = { joining: lines.join(','), leaving: leaving.join(','), fromConfig };
     const server = serversThatStay(options.server, health, members);
     await withClient(
       { ...options, ...login, server },

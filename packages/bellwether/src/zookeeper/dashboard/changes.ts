@@ -6,8 +6,10 @@ import { z } from 'zod';
 import { Refusal } from '../../common/refusal.ts';
 import { UserError } from '../../common/user-error.ts';
 import { transfer } from '../../node/admin/node-commands.ts';
+import { readMemberList } from '../../remote/cluster-check/configuration-text.ts';
 import {
   checkedChange,
+  notesAfter,
   planJoin,
   planRemoval,
   explainReconfigError,
@@ -69,13 +71,15 @@ export const CHANGES: Readonly<Record<string, Change>> = {
     if (clientAddress === undefined) throw new Refusal(503, 'the node is starting');
     const wanted = parsed(MEMBERS, body);
     const servers = [{ ...clientAddress }];
-    const { change, notes } = await checkedChange(servers, DASHBOARD_LIMITS.changeMsMax, (all) =>
+    const checked = await checkedChange(servers, DASHBOARD_LIMITS.changeMsMax, (all, leaving) =>
       wanted.change === 'remove'
-        ? planRemoval(wanted.ids, all)
+        ? planRemoval(wanted.ids, all, leaving)
         : planJoin(wanted.id, wanted.address, wanted, all),
     );
-    await asClientOf(server, visit.person, (client) => client.reconfig(change));
-    return { notes };
+    const { data } = await asClientOf(server, visit.person, (client) =>
+      client.reconfig(checked.change),
+    );
+    return { notes: notesAfter(checked, readMemberList(Buffer.from(data ?? []).toString())) };
   },
   session: async ({ inspection, replica }, visit, body) => {
     refuseIf(visit.whyNoChanges(replica));

@@ -1,4 +1,5 @@
 import type { Member } from '@bellwether/cluster';
+import { editedMembers, type MembersState } from '@bellwether/cluster/internal';
 import type { ReconfigRequest } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { isReservedId, nodeIdOf, RESERVED_ID } from '../../common/server-id.ts';
@@ -13,21 +14,25 @@ export type ReconfigReading =
 /**
  * The membership that a reconfig requests: a full list, or `current` with some members joining and
  * some leaving. A node that joins with a member's id replaces it and keeps its priority.
+ *
+ * @param progress that of a change which is under way
  */
 export function membersAskedFor(
   request: ReconfigRequest,
   current: readonly Member[],
+  progress: Omit<MembersState, 'members'> = { leaving: [], voters: [] },
 ): ReconfigReading {
+  const state = { ...progress, members: current };
+  const known = [...current, ...progress.leaving];
   const { newMembers, joiningServers, leavingServers } = request;
   try {
-    if (newMembers !== null) return { members: listOf(newMembers, current) };
+    if (newMembers !== null) {
+      const edit = { joining: listOf(newMembers, known), leaving: known.map(({ id }) => id) };
+      return { members: editedMembers(state, edit) };
+    }
     const leaving = partsOf(leavingServers ?? '').map(idIn);
-    const joining = partsOf(joiningServers ?? '').map((line) =>
-      memberIn(withPrefix(line), current),
-    );
-    const isStaying = ({ id }: Member): boolean =>
-      !leaving.includes(id) && !joining.some((member) => member.id === id);
-    return { members: [...current.filter(isStaying), ...joining] };
+    const joining = partsOf(joiningServers ?? '').map((line) => memberIn(withPrefix(line), known));
+    return { members: editedMembers(state, { joining, leaving }) };
   } catch (error) {
     if (error instanceof InvalidRequest) return { error: error.message };
     throw error;

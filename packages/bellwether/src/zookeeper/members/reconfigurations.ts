@@ -140,7 +140,10 @@ export class Reconfigurations {
     if (asked.curConfigId !== ANY_VERSION && asked.curConfigId !== version) {
       return this.#decide(waiting, ErrorCode.badVersion);
     }
-    const reading = membersAskedFor(asked, members);
+    const { status } = this.#consensus;
+    const leaving = this.#members.stillLeaving(status);
+    const { voters } = status.raft.membership;
+    const reading = membersAskedFor(asked, members, { leaving, voters });
     if ('error' in reading) {
       this.#onRefused(reading.error);
       return this.#decide(waiting, ErrorCode.badArguments);

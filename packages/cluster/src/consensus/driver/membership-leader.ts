@@ -231,11 +231,14 @@ export class MembershipLeader {
     const ids = new Set(request.members.map(({ id }) => id));
     const taking = participants(this.#owner.core.membership);
     const former = [...current.members, ...current.leaving];
+    // A member whose removal is cancelled may be down, and unable to report again.
+    const returning = current.leaving.filter(({ id }) => taking.has(id) && ids.has(id));
+    const reported = [...current.members, ...returning];
     return {
       version,
       timeMs: this.#logTimeMs(current.timeMs),
       changeId: request.changeId,
-      members: withCurrentReports(request.members, current.members).sort((a, b) => a.id - b.id),
+      members: withCurrentReports(request.members, reported).sort((a, b) => a.id - b.id),
       leaving: former.filter(({ id }) => taking.has(id) && !ids.has(id)),
     };
   }

@@ -1,13 +1,22 @@
+import { CALL_OPTIONS } from '@bellwether/basics';
+import type { NodeId } from '@bellwether/raft';
 import { ClusterError } from '../../shared/errors.ts';
-import type {
-  Member,
-  Members,
-  MembersChange,
-  MembersOutcome,
-} from '../../shared/membership/members.ts';
+import { editedMembers, type MembersEdit } from '../../shared/membership/members-edit.ts';
+import type { Members, MembersChange, MembersOutcome } from '../../shared/membership/members.ts';
 import type { Consensus } from '../../shared/service.ts';
 import { withTimeout, type CallKind, type CallOptions } from '../../service/call-timeout.ts';
 import type { Forget, Waiter } from '../../service/waiter.ts';
+
+/** The options of `addNode`. */
+export interface AddNodeOptions extends CallOptions {
+  /**
+   * The member that the new node replaces. A voter leaves once the new node votes, and stays if the
+   * new node is removed before that.
+   */
+  readonly replace?: NodeId | undefined;
+}
+
+export const ADD_NODE_OPTIONS = { ...CALL_OPTIONS, replace: true } as const;
 
 interface MemberChangesOptions {
   readonly consensus: Pick<Consensus, 'status'>;
@@ -15,7 +24,7 @@ interface MemberChangesOptions {
   readonly kind: CallKind;
 }
 
-/** Changes one member at a time, retrying if the membership changes concurrently. */
+/** Edits the members, retrying if the membership changes concurrently. */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
   /** The members in the last answer, which may be newer than the status. */
@@ -33,10 +42,7 @@ export class MemberChanges {
     return isNewer ? newest : members;
   }
 
-  async change(
-    options: CallOptions,
-    change: (members: readonly Member[]) => readonly Member[],
-  ): Promise<Members> {
+  async change(options: CallOptions, edit: MembersEdit): Promise<Members> {
     let { current } = this;
     if (current === undefined) {
       throw new ClusterError(
@@ -45,9 +51,10 @@ export class MemberChanges {
       );
     }
     for (;;) {
+      const { voters } = this.#options.consensus.status.raft.membership;
       const request: MembersChange = {
         ifVersion: current.version,
-        members: change(current.members),
+        members: editedMembers({ ...current, voters }, edit),
       };
       const outcome: MembersOutcome = await withTimeout(this.#options.kind, options, (waiter) =>
         this.#options.request(request, waiter),

@@ -31,10 +31,11 @@ export function isMembers(value: unknown): value is readonly Member[] {
 
 function isMember(value: unknown): value is Member {
   if (!isRecord(value)) return false;
-  const { id, host, port, role, priority, note, zone, stateMachineVersion } = value;
+  const { id, host, port, role, priority, note, zone, stateMachineVersion, replaces = [] } = value;
   const isRole = role === 'voter' || role === 'learner';
   if (!isRole || typeof host !== 'string' || typeof note !== 'string') return false;
   if (zone !== undefined && typeof zone !== 'string') return false;
   if (stateMachineVersion !== undefined && !isCount(stateMachineVersion)) return false;
+  if (!Array.isArray(replaces) || !replaces.every(isCount)) return false;
   return isCount(id) && isCount(port) && isCount(priority);
 }

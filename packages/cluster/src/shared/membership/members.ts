@@ -19,6 +19,8 @@ export interface Member {
   readonly zone?: string | undefined;
   /** The `version` of its state machine as last reported. Absent means 1. */
   readonly stateMachineVersion?: number | undefined;
+  /** The voters that it was added to replace. They stay if it is removed before it votes. */
+  readonly replaces?: readonly NodeId[] | undefined;
 }
 
 /**
