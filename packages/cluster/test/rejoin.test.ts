@@ -21,8 +21,7 @@ const FOLLOWER: Omit<Report, 'round'> = {
   ...MEMBERSHIP,
 };
 
-/** Node 1 with an empty disk, once two followers have answered all of its inquiries. */
-function rejoinAmongFollowers(claimDisk = () => true) {
+function emptyNode(claimDisk = () => true) {
   const core = new RaftNode(CONFIG, new MemoryLog(), () => 0);
   const sent: HistoryMessage[] = [];
   const events: (string | undefined)[] = [];
@@ -42,15 +41,22 @@ function rejoinAmongFollowers(claimDisk = () => true) {
       onEvent: (_, note) => void events.push(note?.event),
     },
   );
+  const tick = (count: number): void => {
+    for (let at = 0; at < count; at += 1) rejoin.tick();
+  };
+  return { core, rejoin, sent, events, tick };
+}
+
+/** Node 1 with an empty disk, once two followers have answered all of its inquiries. */
+function rejoinAmongFollowers(claimDisk = () => true) {
+  const node = emptyNode(claimDisk);
+  const { rejoin, sent } = node;
   for (const peer of [2, 3]) rejoin.onConnected(peer);
   for (let message = sent.shift(); message !== undefined; message = sent.shift()) {
     const word = decodeHistoryPayload(message.bytes);
     if (word?.kind === 'inquiry') rejoin.onReport(message.to, { ...FOLLOWER, round: word.round });
   }
-  const tick = (count: number): void => {
-    for (let at = 0; at < count; at += 1) rejoin.tick();
-  };
-  return { core, rejoin, events, tick };
+  return node;
 }
 
 describe('an empty node whose peers elect no leader', () => {
@@ -80,5 +86,19 @@ describe('an empty node whose new disk identity cannot be stored', () => {
     expect(rejoin.status?.message).toContain('full or cannot be written');
     rejoin.onDisconnected(3);
     expect(rejoin.status?.message).toContain('an answer from node 3');
+  });
+});
+
+describe('an empty node that a peer refuses as a non-member', () => {
+  it('leaves a first election that has begun, and does not return to it', () => {
+    const { core, rejoin, events, tick } = emptyNode();
+    tick(2 * CONFIG.electionTicksMin);
+    expect(rejoin.isAsking).toBe(false);
+    rejoin.onExcluded(2);
+    rejoin.onExcluded(2);
+    tick(10 * CONFIG.electionTicksMin);
+    expect(core.state.amnesia).toEqual({ floor: undefined });
+    expect(rejoin.excludedBy).toBe(2);
+    expect(events).toEqual(['notAdded']);
   });
 });

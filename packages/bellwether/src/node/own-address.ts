@@ -50,6 +50,15 @@ export function configuredPeers({ members, nodeId }: NodeConfig, own: Server): r
     .filter(({ port }) => port > 0 && port <= PORT_MAX);
 }
 
+/** The same for one member; undefined if the settings cannot tell its address from this node's. */
+export function configuredPeer(config: NodeConfig, peer: number): Server | undefined {
+  const members = config.members.filter(({ id }) => id === peer || id === config.nodeId);
+  const own = configuredAddress(config);
+  const [server] = configuredPeers({ ...config, members }, own);
+  const isOwn = server?.port === own.port && members.every(({ host }) => host === server.host);
+  return isOwn ? undefined : server;
+}
+
 /**
  * Uses the client port's keys. Their certificate need not list the name under which the node
  * reaches itself.

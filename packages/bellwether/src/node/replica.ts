@@ -37,6 +37,7 @@ import { type HandOver, HandOvers } from './members/hand-over.ts';
 import { KnownMembers } from './members/known-members.ts';
 import { memberConfigOf } from './members/member-note.ts';
 import { portMismatch } from './members/port-mismatch.ts';
+import { additionAdvice, unaddedPeers } from './members/unadded-nodes.ts';
 import type { NodeConfig } from './node-config.ts';
 import { ownAddress } from './own-address.ts';
 import { PeerMessages } from './peer-messages.ts';
@@ -110,7 +111,8 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   #isRestoring = false;
   #isStarted = false;
   #portMismatch: string | undefined;
-  /** The version of the member list that `#portMismatch` describes. */
+  #unaddedPeers: string | undefined;
+  /** The version of the member list that those two describe. */
   #checkedVersion: number | undefined;
 
   /** @param createService must not use the replica's `service` before it returns */
@@ -279,9 +281,13 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   }
 
   view(): NodeView {
+    const peer = this.status?.excludedBy;
+    const howToAdd = peer === undefined ? undefined : additionAdvice(this.settings, peer);
     return {
       ...viewOf(this.report()),
       ...(this.#portMismatch && { portMismatch: this.#portMismatch }),
+      ...(this.#unaddedPeers && { unaddedPeers: this.#unaddedPeers }),
+      ...(howToAdd && { howToAdd }),
       ...this.service.viewFields?.(),
     };
   }
@@ -384,11 +390,11 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.service.tick?.();
     this.#tickResources();
     this.#leaderless.tick();
-    this.#checkPeerPort();
+    this.#checkSettings();
     this.waits.check();
   }
 
-  #checkPeerPort(): void {
+  #checkSettings(): void {
     const { settings, members, status } = this;
     const version = members.newest?.version;
     if (settings.groupName !== undefined || !status || version === this.#checkedVersion) return;
@@ -396,6 +402,8 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     const text = status.moved ? undefined : portMismatch(settings, members.configs);
     if (text !== undefined && text !== this.#portMismatch) this.options.log.event('settings', text);
     this.#portMismatch = text;
+    this.#unaddedPeers = unaddedPeers(settings, members.newest);
+    if (this.#unaddedPeers !== undefined) this.options.log.event('settings', this.#unaddedPeers);
   }
 
   /** The default group never rests, because it does the node's work. */

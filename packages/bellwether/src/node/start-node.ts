@@ -19,6 +19,8 @@ import type { NodeGroups } from './groups/node-groups.ts';
 import type { HttpListener } from './http/http-listener.ts';
 import { awaitOwnName, listenWithRetry } from './listen-retry.ts';
 import { MetricsServer } from './metrics/metrics-server.ts';
+import { awaitingStandalonePeers } from './members/standalone-peer.ts';
+import { additionAdvice } from './members/unadded-nodes.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeCondition } from './probes/node-condition.ts';
 import { probeListener } from './probes/probe-routes.ts';
@@ -84,7 +86,8 @@ export async function startNode<S extends ProtocolService>(
       places.map((place) => (place?.port === undefined ? undefined : place.address)),
     ))
       await awaitOwnName(host, log);
-    const config = await withDiscovered(given, { log, condition, ports });
+    const discovered = await withDiscovered(given, { log, condition, ports });
+    const config = await awaitingStandalonePeers(discovered, ports.exchange, log);
     const node = new Node({ ...options, config, condition }, health);
     await node.start(ports);
     return node;
@@ -100,7 +103,8 @@ function consensusOf(
 ): NodeConsensus {
   const write = consensusLines(createLogger(config.log, 'consensus'), serverIdOf(config.nodeId));
   const onEvent: OnEvent = (text, note) => {
-    write(text, note);
+    const advice = note.event === 'notAdded' && note.peer && additionAdvice(config, note.peer);
+    write(advice ? `${text}: ${advice}` : text, note);
     condition?.onEvent(text, note);
   };
   const options = consensusOptionsOf(config, tls);

@@ -7,6 +7,7 @@ import type { MemberList } from './cluster-check/configuration-text.ts';
 import { groupObstacleTo, type RoleChange } from './cluster-check/member-verdict.ts';
 import { groupOutages } from './cluster-check/group-problems.ts';
 import { findMembers, type ReportedMember } from './cluster-check/members-report.ts';
+import { NO_PEER_PORT } from './growth-steps.ts';
 
 /** A validated membership change, with notes for the user. */
 export interface MemberChange {
@@ -146,8 +147,7 @@ export function explainReconfigError(error: Error): string | undefined {
   if (isClientError(error, 'reconfigInProgress')) {
     return 'refused: another change, or the move of a group, is not complete';
   }
-  if (isClientError(error, 'unimplemented'))
-    return 'this server is standalone: it has no peer port';
+  if (isClientError(error, 'unimplemented')) return NO_PEER_PORT;
   if (isClientError(error, 'badArguments')) {
     return 'the cluster rejected this membership: see the log of the contacted server';
   }

@@ -282,7 +282,10 @@ export class ClientSide implements ConnectionEvents {
       .filter(({ isReconfiguring }) => !(isInGracePeriod && isReconfiguring));
     if (leaving.length === 0) return;
     const text = 'this node is not a member of the cluster';
-    log.event('notAMember', text, { sentAway: leaving.length });
+    // A node that waits to be added has logged the exact command.
+    if (replica.status?.excludedBy === undefined) {
+      log.event('notAMember', text, { sentAway: leaving.length });
+    }
     for (const connection of leaving) connection.end();
   }
 

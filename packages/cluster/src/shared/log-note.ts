@@ -22,6 +22,7 @@ export type LogNoteEvent =
   | 'logRepaired'
   | 'logRestarted'
   | 'membersChanged'
+  | 'notAdded'
   | 'peerConnected'
   | 'peerLost'
   | 'peerMisunderstood'

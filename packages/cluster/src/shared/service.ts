@@ -265,6 +265,8 @@ export interface NodeStatus {
   readonly members: Members | undefined;
   /** True if this node is a member, as far as it knows. */
   readonly isMember: boolean;
+  /** A listed peer whose cluster has yet to add this node, which therefore does not bootstrap. */
+  readonly excludedBy?: NodeId | undefined;
   readonly raft: RaftStatus;
   readonly leadership: Leadership;
   readonly peers: readonly PeerStatus[];

@@ -203,6 +203,7 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   snapshotMoved: STEP,
   betterLeader: { level: 'warn', advice: 'check the disk and the network links of this machine' },
   stalled: { level: 'warn', advice: 'check the disk, memory and CPU of this machine' },
+  notAdded: { level: 'warn' },
   founderAwaited: {
     level: 'warn',
     advice: 'start that node; if it has imported data, copy that data to this node',

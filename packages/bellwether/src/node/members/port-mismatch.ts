@@ -1,6 +1,7 @@
 import { serverIdOf } from '../../common/server-id.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import type { MemberConfig, NodeConfig } from '../node-config.ts';
+import { addCommand } from './unadded-nodes.ts';
 
 /**
  * Describes a member list that names another peer port than this node's, with the remedy. Such a
@@ -18,17 +19,10 @@ export function portMismatch(
   const port = peerListen?.port;
   if (!port || !own?.port || own.port === port) return undefined;
   if (configured.some((it) => it.id === nodeId && it.port === own.port)) return undefined;
-  const { host, clientAddress, clientPort, role } = own;
   const id = serverIdOf(nodeId);
-  const client =
-    clientAddress && clientPort
-      ? nameOf({ host: clientAddress, port: clientPort })
-      : (clientPort ?? 'PORT');
-  const peer = nameOf({ host, port });
-  const learner = role === 'learner' ? ' --learner' : '';
   return (
     `node ${id} listens for peers on port ${port}, but the member list has ${nameOf(own)}: ` +
-    `unless that port is forwarded, run "bellwether members add ${id} ${peer} --client ${client}${learner}" ` +
+    `unless that port is forwarded, run "${addCommand({ ...own, port })}" ` +
     '(without a quorum, see docs/operating/membership.md)'
   );
 }

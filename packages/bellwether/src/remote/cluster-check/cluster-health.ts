@@ -133,7 +133,9 @@ export async function healthIn(
   const expiring = expiryNotes(answers);
   const notes = [
     ...diskNotes(views),
-    ...views.flatMap(({ portMismatch }) => (portMismatch ? completeCommands(portMismatch) : [])),
+    ...views
+      .flatMap(({ portMismatch, unaddedPeers }) => [portMismatch, unaddedPeers])
+      .flatMap((text) => (text ? completeCommands(text) : [])),
   ];
   const tls = {
     plaintextLinks: plaintext,

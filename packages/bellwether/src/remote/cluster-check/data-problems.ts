@@ -41,7 +41,9 @@ export function twoHistories(views: readonly NodeView[], { voters }: Quorum): re
   });
   const ways = histories.map(([, nodes]) => {
     const others = all.filter((node) => !nodes.includes(node));
-    const isLed = views.some(({ node, mode }) => nodes.includes(node) && mode === 'leader');
+    const isLed = views.some(
+      ({ node, mode }) => nodes.includes(node) && (mode === 'leader' || mode === 'standalone'),
+    );
     const way =
       isLed || 2 * nodes.length > voters
         ? `stop ${nodesText(others)}, move the data away and start with an empty directory`
@@ -76,7 +78,9 @@ export function foreignNodes(
 
 /** True if one of these problems explains why the node is not serving. */
 export const hasDataProblem = (view: NodeView | undefined): boolean =>
-  view?.repair !== undefined || (view?.history?.foreign.length ?? 0) > 0;
+  view?.repair !== undefined ||
+  view?.howToAdd !== undefined ||
+  (view?.history?.foreign.length ?? 0) > 0;
 
 export function repairs({ node, repair, groupRepairs = [] }: NodeView): readonly Problem[] {
   const own = repair === undefined ? [] : [{ ...repair, where: `node ${node}` }];

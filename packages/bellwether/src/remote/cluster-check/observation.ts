@@ -156,7 +156,10 @@ function newestList(answers: readonly ServerAnswer[]): MemberList | undefined {
   // The leader is the first to know the progress of a membership change.
   const leader = leaderAmong(answers);
   const ordered = leader === undefined ? answers : [leader, ...answers];
-  const lists = ordered.flatMap((answer) => listIn(answer) ?? []);
+  // A node that waits to be added knows only its own configuration.
+  const lists = ordered
+    .filter(({ view }) => view?.howToAdd === undefined)
+    .flatMap((answer) => listIn(answer) ?? []);
   const age = ({ version }: MemberList): number => Number.parseInt(version, 16);
   return lists.sort((a, b) => age(b) - age(a))[0];
 }

@@ -167,7 +167,12 @@ function isolation({ health, answer }: ExaminedNode): readonly Problem[] {
   ];
 }
 
-function nonMember({ health }: ExaminedNode): readonly Problem[] {
+function nonMember({ health, answer }: ExaminedNode): readonly Problem[] {
+  const advice = answer?.view?.howToAdd;
+  if (advice !== undefined)
+    return [
+      { what: `${nodeName(health)} has no data, and waits to be added to the cluster`, advice },
+    ];
   if (health.role !== null || health.state === 'silent') return [];
   return [
     {

@@ -45,6 +45,10 @@ export interface NodeView {
   readonly unwritable?: string;
   /** Present if its peer port is not the one in the member list: both ports, and the remedy. */
   readonly portMismatch?: string;
+  /** Present if its configuration lists nodes that were never added: the commands that add them. */
+  readonly unaddedPeers?: string;
+  /** Present while it waits for the cluster of a listed peer to add it: the remedy. */
+  readonly howToAdd?: string;
   /** The limits that all groups of the node share. Absent in older releases. */
   readonly quotas?: readonly QuotaView[];
   /** Of all groups of the node. Absent when there are none. */

@@ -46,6 +46,7 @@ interface Reconfiguration {
 /** Handles ZooKeeper's reconfig requests. */
 export class Reconfigurations {
   readonly #rule: 'refused' | 'allowed';
+  readonly #hasPeerPort: boolean;
   readonly #coordinator: Coordinator;
   readonly #members: KnownMembers;
   readonly #catalogue: Replica['catalogue'];
@@ -70,6 +71,7 @@ export class Reconfigurations {
     const { consensus, settings, log, audit } = parts.options;
     this.#consensus = consensus;
     this.#rule = settings.reconfig;
+    this.#hasPeerPort = settings.peerListen !== undefined && settings.groupName === undefined;
     this.#coordinator = parts.coordinator;
     this.#members = parts.members;
     this.#catalogue = parts.replica.catalogue;
@@ -129,7 +131,8 @@ export class Reconfigurations {
     const { waiting, asked } = it;
     const current = this.#members.newest;
     const isLone = current?.members.length === 1 && current.members[0]?.port === 0;
-    if (current === undefined || isLone) return this.#decide(waiting, ErrorCode.unimplemented);
+    if (current === undefined || (isLone && !this.#hasPeerPort))
+      return this.#decide(waiting, ErrorCode.unimplemented);
     const identities = waiting.connection?.identities ?? [];
     const mayChange = this.#coordinator.mayReconfigure(identities);
     // The reason for a refusal reveals the members: only clients that may read them get it.

@@ -253,8 +253,9 @@ export class RunningConsensus {
     });
   }
 
-  #connect(router: TransportHandler, { identity, addresses }: History): Transport {
-    const options = { ...this.#options, mayDial: addresses.mayDial };
+  #connect(router: TransportHandler, history: History): Transport {
+    const { identity, addresses } = history;
+    const options = { ...this.#options, mayDial: addresses.mayDial, bootstrap: history };
     const onEvent = this.#onEvent;
     const routing: RoutedTransportOptions = {
       id: options.id,

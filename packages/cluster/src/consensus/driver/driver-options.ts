@@ -1,13 +1,13 @@
 import type { RaftConfig, RaftNode, Random } from '@bellwether/raft';
 import type { Log } from '@bellwether/storage';
 import type { Clock } from '../../shared/clock.ts';
-import type { Placement } from '../../shared/consensus-options.ts';
+import type { ConsensusMember, Placement } from '../../shared/consensus-options.ts';
 import type { DetectionTiming } from '../../shared/detection/limits.ts';
 import type { Departure } from '../../shared/failover/failover.ts';
 import type { History, HistoryOptions } from '../history/history.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import type { RepairLogOptions } from '../../shared/repair/repair-log.ts';
-import type { PeerAddress, Transport, TransportHandler } from '../../shared/transport/transport.ts';
+import type { Transport, TransportHandler } from '../../shared/transport/transport.ts';
 import type { WorkListener } from '../../shared/work/no-counts.ts';
 import type { DriverFailureDetector, FailureDetectorOwner } from './failure-detector.ts';
 import type { MembershipSettings } from './membership-duties.ts';
@@ -50,7 +50,7 @@ export interface DriverOptions extends MembershipSettings, RepairLogOptions {
   /** For a named group: that of the default group. */
   readonly nodeWitness?: NodeWitness | undefined;
   /** Peer addresses from this node's own settings. */
-  readonly seeds?: readonly PeerAddress[];
+  readonly seeds?: readonly ConsensusMember[];
   readonly detection: DetectionTiming;
   /** Default: 'spread'. */
   readonly placement?: Placement | undefined;

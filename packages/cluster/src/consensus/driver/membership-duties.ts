@@ -1,6 +1,7 @@
 import type { NodeId, RequestId } from '@bellwether/raft';
 import { NO_NODE } from '@bellwether/raft';
 import type { Clock } from '../../shared/clock.ts';
+import type { ConsensusMember } from '../../shared/consensus-options.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import type { PromotionRule } from '../../shared/membership/catch-up-watch.ts';
@@ -26,7 +27,7 @@ import type { LocalNode } from './local-node.ts';
 export interface MembershipSettings extends DeadVoterRules, PromotionRule, SelfReport {}
 
 export interface MembershipDutiesOptions {
-  readonly seeds: readonly PeerAddress[];
+  readonly seeds: readonly ConsensusMember[];
   readonly addresses: OwnAddresses;
   /** The core's map, which is updated in place. */
   readonly priorities: Map<NodeId, number>;
@@ -128,8 +129,9 @@ export class MembershipDuties {
   }
 
   /** Handles a change requested by this node's service. An invalid one is refused locally. */
-  onChangeRequest(requestId: RequestId, change: MembersChange): void {
+  onChangeRequest(requestId: RequestId, asked: MembersChange): void {
     const { members } = this;
+    const change = { ...asked, members: this.#view.withOwnAddress(asked.members) };
     const message = problemsInMembers(change.members).join('; ');
     if (message === '' || members === undefined) return this.#pending.add(requestId, change);
     this.#onOutcome(requestId, { outcome: 'refused', reason: 'badMembers', message, members });
@@ -160,6 +162,8 @@ export class MembershipDuties {
       case 'answer':
         return this.#pending.onAnswer(message.requestId, message.outcome);
       case 'dismissal':
+        // A node that waits to be added is in its peers' settings, but was never in their logs.
+        if (this.#owner.core.lastIndex === 0) return this.#view.onDismissed(message.version);
         this.#onEvent(
           `node ${from} reports that this node was removed in version ${versionText(message.version)}`,
           { event: 'membersChanged' },

@@ -1,5 +1,6 @@
 import { isEveryInterface } from '@bellwether/basics';
 import { type LogIndex, type Membership, NO_NODE, type NodeId } from '@bellwether/raft';
+import type { ConsensusMember } from '../../shared/consensus-options.ts';
 import { decodeMembers } from '../../shared/membership/members-codec.ts';
 import type { Member, Members } from '../../shared/membership/members.ts';
 import { findMember, participants } from '../../shared/membership/members.ts';
@@ -18,7 +19,7 @@ const UNAWAITED = Number.MAX_SAFE_INTEGER;
  */
 export class MembershipView {
   readonly #owner: LocalNode;
-  readonly #seeds: readonly PeerAddress[];
+  readonly #seeds: readonly ConsensusMember[];
   readonly #priorities: Map<NodeId, number>;
   readonly #send: SendMembersMessage;
   #membership: Membership | undefined;
@@ -36,7 +37,7 @@ export class MembershipView {
    */
   constructor(
     owner: LocalNode,
-    seeds: readonly PeerAddress[],
+    seeds: readonly ConsensusMember[],
     priorities: Map<NodeId, number>,
     send: SendMembersMessage,
   ) {
@@ -82,9 +83,22 @@ export class MembershipView {
     return [...linked, ...this.#seeds.filter(({ id }) => id !== ownId && !ids.includes(id))];
   }
 
-  /** A member that is recorded with a wildcard, at the address that this node's settings give it. */
+  /**
+   * A node that bootstrapped alone may be recorded without a peer port. Its first change of the
+   * members records the address that its settings have gained since.
+   */
+  withOwnAddress(members: readonly Member[]): readonly Member[] {
+    const own = this.#seeds.find(({ id }) => id === this.#owner.id);
+    return members.map((it) =>
+      it.id === own?.id && it.port === 0
+        ? { ...it, host: own.host, port: own.port, note: own.note || it.note }
+        : it,
+    );
+  }
+
+  /** A member that is recorded with a wildcard or no port, at the address that this node's settings give it. */
   #withNamedHost(member: Member): Member {
-    if (!isEveryInterface(member.host)) return member;
+    if (!isEveryInterface(member.host) && member.port !== 0) return member;
     const seed = this.#seeds.find(({ id, host }) => id === member.id && !isEveryInterface(host));
     return seed === undefined ? member : { ...member, host: seed.host, port: seed.port };
   }

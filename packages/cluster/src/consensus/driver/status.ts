@@ -5,7 +5,7 @@ import type { ConsensusDriver } from './driver.ts';
 export function statusOf(driver: ConsensusDriver): NodeStatus {
   const { flushes, msTotal, msMax } = driver.persister.statistics;
   const { membership } = driver;
-  const { mayDial } = driver.history;
+  const { mayDial, excludedBy } = driver.history;
   const { members = [], leaving = [] } = membership.members ?? {};
   const moved = [...members, ...leaving].filter((it) => !mayDial(it)).map(({ id }) => id);
   const peers = [...new Set(membership.peers.map(({ id }) => id))].flatMap((id) => {
@@ -16,7 +16,8 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
   const running = driver.repairs.status;
   return {
     members: membership.members,
-    isMember: membership.isMember,
+    isMember: membership.isMember && excludedBy === undefined,
+    ...(excludedBy !== undefined && { excludedBy }),
     ...(moved.length > 0 && { moved }),
     raft,
     leadership: driver.leadership,

@@ -7,7 +7,7 @@ import type { OnEvent } from '../../shared/log-note.ts';
 import { withIdentity } from '../../shared/membership/members-codec.ts';
 import { allVoters } from '../../shared/membership/members.ts';
 import { OwnAddresses } from '../driver/own-addresses.ts';
-import type { PeerAddress } from '../../shared/transport/transport.ts';
+import type { BootstrapWatch, PeerAddress } from '../../shared/transport/transport.ts';
 import type { PeerMessage } from '../../shared/wire/peer-message.ts';
 import { ClusterIdentity, type IdentityStore } from './cluster-identity.ts';
 import type { Outdated } from '../../shared/history/disk-marks.ts';
@@ -74,7 +74,7 @@ export function withBootstrapIdentity(config: RaftConfig, dependencies: Dependen
 /**
  * Keeps a node within one history: manages its identity, and its return after the loss of its disk.
  */
-export class History {
+export class History implements BootstrapWatch {
   readonly identity: ClusterIdentity | undefined;
   readonly disks: NodeDisks | undefined;
   readonly addresses: OwnAddresses;
@@ -128,6 +128,19 @@ export class History {
 
   get repair(): RepairStatus | undefined {
     return this.#logs.status ?? this.#rejoin?.status;
+  }
+
+  get mayBootstrap(): boolean {
+    return this.#rejoin?.mayBootstrap === true;
+  }
+
+  /** See `NodeStatus.excludedBy`. */
+  get excludedBy(): NodeId | undefined {
+    return this.#rejoin?.excludedBy;
+  }
+
+  onExcluded(peer: NodeId): void {
+    if (!this.#node.isStopped) this.#rejoin?.onExcluded(peer);
   }
 
   /** Undefined for a named group. */

@@ -73,6 +73,7 @@ export class Rejoin {
   #fence: (EntryId & { readonly leaderId: NodeId }) | undefined;
   #floor: EntryId | undefined;
   #obstacle: string | undefined;
+  #excludedBy: NodeId | undefined;
   #isClaimingDisk = false;
   #awaitsTakeover = false;
   #ticks = 0;
@@ -84,9 +85,7 @@ export class Rejoin {
     this.#node = node;
     this.#options = options;
     this.#initialVoters = node.core.state.config.initialMembership.voters;
-    const { lastIndex, state } = node.core;
-    const hasEntries = lastIndex > state.bootstrapIndex;
-    this.#hasSeenHistory = hasEntries || options.bootstrap === 'never';
+    this.#hasSeenHistory = this.#hasEntries || options.bootstrap === 'never';
     if (options.damage !== undefined)
       options.onEvent(damageText(options.damage), { event: 'damageFound' });
     if (options.hasTerm) this.#phase = 'bootstrapping';
@@ -107,7 +106,17 @@ export class Rejoin {
     return this.#phase === 'asking' || this.#phase === 'bootstrapping';
   }
 
+  get mayBootstrap(): boolean {
+    return this.needsTicks && !this.#hasSeenHistory;
+  }
+
+  /** A peer whose cluster has yet to add this node. */
+  get excludedBy(): NodeId | undefined {
+    return this.#hasEntries ? undefined : this.#excludedBy;
+  }
+
   get status(): RepairStatus | undefined {
+    if (this.excludedBy !== undefined) return undefined;
     const status = this.#progress;
     return status && this.#options.isOutdated ? { ...status, finding: 'outdatedDisk' } : status;
   }
@@ -141,6 +150,7 @@ export class Rejoin {
 
   onConnected(peer: NodeId): void {
     this.#connected.add(peer);
+    if (peer === this.#excludedBy) this.#excludedBy = undefined;
     if (!this.needsTicks) return;
     // An older release does not answer. A node without damage then starts as that release does.
     if (!this.#options.isLegacy(peer)) this.#ask(peer);
@@ -154,6 +164,16 @@ export class Rejoin {
     this.#isClaimingDisk = false;
   }
 
+  /** The peer's cluster does not know this node. It counts even if that peer then goes down. */
+  onExcluded(peer: NodeId): void {
+    const { isJoining, damage, onEvent } = this.#options;
+    if (this.#hasEntries || this.isDone || isJoining === true || damage !== undefined) return;
+    this.#onHistorySeen();
+    if (this.#excludedBy !== undefined) return;
+    this.#excludedBy = peer;
+    onEvent(excludedText(peer), { event: 'notAdded', peer });
+  }
+
   /** The peer's answer is outdated: it may have dropped its log and found that it lost its disk. */
   onClaimChanged(peer: NodeId): void {
     if (this.isAsking) this.#round.delete(peer);
@@ -164,11 +184,7 @@ export class Rejoin {
     if (!this.needsTicks || report.round !== this.#roundName) return;
     this.#round.set(peer, report);
     // A first entry that is not committed may be the result of this node's own vote.
-    this.#hasSeenHistory ||= this.#hasVoted ? report.isEstablished : report.hasHistory;
-    if (this.#phase === 'bootstrapping' && this.#hasSeenHistory) {
-      forgetPromises(this.#node.core);
-      this.#phase = 'asking';
-    }
+    if (this.#hasVoted ? report.isEstablished : report.hasHistory) this.#onHistorySeen();
     if (report.isLeader && this.#passesFence(peer, report)) return;
     // While the repair is held up, new rounds start only on ticks.
     if (this.#obstacle !== undefined || this.#isClaimingDisk || this.#awaitsTakeover) return;
@@ -193,12 +209,24 @@ export class Rejoin {
   poll(): void {
     const { core } = this.#node;
     if (this.#phase === 'bootstrapping') {
-      if (core.lastIndex > core.state.bootstrapIndex) this.#phase = 'done';
+      if (this.#hasEntries) this.#phase = 'done';
     } else if (this.#phase === 'copying' && core.state.amnesia === undefined) {
       const isReported = this.status !== undefined;
       this.#phase = 'done';
       if (isReported) this.#options.onCopied();
     }
+  }
+
+  #onHistorySeen(): void {
+    this.#hasSeenHistory = true;
+    if (this.#phase !== 'bootstrapping') return;
+    forgetPromises(this.#node.core);
+    this.#phase = 'asking';
+  }
+
+  get #hasEntries(): boolean {
+    const { lastIndex, state } = this.#node.core;
+    return lastIndex > state.bootstrapIndex;
   }
 
   get #hasVoted(): boolean {
@@ -348,6 +376,9 @@ export class Rejoin {
     else onEvent(text, { event: status?.phase === 'blocked' ? 'repairBlocked' : 'repairProgress' });
   }
 }
+
+const excludedText = (peer: NodeId): string =>
+  `node ${peer} already has a cluster, of which this node is not a member, so this node waits to be added`;
 
 const noLeaderText = (options: RejoinOptions): string =>
   'no leader was elected that has every write which this node may have acknowledged. Start the other ' +

@@ -67,9 +67,17 @@ const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
 ]);
 
 /** Suppresses repeated messages, such as those about a peer that stays unreachable. */
-function withoutRepeats(onEvent: ClusterOptions['onEvent'], onWarning = onEvent): OnEvent {
+function withoutRepeats(
+  { id, peers, onEvent }: Pick<ClusterOptions, 'id' | 'peers' | 'onEvent'>,
+  onWarning = onEvent,
+): OnEvent {
   const logged = new LoggedOnce();
   return (text, { event, peer }) => {
+    if (event === 'notAdded') {
+      const call = `addNode(${JSON.stringify(peers.find((it) => it.id === id))})`;
+      const remedy = `call ${call} on node ${peer}; for a database, on db.cluster`;
+      return (onWarning ?? warnOfData)(`${text}: ${remedy}`);
+    }
     if (NEEDS_OPERATOR.has(event)) return (onWarning ?? warnOfData)(text);
     const name = String(peer);
     // A peer with a full disk refuses its snapshot at every heartbeat.
@@ -92,7 +100,7 @@ export function assemble<Command, Result, Query, Answer>(
   group: NamedGroup | undefined,
 ): ClusterParts<Command, Result, Query, Answer> {
   const snapshotCheck = snapshotCheckFor(options);
-  const onEvent = withoutRepeats(options.onEvent, group?.onWarning);
+  const onEvent = withoutRepeats(options, group?.onWarning);
   const consensus = makeConsensus(consensusOptions(options), onEvent);
   const directory = new StateDirectory(options.dataDir, group?.id);
   const comparison = comparisonFor(options, () => consensus.status.raft.membership.voters);

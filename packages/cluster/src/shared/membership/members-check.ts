@@ -49,7 +49,10 @@ function sharedAddresses(members: readonly Member[]): string[] {
     const address = `${host}:${port}`;
     const other = taken.get(address);
     taken.set(address, id);
-    if (port === 0) return members.length > 1 ? [`node ${id} has no port for its peers`] : [];
+    if (port === 0)
+      return members.length > 1
+        ? [`node ${id} has no port for its peers: give it one in \`peers\`, and restart it`]
+        : [];
     return other === undefined ? [] : [`nodes ${other} and ${id} have the same address ${address}`];
   });
 }

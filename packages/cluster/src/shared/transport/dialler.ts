@@ -5,13 +5,20 @@ import { systemClock } from '../clock.ts';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
-import { readAnswer, readRefusedHistory, writeHello, type Hello } from '../wire/handshake.ts';
+import {
+  readAnswer,
+  readRefusal,
+  readRefusedHistory,
+  writeHello,
+  type Hello,
+} from '../wire/handshake.ts';
 import { FrameSocket } from './frame-socket.ts';
+import { refusesAsNonMember } from './non-member.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import type { PeerLink } from './peer-link.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
-import type { PeerAddress } from './transport.ts';
+import type { BootstrapWatch, PeerAddress } from './transport.ts';
 
 const CLOSED = 'connection closed';
 const ABANDONED = 'the cluster was moved or cloned, so this recorded address is not dialled';
@@ -42,6 +49,7 @@ export interface DiallerOptions {
   /** Resolves names. Default: the process's address book. */
   readonly lookup: Lookup | undefined;
   readonly mayDial: (address: PeerAddress) => boolean;
+  readonly bootstrap: BootstrapWatch | undefined;
   /** Returns true while this node still needs that peer. */
   readonly isCurrent: (link: PeerLink) => boolean;
   /** Called when an established connection is lost. */
@@ -107,13 +115,27 @@ export class Dialler {
    * Dials a peer that should dial this node but does not, probably because it does not know it yet.
    */
   dialOnce(link: PeerLink): void {
+    this.#dialOutOfTurn(link, (error) => this.#onFailed(link, error, 'lastingly'));
+  }
+
+  /** Keeps dialling such a peer while this node may bootstrap: it may have a cluster without it. */
+  dialBeforeBootstrap(link: PeerLink): void {
+    const { bootstrap, isCurrent } = this.#options;
+    if (bootstrap?.mayBootstrap !== true || !isCurrent(link) || link.isConnected) return;
+    this.#dialOutOfTurn(link, (error) => {
+      this.#onFailed(link, error, 'briefly');
+      setTimeout(() => this.dialBeforeBootstrap(link), LIMITS.newPeerDialMs).unref();
+    });
+  }
+
+  #dialOutOfTurn(link: PeerLink, onFailed: OnOpened['onFailed']): void {
     this.open(link, undefined, {
       onReady: (socket, remote) => {
         if (!this.#options.isCurrent(link) || link.isConnected) return socket.destroy();
         this.#onConnected(link);
         link.attach(socket, remote, (error) => this.#options.onLost(link, error));
       },
-      onFailed: (error) => this.#onFailed(link, error, 'lastingly'),
+      onFailed,
     });
   }
 
@@ -141,6 +163,9 @@ export class Dialler {
       onFrame: (body) => {
         const foreign = readRefusedHistory(body);
         if (foreign !== undefined) histories?.refusalOf(hello.to, foreign);
+        if (refusesAsNonMember(readRefusal(body), hello.from)) {
+          this.#options.bootstrap?.onExcluded(hello.to);
+        }
         const answer = readAnswer(body, protocol);
         const refusal = histories?.refusalOf(hello.to, answer.history);
         if (refusal !== undefined) throw new ClusterError('PEER_PROTOCOL', refusal);

@@ -10,6 +10,7 @@ import type { PeerMessage } from '../wire/peer-message.ts';
 import { Dialler } from './dialler.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { describeTls } from './key-material.ts';
+import { nonMemberRefusal } from './non-member.ts';
 import { OpenSockets } from './open-sockets.ts';
 import type { KnownHosts } from './peer-identity.ts';
 import { areSeparated, type PartitionTable } from './partition-table.ts';
@@ -19,6 +20,7 @@ import { PeerSecurity, type SecurityOptions } from './peer-security.ts';
 import { sendSnapshot, type SnapshotOutcome } from './snapshot-stream.ts';
 import { nameRun, type Self, type RemotePeer } from './remote-peer.ts';
 import type {
+  BootstrapWatch,
   DirectTransport,
   ListenAddress,
   PeerAddress,
@@ -42,6 +44,7 @@ export interface TcpTransportOptions extends SecurityOptions {
   readonly partitionTable?: PartitionTable | undefined;
   /** If absent, every history is accepted. */
   readonly histories?: PeerHistories | undefined;
+  readonly bootstrap?: BootstrapWatch | undefined;
   /** Filters the addresses of `setPeers`. A peer without any can still dial this node. */
   readonly mayDial?: ((address: PeerAddress) => boolean) | undefined;
   /** Receives log messages about peers. */
@@ -87,6 +90,7 @@ export class TcpTransport implements DirectTransport {
       ...shared,
       lookup: options.lookup,
       mayDial: this.#mayDial,
+      bootstrap: options.bootstrap,
       isCurrent: (link) => this.#isCurrent(link),
       onLost: (link, error) => this.#onLost(link, error),
     });
@@ -108,7 +112,7 @@ export class TcpTransport implements DirectTransport {
     }
     this.#isListening = true;
     this.#linkChecker = setInterval(() => this.#checkLinks(), LIMITS.linkCheckMs).unref();
-    for (const link of this.#links.values()) this.#dialIfOurs(link);
+    for (const link of this.#links.values()) this.#dialFirst(link);
   }
 
   /**
@@ -284,6 +288,11 @@ export class TcpTransport implements DirectTransport {
     if (!link.isConnected || !this.#handler.mayBeMember(link.id)) this.#drop(link);
   }
 
+  #dialFirst(link: PeerLink): void {
+    if (link.id < this.#options.id) this.#dialIfOurs(link);
+    else this.#dialler.dialBeforeBootstrap(link);
+  }
+
   #dialIfOurs(link: PeerLink): void {
     if (link.id > this.#options.id || link.isDialled || link.isGuest) return;
     link.isDialled = true;
@@ -292,7 +301,8 @@ export class TcpTransport implements DirectTransport {
 
   /** A new member with a higher id may be far behind, and know only nodes that have left. */
   #dialNew(link: PeerLink): void {
-    if (link.id < this.#options.id) return this.#dialIfOurs(link);
+    this.#dialFirst(link);
+    if (link.id < this.#options.id) return;
     const dialIfSilent = (): void => {
       if (this.#isCurrent(link) && !link.isConnected) this.#dialler.dialOnce(link);
     };
@@ -319,7 +329,11 @@ export class TcpTransport implements DirectTransport {
   #refusalOf(hello: Hello, remote: RemotePeer): Refusal | undefined {
     const { histories } = this.#options;
     const problem = this.#problemIn(hello, remote);
-    if (problem !== undefined) return { reason: problem };
+    if (problem !== undefined) {
+      // A new node with a wrong cluster name or certificate must not start a second cluster either.
+      const exclusion = hello.to === this.#options.id ? this.#exclusionOf(hello.from) : undefined;
+      return { reason: exclusion === undefined ? problem : `${problem}; ${exclusion}` };
+    }
     const foreign = histories?.refusalOf(hello.from, hello.history);
     if (foreign !== undefined) return { reason: foreign, history: histories?.claim() };
     const reason = this.#refusalOfNode(hello.from, remote);
@@ -338,8 +352,12 @@ export class TcpTransport implements DirectTransport {
 
   #refusalOfNode(from: NodeId, remote: RemotePeer): string | undefined {
     const link = this.#links.get(from);
-    if (link !== undefined) return link.refusalOf(remote, systemClock.nowMs());
-    return this.#handler.mayBeMember(from) ? undefined : `node ${from} is not a member known here`;
+    return link?.refusalOf(remote, systemClock.nowMs()) ?? this.#exclusionOf(from);
+  }
+
+  #exclusionOf(from: NodeId): string | undefined {
+    const isWelcome = this.#links.has(from) || this.#handler.mayBeMember(from);
+    return isWelcome ? undefined : nonMemberRefusal(from);
   }
 
   /** A node that knows no peer has only its own host to compare with. */

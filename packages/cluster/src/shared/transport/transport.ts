@@ -79,6 +79,14 @@ export interface PeerHistories {
   onConnected(peer: NodeId, claim: string | undefined): void;
 }
 
+/** A node without data, which must find an existing cluster among its peers before it starts one. */
+export interface BootstrapWatch {
+  /** True while the node could still take part in a first election. */
+  readonly mayBootstrap: boolean;
+  /** The peer belongs to a running cluster, and has refused this node as a non-member. */
+  onExcluded(peer: NodeId): void;
+}
+
 /**
  * Carries messages to the peers. They arrive in order while a route lasts, or are lost, which
  * the core handles. Nothing is sent before flush().

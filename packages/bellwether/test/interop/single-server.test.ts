@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import { SERVICE, useNameServer } from '../discovery/records.ts';
+import { outcomeOf } from '../support/outcome.ts';
+import { SERVER } from './server-command.ts';
+import { ALL, followCommands, PATIENTLY, SUPER, ThreeMachines } from './single-server.ts';
+
+useNameServer();
+
+const WAITS = 'waits to be added';
+// Other systems have one address on loopback.
+const canRun = process.platform === 'linux' && SERVER === 'bellwether';
+
+const healthAt = async (server: string): Promise<string> =>
+  (await outcomeOf('health', '--server', server)).out;
+
+describe.runIf(canRun)(
+  'a single server that is listed with two empty nodes',
+  { timeout: 180_000 },
+  () => {
+    it('keeps them from bootstrapping although it has the highest id, and grows as health says', async () => {
+      const machines = await ThreeMachines.create('yaml');
+      await machines.startWithData(3, [3]);
+      const first = await machines.start(3, ALL);
+      await first.waitUntilServing();
+      for (const id of [1, 2]) await machines.start(id, ALL);
+      for (const id of [1, 2]) await machines.expectWaiting(id, WAITS);
+      await expect
+        .poll(() => healthAt(machines.node(1).address), PATIENTLY)
+        .toContain(`node 1 has no data, and ${WAITS}`);
+      await followCommands(await healthAt(first.address));
+      await machines.expectGrown(3);
+    });
+
+    it('does so while it still runs without a peer port, and grows as their logs say', async () => {
+      const machines = await ThreeMachines.create('cfg');
+      const first = await machines.startWithData(1, []);
+      for (const id of [2, 3]) await machines.start(id, ALL);
+      for (const id of [2, 3])
+        await machines.expectWaiting(id, 'the first election waits for node 1');
+      expect(machines.node(2).output).toMatch(/node 1 runs as a single server.*restart it/);
+      const add = ['add', '2', 'db2.test:1', '--client', '2', '--server', first.address, ...SUPER];
+      expect((await outcomeOf('members', ...add)).err).toMatch(/server\.N lines.*restart it/);
+
+      await (await machines.start(1, ALL)).waitUntilServing();
+      for (const id of [2, 3]) {
+        await machines.expectWaiting(id, WAITS);
+        await followCommands(machines.node(id).output);
+        await machines.node(id).waitUntilServing();
+      }
+      await machines.expectGrown(1);
+    });
+
+    it('keeps its data if they bootstrapped while it was down', async () => {
+      const machines = await ThreeMachines.create('yaml');
+      const first = await machines.startWithData(1, []);
+      await first.kill();
+      for (const id of [2, 3]) await machines.start(id, ALL);
+      await machines.node(2).waitUntilServing();
+      await (await machines.start(1, ALL)).waitUntilServing();
+      await expect
+        .poll(() => healthAt(machines.node(2).address), PATIENTLY)
+        .toContain('to keep the history of node 1, stop nodes 2, 3, move the data away');
+      for (const id of [2, 3]) await machines.erase(id);
+      for (const id of [2, 3]) await machines.start(id, ALL);
+      await followCommands(first.output);
+      await machines.expectGrown(1);
+    });
+
+    it('grows with DNS discovery', async () => {
+      const machines = await ThreeMachines.create('yaml');
+      const first = await machines.startWithData(2, []);
+      await first.kill();
+      for (const id of ALL) await machines.start(id, 'discovery');
+      await first.waitUntilServing();
+      await expect.poll(() => healthAt(SERVICE), PATIENTLY).toContain('are not members');
+      await followCommands(await healthAt(first.address));
+      await machines.expectGrown(2);
+    });
+  },
+);
