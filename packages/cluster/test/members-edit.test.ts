@@ -19,7 +19,7 @@ function after(...edits: readonly MembersEdit[]): MembersState {
   for (const edit of edits) {
     const members = editedMembers(state, edit).sort((a, b) => a.id - b.id);
     const leaving = THREE.filter(({ id }) => members.every((it) => it.id !== id));
-    state = { ...state, members, leaving };
+    state = { members, leaving, voters: state.voters };
   }
   return state;
 }
@@ -38,6 +38,10 @@ describe('a pending replacement', () => {
     ],
   ])('is undone by %s', (_, edits) => {
     expect(after(REPLACE, ...edits).members).toEqual(THREE);
+  });
+
+  it('is undone if the new node had been added earlier', () => {
+    expect(after({ joining: [voter(4)] }, REPLACE, { leaving: [4] }).members).toEqual(THREE);
   });
 
   it('is cancelled when the new node becomes a learner', () => {

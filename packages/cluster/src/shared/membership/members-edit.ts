@@ -30,24 +30,26 @@ export function editedMembers(state: MembersState, edit: MembersEdit): Member[] 
   const votes = (id: NodeId): boolean => voters.includes(id);
   const awaiting = (successor: NodeId): NodeId[] => {
     const { replaces = [] } = members.find(({ id }) => id === successor) ?? {};
-    const isRepeated = named.has(successor) && after.includes(successor);
-    return replaces.filter(
-      (id) => votes(id) && !after.includes(id) && (isRepeated || !named.has(id)),
-    );
+    return replaces.filter((id) => votes(id) && !after.includes(id));
   };
+  const isUnnamed = (id: NodeId): boolean => !named.has(id);
 
   const dropped = before.filter((id) => !after.includes(id));
-  const successors = after.filter((id) => !before.includes(id) && !votes(id));
-  const unreplaced = dropped.filter((id) => !votes(id)).flatMap(awaiting);
+  const successors = votersAmong(joining).filter((id) => !votes(id));
+  const unreplaced = dropped
+    .filter((id) => !votes(id))
+    .flatMap(awaiting)
+    .filter(isUnnamed);
   const kept = successors.length === 0 ? unreplaced : [];
   const replacedBy = (id: NodeId): readonly NodeId[] => {
-    if (successors.includes(id)) return [...new Set([...dropped.filter(votes), ...unreplaced])];
-    const isPending = after.includes(id) && !votes(id);
-    return isPending ? awaiting(id).filter((old) => !kept.includes(old)) : [];
+    if (votes(id) || !after.includes(id)) return [];
+    if (isUnnamed(id)) return awaiting(id).filter((old) => isUnnamed(old) && !kept.includes(old));
+    return [...new Set([...awaiting(id), ...dropped.filter(votes), ...unreplaced])];
   };
 
   const returning = state.leaving.filter(({ id }) => kept.includes(id));
-  return [...edited, ...returning].map(({ replaces: _, ...member }) => {
+  return [...edited, ...returning].map((given) => {
+    const { replaces: _, ...member } = given;
     if (kept.includes(member.id)) return { ...member, role: 'voter' };
     const replaces = replacedBy(member.id);
     return replaces.length === 0 ? member : { ...member, replaces };
