@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import { AddressBook, lookupIn, names, type Lookup } from '@bellwether/basics';
-import type { InstallSnapshot } from '@bellwether/raft';
 import { systemClock } from '../clock.ts';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
@@ -41,6 +40,11 @@ export interface OnOpened {
   readonly onReady: (socket: FrameSocket, remote: RemotePeer) => void;
   readonly onFailed: (error: Error) => void;
 }
+
+type Purpose = Partial<Pick<Hello, 'offer' | 'isProbe'>>;
+
+/** An ordinary connection of messages. */
+const MESSAGES: Purpose = {};
 
 export interface DiallerOptions {
   readonly self: Self;
@@ -92,7 +96,7 @@ export class Dialler {
       const again = (): void => this.#attempt(link, series, nextPauseMs);
       setTimeout(again, thisPauseMs * (0.5 + Math.random() / 2));
     };
-    this.open(link, undefined, {
+    this.open(link, MESSAGES, {
       onReady: (socket, remote) => {
         if (!isWanted()) return socket.destroy();
         this.#onConnected(link);
@@ -115,21 +119,21 @@ export class Dialler {
    * Dials a peer that should dial this node but does not, probably because it does not know it yet.
    */
   dialOnce(link: PeerLink): void {
-    this.#dialOutOfTurn(link, (error) => this.#onFailed(link, error, 'lastingly'));
+    this.#dialOutOfTurn(link, MESSAGES, (error) => this.#onFailed(link, error, 'lastingly'));
   }
 
   /** Keeps dialling such a peer while this node may bootstrap: it may have a cluster without it. */
   dialBeforeBootstrap(link: PeerLink): void {
     const { bootstrap, isCurrent } = this.#options;
     if (bootstrap?.mayBootstrap !== true || !isCurrent(link) || link.isConnected) return;
-    this.#dialOutOfTurn(link, (error) => {
+    this.#dialOutOfTurn(link, { isProbe: true }, (error) => {
       this.#onFailed(link, error, 'briefly');
       setTimeout(() => this.dialBeforeBootstrap(link), LIMITS.newPeerDialMs).unref();
     });
   }
 
-  #dialOutOfTurn(link: PeerLink, onFailed: OnOpened['onFailed']): void {
-    this.open(link, undefined, {
+  #dialOutOfTurn(link: PeerLink, purpose: Purpose, onFailed: OnOpened['onFailed']): void {
+    this.open(link, purpose, {
       onReady: (socket, remote) => {
         if (!this.#options.isCurrent(link) || link.isConnected) return socket.destroy();
         this.#onConnected(link);
@@ -139,8 +143,7 @@ export class Dialler {
     });
   }
 
-  /** @param offer the snapshot to carry; undefined for a connection of messages */
-  open(link: PeerLink, offer: InstallSnapshot | undefined, then: OnOpened): void {
+  open(link: PeerLink, { offer, isProbe }: Purpose, then: OnOpened): void {
     const { self, sockets, security, mayDial } = this.#options;
     if (!link.addresses.some(mayDial))
       return void setImmediate(then.onFailed, new Error(ABANDONED));
@@ -149,7 +152,7 @@ export class Dialler {
     const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;
     const history = self.histories?.claim();
-    const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer };
+    const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer, isProbe };
     const dialled = security.connect(to, {
       onReady: (socket) => this.#introduce(socket, hello, onIntroduced, then),
       onFailed: then.onFailed,

@@ -38,6 +38,8 @@ export interface PeerPortOptions {
   readonly security: PeerSecurity;
   /** Checks a caller's hello. Returns undefined to accept it. */
   readonly refusalOf: (hello: Hello, remote: RemotePeer) => Refusal | undefined;
+  /** True if this node has no cluster to report, and its own connection would displace this one. */
+  readonly ignoresProbe: (from: NodeId) => boolean;
   /** Called for an accepted connection of messages. */
   readonly onPeer: (from: NodeId, socket: FrameSocket, remote: RemotePeer) => void;
   /** Called when a snapshot is offered. Returns undefined to refuse it. */
@@ -145,6 +147,7 @@ export class PeerPort {
     const remote = remotePeerOf(socket, hello);
     const refusal = this.#options.refusalOf(hello, remote);
     if (refusal !== undefined) return this.#refuse(frames, `node ${hello.from}`, refusal);
+    if (hello.isProbe === true && this.#options.ignoresProbe(hello.from)) return frames.destroy();
     onIntroduced();
     frames.onIntroduced();
     this.#logged.forget(name);

@@ -83,6 +83,8 @@ export class TcpTransport implements DirectTransport {
       ...shared,
       lookup: options.lookup ?? lookUpAddresses,
       refusalOf: (hello, remote) => this.#refusalOf(hello, remote),
+      ignoresProbe: (from) =>
+        options.bootstrap?.mayBootstrap === true && this.#links.get(from)?.isDialled === true,
       onPeer: (from, socket, remote) => this.#onPeer(from, socket, remote),
       onSnapshot: (offer) => handler.onSnapshot(offer),
     });
@@ -224,7 +226,8 @@ export class TcpTransport implements DirectTransport {
     // The callback must not run synchronously.
     if (link === undefined || link.isGuest)
       return void setImmediate(onFailed, new Error('it is no longer a peer'));
-    this.#dialler.open(link, offer, {
+    const purpose = { offer };
+    this.#dialler.open(link, purpose, {
       onReady: (socket) => {
         const text = `sending snapshot ${offer.snapshot.index} to node ${peer}`;
         this.#options.onEvent(text, { event: 'snapshotMoved', peer });

@@ -3,7 +3,7 @@
  *
  *     Dialer:   'H' | magic u32 | version u8 | oldest u8 | clusterId text | from u32 | to u32
  *               | the offered InstallSnapshot as bytes; empty for a connection of messages
- *               | run text | history text
+ *               | run text | history text [| 1 u8, for a probe]
  *     Acceptor: 'A' | version u8 | oldest u8 | run text | history text
  *            or 'R' | reason text [| history text, if that is the cause], and then it closes
  *
@@ -34,6 +34,7 @@ const HELLO = 0x48;
 const ACCEPT = 0x41;
 const REFUSE = 0x52;
 const OF_GROUP = 0xff;
+const PROBE = 1;
 
 const TEXT_LENGTH_BYTES = 4;
 
@@ -61,6 +62,8 @@ export interface Hello extends Introduction {
   readonly to: NodeId;
   /** Present when the connection carries a snapshot instead of messages. */
   readonly offer: SnapshotOffer | undefined;
+  /** The caller dials out of turn, only to find a cluster. Sent only together with `history`. */
+  readonly isProbe?: boolean | undefined;
 }
 
 /** The newest version that both support, if any. */
@@ -92,6 +95,7 @@ export function writeHello(writer: ByteWriter, hello: Hello): void {
   if (offer !== undefined) writeOffer(writer, offer);
   writer.setU32(lengthAt, writer.length - offerAt);
   writeIntroduction(writer, hello);
+  if (hello.isProbe === true && hello.history !== undefined) writer.u8(PROBE);
 }
 
 function writeIntroduction(writer: ByteWriter, { run, history }: Introduction): void {
@@ -123,7 +127,8 @@ export function readHello(body: Uint8Array, own: PeerProtocol = PEER_PROTOCOL): 
   const to = reader.u32();
   const offer = readOffer(reader.bytes(), from, to);
   const hello = { protocol, clusterId, from, to, offer, ...readIntroduction(reader) };
-  return { kind: 'hello', hello };
+  const isProbe = hello.history !== undefined && reader.remaining > 0 && reader.u8() === PROBE;
+  return { kind: 'hello', hello: isProbe ? { ...hello, isProbe } : hello };
 }
 
 function readIntroduction(reader: ByteReader): Introduction {
