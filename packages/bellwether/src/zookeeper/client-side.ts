@@ -279,6 +279,8 @@ export class ClientSide implements ConnectionEvents {
     const isInGracePeriod = nowMs() - this.#removedSinceMs < SERVER_LIMITS.removedGraceMsMax;
     const leaving = connections
       .all()
+      // A caller that has sent nothing yet may be a health check.
+      .filter(({ state }) => state !== 'greeting')
       .filter(({ isReconfiguring }) => !(isInGracePeriod && isReconfiguring));
     if (leaving.length === 0) return;
     const text = 'this node is not a member of the cluster';

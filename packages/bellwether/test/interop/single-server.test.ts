@@ -27,7 +27,9 @@ describe.runIf(canRun)(
       await expect
         .poll(() => healthAt(machines.node(1).address), PATIENTLY)
         .toContain(`node 1 has no data, and ${WAITS}`);
-      await followCommands(await healthAt(first.address));
+      const health = await healthAt(machines.node(1).address);
+      expect(health).toContain('1 of 1 voters up');
+      await followCommands(health);
       await machines.expectGrown(3);
     });
 

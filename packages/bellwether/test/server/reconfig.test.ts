@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import {
   ErrorCode,
   OpCode,
@@ -88,6 +91,18 @@ describe('reconfig', () => {
     await client.closed;
     server.pass(100);
     await admin.closed;
+  });
+
+  it('leaves a removed node able to answer a slow health check', async () => {
+    const { admin, server } = await started();
+    const check = connect(server.port, '127.0.0.1');
+    await once(check, 'connect');
+    const answer = text(check);
+    await reconfig(admin, { leavingServers: '1' });
+    server.pass(100);
+    await admin.closed;
+    check.write('ruok');
+    expect(await answer).toBe('imok');
   });
 
   it('accepts a complete new member list', async () => {

@@ -101,6 +101,13 @@ function serverProblems({ nodes, quorum, links, isServing, groups }: Findings): 
   ].map(withCommands);
 }
 
+/** The commands name the member, because the given servers may be the nodes that wait. */
+function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
+  const { view, server } = answers.find((it) => it.view?.unaddedPeers !== undefined) ?? {};
+  if (view?.unaddedPeers === undefined || server === undefined) return [];
+  return [completeCommands(view.unaddedPeers, { '--server': nameOf(server) })];
+}
+
 /** Derives the cluster's health from the servers' answers. */
 export async function healthIn(
   observation: Observation,
@@ -133,9 +140,8 @@ export async function healthIn(
   const expiring = expiryNotes(answers);
   const notes = [
     ...diskNotes(views),
-    ...views
-      .flatMap(({ portMismatch, unaddedPeers }) => [portMismatch, unaddedPeers])
-      .flatMap((text) => (text ? completeCommands(text) : [])),
+    ...views.flatMap(({ portMismatch }) => (portMismatch ? completeCommands(portMismatch) : [])),
+    ...unaddedNotes(answers),
   ];
   const tls = {
     plaintextLinks: plaintext,

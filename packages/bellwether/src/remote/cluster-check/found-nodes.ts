@@ -14,9 +14,20 @@ export interface FoundNode {
 }
 
 /** The members in order of their ids, then the others. */
-export async function foundNodes({ list, answers }: Observation): Promise<readonly FoundNode[]> {
+export async function foundNodes({
+  list,
+  answers: all,
+}: Observation): Promise<readonly FoundNode[]> {
+  // A node that waits to be added is asked again under the name in its own configuration.
+  const answers = all.filter(
+    (it) => !isUnadded(it) || it === all.find((one) => isUnadded(one) && one.id === it.id),
+  );
   if (list === undefined) {
-    return answers.map((answer) => ({ member: undefined, answer, role: 'voter' }));
+    return answers.map((answer) => ({
+      member: undefined,
+      answer,
+      role: isUnadded(answer) ? null : 'voter',
+    }));
   }
   const left = new Set(answers);
   // Apache ZooKeeper servers that share a host cannot be told apart.
@@ -35,6 +46,8 @@ export async function foundNodes({ list, answers }: Observation): Promise<readon
   const idOf = ({ member }: FoundNode): number => member?.id ?? Number.MAX_SAFE_INTEGER;
   return [...found, ...unidentified(others, unplaced)].sort((a, b) => idOf(a) - idOf(b));
 }
+
+const isUnadded = ({ view }: ServerAnswer): boolean => view?.howToAdd !== undefined;
 
 const kindOf = ({ votes }: ListedMember): 'voter' | 'learner' => (votes ? 'voter' : 'learner');
 
