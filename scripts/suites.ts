@@ -51,7 +51,8 @@ const INTEGRATION = [
      embedding/engines
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
-     groups/cluster-host groups/lost-disks groups/member-changes groups/warm-up membership-change
+     groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
+     membership-change
      peer-tls repair/damaged-files repair/full-disk repair/lost-files
      repair/grown-cluster repair/old-disks repair/rebuild tcp-transport`,
   ),
@@ -125,7 +126,8 @@ export const ISOLATED = [
     'bellwether',
     `cli/keys cli/server-option condition/systemd config/secured-ensembles dev/screen discovery/*
      e2e/private-files e2e/security-matrix e2e/tls fuzz/* interop/bad-links interop/containers
-     interop/discovery log/logger node/* server/failed-reports server/report-costs testing/*`,
+     interop/discovery interop/single-server log/logger node/*
+     server/failed-reports server/report-costs testing/*`,
   ),
   ...tests('bellwether', 'app/node/diverged-databases witnesses/options'),
   ...tests('client', 'name-servers node-runtime'),
