@@ -116,6 +116,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
           managedNodeOf(parts.node.consensus, {
             isMovingVotes: () => host.#keeper.isMovingVotes,
             groupEntries: () => host.#keeper.committedEntries,
+            isBlank: () => host.#backups.isBlank,
             missingCopy: () => host.missingCopy,
           }),
         ];

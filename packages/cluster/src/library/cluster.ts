@@ -144,7 +144,8 @@ export class Cluster<
       start: async (options, discovered) => {
         const cluster = await Cluster.startWithConsensus(options, ownConsensus);
         cluster.#discovered = discovered;
-        return [cluster, managedNodeOf(cluster.#parts.consensus)];
+        const { consensus, service } = cluster.#parts;
+        return [cluster, managedNodeOf(consensus, { isBlank: () => service.isBlank })];
       },
     });
   }

@@ -52,12 +52,7 @@ export function usesDiscovery<Options>(given: unknown): given is WithDiscovery<O
 /** More elections than another cluster can have had in the seconds since it was last heard. */
 const UNSEEN_TERMS = 100;
 
-interface NodeHooks extends Partial<
-  Pick<
-    RunningNode,
-    'isMovingVotes' | 'groupEntries' | 'tokens' | 'missingCopy' | 'setSuspended' | 'saveState'
-  >
-> {
+interface NodeHooks extends Partial<RunningNode> {
   readonly promotionChecks?: number;
   readonly onStatus?: () => void;
 }

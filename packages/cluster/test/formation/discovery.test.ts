@@ -212,7 +212,8 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
     const options = { discovery, expectedReplicas: 1 };
     const reporting = { ...options, onEvent: (text: string) => events.push(text) };
     const a = await start('a', reporting);
-    for (let count = 0; count < 20; count += 1) await a.propose(deposit('bob'));
+    // The other has more entries, from its two starts, but no data.
+    await a.propose(deposit('bob'));
     const lower = a.leadership.term;
     const b = await start('b', options);
     const { term } = b.leadership;

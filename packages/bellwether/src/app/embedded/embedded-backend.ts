@@ -303,6 +303,7 @@ export class EmbeddedBackend implements Backend {
       promotionChecks: PROMOTION_CHECKS,
       isMovingVotes: () => server.node.groups.keeper.isMovingVotes,
       groupEntries: () => server.node.groups.keeper.committedEntries,
+      isBlank: () => server.backups.contents === 'empty',
       setSuspended: (isSuspended) => {
         // If the cluster resumes, it raises its tokens, and so replaces the session.
         if (isSuspended) this.#lease.fail();

@@ -72,6 +72,8 @@ export interface ManagedNode extends WitnessedNode {
   isMovingVotes?(): boolean | undefined;
   /** The entries that its open named groups have committed. */
   groupEntries?(): number;
+  /** True if all its groups are known to hold no data. */
+  isBlank?(): boolean;
   /** A suspended node leads no group, and its holds end. */
   setSuspended(isSuspended: boolean): void;
   /** Writes the state to a file, and passes on its path. A node without a disk must have this. */

@@ -180,7 +180,8 @@ function verdictIn({ contest }: Announcement, ownId: string): Verdict | undefine
 function entriesOf(side: Side, others: readonly Announcement[]): number | undefined {
   // The other would stop as soon as it reached the witness.
   if (others.some((it) => side.superseded.includes(it.cluster!.id))) return Number.MAX_SAFE_INTEGER;
-  return side.isCountable ? historyLengthOf(side.node, side.cluster) : undefined;
+  if (!side.isCountable) return undefined;
+  return side.node.isBlank?.() === true ? 0 : historyLengthOf(side.node, side.cluster);
 }
 
 /** The entries that a cluster has applied in all groups, with those of its predecessors. */
