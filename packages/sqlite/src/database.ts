@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import { NO_OPTIONS, realTime } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { writeBackup } from './backup.ts';
+import { Callers } from './callers.ts';
 import { closeReplica, type OpenReplica, openReplica, type ReplicaPlan } from './open-replica.ts';
 import { createQueries, localRunner } from './queries.ts';
 import { ScriptCalls } from './remote/script-calls.ts';
@@ -21,7 +22,7 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
     throw new ClusterError('STOPPED', `database "${placement.name}" is closed`);
   };
   const close = (): Promise<void> => (closed ??= closeReplica(replica));
-  const queries = createQueries(localRunner(current), NO_OPTIONS, placement);
+  const queries = createQueries(new Callers(localRunner(current)), NO_OPTIONS, placement);
   const database = Object.assign(events, queries, {
     stale: queries.with({ consistency: 'stale' }),
     cluster: first.cluster as unknown as Database['cluster'],
@@ -39,7 +40,8 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
     database.cluster = opened.cluster as unknown as Database['cluster'];
     opened.machine.on('change', (change) => {
       if (closed !== undefined || events.listenerCount('change') === 0) return;
-      realTime.setImmediate(() => emitChange(events, change));
+      // The event follows the answers to its writes, which `Callers` delivers in immediates.
+      realTime.setImmediate(() => realTime.setImmediate(() => emitChange(events, change)));
     });
     forwardErrors(opened, plan, events);
     let scripts: ScriptCalls | undefined;

@@ -1,11 +1,13 @@
 import { CALL_OPTIONS, NO_OPTIONS, rethrowLater, type KnownOptions } from '@bellwether/basics';
 import { ClusterError, type ReadOptions } from '@bellwether/cluster';
 import { checkCall, isClusterError } from '@bellwether/cluster/internal';
+import type { Callers } from './callers.ts';
 import type { OpenReplica, Placement } from './open-replica.ts';
 import { valueOf } from './replica.ts';
 import { classify } from './sql/classify.ts';
 import { batchCommand, scriptCommand, statementCommand } from './sql/commands.ts';
-import type { Command } from './sql/commands.ts';
+import { classifyCommand, type Command } from './sql/commands.ts';
+import type { Caller, Counters } from './sql/counters.ts';
 import { badArgument, parametersOf } from './sql/parameters.ts';
 import type { ReadMethod } from './sql/reader.ts';
 import { toRunResult } from './sql/rows.ts';
@@ -24,6 +26,7 @@ import type {
   SqlParameters,
   Statement,
 } from './types.ts';
+import { counterUseOn, writeWithCounters } from './writes/own-counters.ts';
 
 const QUERY_OPTIONS: KnownOptions<QueryOptions> = {
   ...CALL_OPTIONS,
@@ -52,9 +55,16 @@ export interface Runner {
     options: QueryOptions,
     waiting: ReadOptions,
   ): Promise<unknown>;
-  write(command: Command, options: QueryOptions): Promise<Outcome>;
-  transaction(name: string, args: unknown[], options: QueryOptions): Promise<Outcome>;
-  begin(options: QueryOptions): Promise<Session>;
+  /** Whether the write reads a counter that an earlier call has set. */
+  needsCounters(command: Command): boolean;
+  write(command: Command, options: QueryOptions, counters: Counters): Promise<Outcome>;
+  transaction(
+    name: string,
+    args: unknown[],
+    options: QueryOptions,
+    caller: Caller,
+  ): Promise<Outcome>;
+  begin(options: QueryOptions, caller: Caller): Promise<Session>;
 }
 
 /** @param current throws if the database is closed */
@@ -64,15 +74,16 @@ export function localRunner(current: () => OpenReplica): Runner {
       const { cluster, clock } = current();
       return cluster.read(({ reads }) => reads.read(method, sql, params, options, clock), waiting);
     },
-    write: (command, options) => current().writes.write(command, options),
-    transaction: (name, args, options) => runNamed(current(), name, args, options),
-    begin: (options) => LocalSession.begin(current(), options),
+    needsCounters: (command) => counterUseOn(current(), classifyCommand(command)).needed.length > 0,
+    write: (...args) => writeWithCounters(current(), ...args),
+    transaction: (...args) => runNamed(current(), ...args),
+    begin: (...args) => LocalSession.begin(current(), ...args),
   };
 }
 
 /** Returns the calls of a database with the given options. They need no `this`. */
 export function createQueries(
-  runner: Runner,
+  callers: Callers,
   settings: QueryOptions = NO_OPTIONS,
   placement: Placement = {},
   scope = new Scope(),
@@ -83,14 +94,14 @@ export function createQueries(
   const waiting = (options === NO_OPTIONS ? options : rest) as ReadOptions;
   const outages = placement.app?.context?.outages;
   const source = `database "${placement.name}"`;
-  const outside = (): Runner => {
+  const outside = (): Callers => {
     scope.checkOutside();
     const refusal = outages?.refusal(source, settings);
     if (refusal !== undefined) throw refusal;
-    return runner;
+    return callers;
   };
   const read = (method: ReadMethod, sql: string, params: SqlParameters | undefined) =>
-    (options.consistency === 'stale' ? runner : outside()).read(
+    (options.consistency === 'stale' ? callers : outside()).read(
       method,
       sql,
       params,
@@ -133,7 +144,12 @@ export function createQueries(
       checkCall(more, QUERY_OPTIONS);
       if (more.failFast === true && !outages) throw new ClusterError('BAD_OPTIONS', NO_APP);
       const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      return createQueries(runner, { ...settings, ...Object.fromEntries(given) }, placement, scope);
+      return createQueries(
+        callers,
+        { ...settings, ...Object.fromEntries(given) },
+        placement,
+        scope,
+      );
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;

@@ -2,6 +2,7 @@
 import type { ReadConsistency } from '@bellwether/cluster';
 import type { ImportStep } from '../machine/commands.ts';
 import type { BoundStatement } from '../sql/command-codec.ts';
+import type { Counters } from '../sql/counters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import type { Thrown } from '../thrown.ts';
 import type { TimeLimits } from '../types.ts';
@@ -15,7 +16,12 @@ export interface ReadRequest extends BoundStatement {
 }
 
 export type SessionRequest =
-  | { readonly type: 'begin'; readonly limits: TimeLimits; readonly timeoutMs: number | undefined }
+  | {
+      readonly type: 'begin';
+      readonly limits: TimeLimits;
+      readonly timeoutMs: number | undefined;
+      readonly counters?: Counters;
+    }
   | { readonly type: 'steps'; readonly id: string; readonly steps: readonly Step[] }
   | { readonly type: 'extend'; readonly id: string; readonly timeoutMs: number }
   /** Only 'abandon' and 'alive' may overlap with steps. */
@@ -32,7 +38,12 @@ export type Request =
   | ReadRequest
   | SessionRequest
   /** The bytes are those of `commandCodec`. */
-  | { readonly type: 'write'; readonly command: Uint8Array; readonly limits?: TimeLimits }
+  | {
+      readonly type: 'write';
+      readonly command: Uint8Array;
+      readonly limits?: TimeLimits;
+      readonly counters?: Counters;
+    }
   /** Answered with a `Change` once there is one after this index. */
   | { readonly type: 'change'; readonly after: number }
   | { readonly type: 'load'; readonly step: ImportStep }
@@ -42,5 +53,7 @@ export interface Reply {
   /** The replica has applied the log up to here. */
   readonly index: number;
   readonly value?: unknown;
+  /** Those that a write has set. Releases up to 0.4.0 neither send nor read any `counters`. */
+  readonly counters?: Partial<Counters> | undefined;
   readonly thrown?: Thrown;
 }

@@ -4,6 +4,7 @@ import { NO_OPTIONS, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
 import type { RemoteGroupHost } from '@bellwether/cluster/internal';
 import { receiveBackup } from '../backup.ts';
+import { Callers } from '../callers.ts';
 import { emitChange } from '../database.ts';
 import { applyMigration, type MigrationTarget } from '../migrations.ts';
 import type { ReplicaPlan } from '../open-replica.ts';
@@ -21,10 +22,11 @@ export async function connectDatabase(host: RemoteGroupHost, plan: ReplicaPlan):
   const { placement, signal } = plan;
   const link = await host.connect(placement.name!, signal);
   const runner = new RemoteRunner(link, placement.requestTimeoutMs, plan.timing);
+  const callers = new Callers(runner);
   const close = (): Promise<void> => link.close();
   try {
     const target: MigrationTarget = {
-      read: (sql) => createQueries(runner, untimed(signal)).execute({ sql }),
+      read: (sql) => createQueries(callers, untimed(signal)).execute({ sql }),
       // As a read, because a migration is applied only once, however often it is sent.
       write: (command) =>
         runner.call(
@@ -39,7 +41,7 @@ export async function connectDatabase(host: RemoteGroupHost, plan: ReplicaPlan):
     await close();
     throw error;
   }
-  const queries = createQueries(runner, NO_OPTIONS, placement);
+  const queries = createQueries(callers, NO_OPTIONS, placement);
   const database = Object.assign(changeEvents(runner), queries, {
     stale: queries.with({ consistency: 'stale' }),
     backup: (file: string, options: CallOptions = NO_OPTIONS) => receiveBackup(link, file, options),

@@ -3,7 +3,14 @@ import { type CallLink, withSteps } from '@bellwether/cluster/internal';
 import { unknownFunction } from '../function-gate.ts';
 import type { Runner } from '../queries.ts';
 import { classify } from '../sql/classify.ts';
-import { type Command, commandCodec, transactionCommand } from '../sql/commands.ts';
+import {
+  classifyCommand,
+  type Command,
+  commandCodec,
+  transactionCommand,
+} from '../sql/commands.ts';
+import { counterUseOf } from '../sql/counter-uses.ts';
+import type { Caller, Counters } from '../sql/counters.ts';
 import { valuesFor } from '../sql/parameters.ts';
 import type { ReadMethod } from '../sql/reader.ts';
 import { toRunResult } from '../sql/rows.ts';
@@ -13,6 +20,8 @@ import type { Session } from '../transactions/session.ts';
 import type { QueryOptions, ResultSet, SqlParameters, TimeLimits } from '../types.ts';
 import type { Begun, Reply, Request } from './messages.ts';
 import { RemoteSession } from './remote-session.ts';
+
+type CallKind = Parameters<CallLink['call']>[0];
 
 const WAIT = { what: 'waiting for the write lock', afterwards: 'nothingHappens' } as const;
 
@@ -57,19 +66,34 @@ export class RemoteRunner implements Runner {
     return method === 'all' ? toRunResult(value as ResultSet).rows : value;
   }
 
-  async write(command: Command, options: QueryOptions): Promise<Outcome> {
+  needsCounters(command: Command): boolean {
+    return counterUseOf(classifyCommand(command), undefined).needed.length > 0;
+  }
+
+  async write(command: Command, options: QueryOptions, counters: Counters): Promise<Outcome> {
     const limits = this.#limitsOf(options);
-    const request = { type: 'write', command: commandCodec.encode(command), limits } as const;
+    const request = {
+      type: 'write',
+      command: commandCodec.encode(command),
+      limits,
+      counters,
+    } as const;
     if (this.#transactions !== undefined) await this.#waitFor(this.#transactions, options);
-    return { ok: true, value: await this.call('write', request, options) };
+    const reply = await this.#exchange('write', request, options);
+    return { ok: true, value: reply.value, counters: reply.counters };
   }
 
-  transaction(name: string, args: unknown[], options: QueryOptions): Promise<Outcome> {
+  transaction(
+    name: string,
+    args: unknown[],
+    options: QueryOptions,
+    caller: Caller,
+  ): Promise<Outcome> {
     if (typeof name !== 'string') throw unknownFunction(name, []);
-    return this.write(transactionCommand(name, args), options);
+    return this.write(transactionCommand(name, args), options, caller.counters);
   }
 
-  async begin(options: QueryOptions): Promise<Session> {
+  async begin(options: QueryOptions, caller: Caller): Promise<Session> {
     const earlier = this.#transactions;
     let onEnded!: () => void;
     const all = Promise.all([earlier, new Promise<void>((resolve) => (onEnded = resolve))]).then(
@@ -82,7 +106,12 @@ export class RemoteRunner implements Runner {
     try {
       if (earlier !== undefined) await this.#waitFor(earlier, options);
       const { timeoutMs = this.#timeoutMs } = options;
-      const request = { type: 'begin', limits: this.#limitsOf(options), timeoutMs } as const;
+      const request = {
+        type: 'begin',
+        limits: this.#limitsOf(options),
+        timeoutMs,
+        counters: caller.counters,
+      } as const;
       const begun = (await this.call('read', request, options)) as Begun;
       return new RemoteSession(begun, (...args) => this.call(...args), options, onEnded);
     } catch (error) {
@@ -100,14 +129,18 @@ export class RemoteRunner implements Runner {
     return { statementTimeoutMs, transactionTimeoutMs };
   }
 
-  async call(
-    kind: Parameters<CallLink['call']>[0],
+  async call(kind: CallKind, request: Request, options: CallOptions): Promise<unknown> {
+    return (await this.#exchange(kind, request, options)).value;
+  }
+
+  async #exchange(
+    kind: CallKind,
     request: Request,
     { signal, timeoutMs = this.#timeoutMs }: CallOptions,
-  ): Promise<unknown> {
+  ): Promise<Reply> {
     const reply = (await this.#link.call(kind, request, { signal, timeoutMs })) as Reply;
     this.#seen = Math.max(this.#seen, reply.index);
     if (reply.thrown !== undefined) throw restoreThrown(reply.thrown);
-    return reply.value;
+    return reply;
   }
 }

@@ -3,6 +3,7 @@ import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import { ignore, untimed } from '../replica.ts';
+import type { Counters } from '../sql/counters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { type Session, transactionTimedOut } from '../transactions/session.ts';
 import type { ResultSet } from '../types.ts';
@@ -59,10 +60,10 @@ export class RemoteSession implements Session {
     }
   }
 
-  async finish(how: 'commit' | 'rollback'): Promise<void> {
+  async finish(how: 'commit' | 'rollback'): Promise<Partial<Counters> | undefined> {
     if (how === 'commit') this.signal.throwIfAborted();
-    else if (this.signal.aborted) return;
-    await this.#finish(how);
+    else if (this.signal.aborted) return undefined;
+    return (await this.#finish(how)) as Partial<Counters> | undefined;
   }
 
   extend(timeoutMs: number): void {
@@ -72,7 +73,7 @@ export class RemoteSession implements Session {
     );
   }
 
-  async #finish(type: 'commit' | 'rollback' | 'abandon'): Promise<void> {
+  async #finish(type: 'commit' | 'rollback' | 'abandon'): Promise<unknown> {
     clearTimer(this.#timer);
     realTime.clearTimeout(this.#beats);
     this.#stopListening?.();
@@ -82,7 +83,7 @@ export class RemoteSession implements Session {
         ? this.#call('write', request, this.#options)
         : this.#call('read', request, { timeoutMs: TRANSACTION_LIMITS.timeoutMs });
     this.#onEnded();
-    await finished.catch((error: unknown) => {
+    return finished.catch((error: unknown) => {
       if (type === 'commit' || isSqlError(error, 'TRANSACTION_CONFLICT')) throw error;
     });
   }

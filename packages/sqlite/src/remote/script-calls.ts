@@ -15,12 +15,14 @@ import {
   migrateCommand,
   scriptCommand,
 } from '../sql/commands.ts';
+import type { Counters } from '../sql/counters.ts';
 import { badArgument } from '../sql/parameters.ts';
 import { unbound } from '../sql/reader.ts';
 import type { Outcome } from '../sql/writer.ts';
 import { describeThrown } from '../thrown.ts';
 import { runNamed } from '../transactions/named.ts';
 import type { TimeLimits } from '../types.ts';
+import { writeWithCounters } from '../writes/own-counters.ts';
 import { ChangeLog } from './change-log.ts';
 import type { ReadRequest, Reply, Request } from './messages.ts';
 import { ScriptSessions } from './script-sessions.ts';
@@ -65,7 +67,10 @@ export class ScriptCalls {
         return this.#read(request, call);
       case 'write': {
         const command = commandCodec.decode(request.command);
-        return this.#replyToWrite(call, await this.#write(command, request.limits ?? {}));
+        return this.#replyToWrite(
+          call,
+          await this.#write(command, request.limits ?? {}, request.counters),
+        );
       }
       case 'begin':
       case 'steps':
@@ -115,15 +120,30 @@ export class ScriptCalls {
    * Builds the command again, so that only what this release accepts enters the log. It has no
    * signal, because a write counts against the limits until it ends, even if its script has gone.
    */
-  async #write(command: Command, limits: TimeLimits): Promise<Outcome> {
+  async #write(
+    command: Command,
+    limits: TimeLimits,
+    counters: Counters | undefined,
+  ): Promise<Outcome> {
     const replica = this.#replica;
     switch (command.kind) {
       case 'statements':
-        return replica.writes.write(batchCommand(command.statements.map(unbound)), limits);
+        return writeWithCounters(
+          replica,
+          batchCommand(command.statements.map(unbound)),
+          limits,
+          counters,
+        );
       case 'script':
-        return replica.writes.write(scriptCommand(command.sql), limits);
+        return writeWithCounters(replica, scriptCommand(command.sql), limits, counters);
       case 'transaction':
-        return runNamed(replica, command.name, argumentsCodec.decode(command.args), limits);
+        return runNamed(
+          replica,
+          command.name,
+          argumentsCodec.decode(command.args),
+          limits,
+          counters && { counters },
+        );
       case 'migrate': {
         const migration = migrateCommand(command.number, command.name, command.sql);
         const log = replica.attached?.log ?? ignore;
@@ -142,7 +162,7 @@ export class ScriptCalls {
   #replyToWrite(call: IncomingCall, outcome: Outcome): void {
     if (!outcome.ok) return this.#reply(call, { thrown: describeThrown(outcome.error) });
     try {
-      this.#reply(call, { value: outcome.value });
+      this.#reply(call, { value: outcome.value, counters: outcome.counters });
     } catch (cause) {
       const message =
         'the transaction was executed, but its result cannot be sent to a script. Return plain ' +

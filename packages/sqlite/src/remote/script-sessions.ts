@@ -30,7 +30,8 @@ export class ScriptSessions {
   async serve(request: SessionRequest, connection: AbortSignal): Promise<unknown> {
     if (request.type === 'begin') {
       const options = { ...request.limits, timeoutMs: request.timeoutMs, signal: connection };
-      const session = await LocalSession.begin(this.#replica, options);
+      const { counters } = request;
+      const session = await LocalSession.begin(this.#replica, options, counters && { counters });
       const id = randomUUID();
       const silence = realTime.setTimeout(
         () => session.abort(lost()),

@@ -3,6 +3,13 @@ import { kindOf } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import { SqlCache } from './cache.ts';
+import {
+  type Counter,
+  countersCalledIn,
+  type Inserts,
+  insertsOf,
+  TOTAL_CHANGES,
+} from './counters.ts';
 import { refused } from './failures.ts';
 import { badArgument, type Placeholders, placeholdersOf, wellFormed } from './parameters.ts';
 import { classifyPragma, type PragmaKind } from './pragmas.ts';
@@ -64,8 +71,9 @@ export interface Classified {
   readonly targets: readonly string[];
   /** See `localSourcesOf`. */
   readonly localSources: readonly string[];
-  readonly callsChanges: boolean;
-  readonly callsLastRowid: boolean;
+  readonly counterCalls: readonly Counter[];
+  readonly callsTotalChanges: boolean;
+  readonly inserts: Inserts;
   readonly mayReadClock: boolean;
   /** Whether it changes rows, and may call a function. */
   readonly modifiesWithCalls: boolean;
@@ -76,11 +84,6 @@ export interface Classified {
   /** The message of the refusal if this query is part of a write. */
   readonly refusalInWrite: string | undefined;
 }
-
-const CHANGES = new Set(['changes']);
-const LAST_ROWID = new Set(['last_insert_rowid']);
-
-export const callsChanges = (tokens: Tokens): boolean => callsOf(tokens, CHANGES).length > 0;
 
 export const mayReadClock = (tokens: Tokens): boolean =>
   tokens.some(({ key }) => key.startsWith('current_')) ||
@@ -148,8 +151,9 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
     placeholders: placeholdersOf(tokens),
     targets,
     localSources: localSourcesOf(tokens),
-    callsChanges: callsChanges(tokens),
-    callsLastRowid: callsOf(tokens, LAST_ROWID).length > 0,
+    counterCalls: countersCalledIn(tokens),
+    callsTotalChanges: callsOf(tokens, TOTAL_CHANGES).length > 0,
+    inserts: kind === 'insert' || kind === 'modify' ? insertsOf(tokens) : 'never',
     modifiesWithCalls: (kind === 'insert' || kind === 'modify') && hasCalls(tokens),
     mayReadClock: mayReadClock(tokens),
     isTemporary: effect.isTemporary ?? false,

@@ -5,7 +5,7 @@ import { valueCodec } from '@bellwether/cluster';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { Statement } from '../types.ts';
-import { checkedText, checkInWrite, classify } from './classify.ts';
+import { checkedText, checkInWrite, type Classified, classify } from './classify.ts';
 import {
   type BoundStatement,
   type Command,
@@ -75,11 +75,13 @@ export function transactionCommand(
 
 /** The first version of the state machine that accepts the command's SQL. */
 export function sqlVersionOf(command: Command): number {
-  const isNew =
-    command.kind === 'statements'
-      ? command.statements.some(({ sql }) => classify(sql).version > 1)
-      : 'sql' in command && classifyScript(command.sql).some(({ version }) => version > 1);
-  return isNew ? 2 : 1;
+  return classifyCommand(command).some(({ version }) => version > 1) ? 2 : 1;
+}
+
+/** The statements of a batch, a script or a migration. */
+export function classifyCommand(command: Command): readonly Classified[] {
+  if (command.kind === 'statements') return command.statements.map(({ sql }) => classify(sql));
+  return 'sql' in command ? classifyScript(command.sql) : [];
 }
 
 function bind(statement: Statement): BoundStatement {

@@ -123,16 +123,11 @@ export class Costs {
     return { value: { worst, nested: likely > PASS_FACTOR * largest ? likely : 0 }, until };
   }
 
-  #explain({ executable, placeholders }: Classified): Bytecode | undefined {
-    const args = nativeArguments(placeholders, new Array<SqlValue>(placeholders.count).fill(null));
-    const convert = (row: SqlValue[]): SqlValue[] =>
-      (String(row[5]).startsWith(STEP) ? row.with(1, COUNT_STEP) : row).slice(0, 5).map(fromNative);
-    return unlessInvalid(() => {
-      const { native } = this.#connection.prepare(`EXPLAIN ${executable}`);
-      const rows: unknown = readRows(native, args, { convert });
-      native.close?.();
-      return new Bytecode(rows as Instruction[]);
-    });
+  #explain(statement: Classified): Bytecode | undefined {
+    const rows: unknown = explain(this.#connection, statement)?.map((row) =>
+      (String(row[5]).startsWith(STEP) ? row.with(1, COUNT_STEP) : row).slice(0, 5),
+    );
+    return rows === undefined ? undefined : new Bytecode(rows as Instruction[]);
   }
 
   #sizeOf(table: string): Expiring<number> {
@@ -160,6 +155,20 @@ export class Costs {
   #number(select: string): number | undefined {
     return unlessInvalid(() => Number(this.#connection.query(`SELECT ${select}`)[0]![0]));
   }
+}
+
+/** The rows of EXPLAIN, or undefined if the statement cannot be prepared. */
+export function explain(
+  connection: Connection,
+  { executable, placeholders }: Classified,
+): SqlValue[][] | undefined {
+  const args = nativeArguments(placeholders, new Array<SqlValue>(placeholders.count).fill(null));
+  return unlessInvalid(() => {
+    const { native } = connection.prepare(`EXPLAIN ${executable}`);
+    const rows = readRows(native, args, { convert: (row) => row.map(fromNative) });
+    native.close?.();
+    return rows;
+  });
 }
 
 function unlessInvalid<T>(read: () => T): T | undefined {

@@ -5,7 +5,13 @@ import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
-import { setCounters } from './counters.ts';
+import {
+  type Counters,
+  type InsertWatch,
+  insertWatch,
+  setCounters,
+  withTotalFrom,
+} from './counters.ts';
 import type { NativeStatement, Prepared } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
@@ -39,6 +45,7 @@ export interface Plan {
   readonly tables: readonly string[];
   readonly hasTriggers: boolean;
   readonly rowidChecks: readonly (() => void)[];
+  readonly watchInsert?: InsertWatch | undefined;
   /** Both are set when it first runs. */
   prepared: Prepared | undefined;
   columns: readonly string[] | undefined;
@@ -56,6 +63,8 @@ export class Executor {
   changed: (readonly string[])[] = [];
   /** Whether the current command has tried to change the schema. */
   hasDefined = false;
+  /** The counters that the current command or step has set. Only its caller learns them. */
+  counters: { -readonly [Name in keyof Counters]?: Counters[Name] } = {};
   /** Grows by about the number of rows that change, so that `Costs` knows when to count again. */
   changedRows = 0;
   /** Called before each statement. It may throw Postponed. */
@@ -70,6 +79,8 @@ export class Executor {
   #isSchemaStale = true;
   #costs: Costs | undefined;
   #uncommittedRows = 0;
+  /** The part of `total_changes()` that is not the open transaction's. */
+  #foreignTotal = 0n;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -84,11 +95,18 @@ export class Executor {
   startCommand(inputs: Inputs): void {
     this.#functions.startCommand(inputs);
     this.changed = [];
+    this.counters = {};
     this.hasDefined = false;
   }
 
   startStep(number: number): void {
     this.#functions.startStep(number);
+    this.counters = {};
+  }
+
+  /** Makes `total_changes()` in a transaction's queries count from here. */
+  resetTotal(): void {
+    this.#foreignTotal = this.#readCounters()[2];
   }
 
   /** Call it before the commit of a command that is not grouped. */
@@ -165,6 +183,7 @@ export class Executor {
       tables,
       hasTriggers: reach.some((table) => table.hasTriggers),
       rowidChecks: unguarded.map((table) => rowidCheck(this.#connection, table)),
+      watchInsert: insertWatch(this.#connection, reach[0], statement.inserts),
       prepared: undefined,
       columns: undefined,
     };
@@ -190,10 +209,19 @@ export class Executor {
   query(sql: string, values: readonly SqlValue[], mode: 'execute' | 'first'): ResultSet {
     this.#functions.isLocal = true;
     try {
-      return this[mode](this.#queries.get(sql), values, new ResultBudget());
+      const plan = this.#queries.get(sql);
+      const own = plan.statement.callsTotalChanges ? this.#withOwnTotal(plan) : plan;
+      return this[mode](own, values, new ResultBudget());
     } finally {
       this.#functions.isLocal = false;
     }
+  }
+
+  /** The columns keep the names that they have in the caller's text. */
+  #withOwnTotal(plan: Plan): Plan {
+    const columns = columnsOf(this.#prepared(plan).native);
+    const sql = withTotalFrom(plan.statement.executable, this.#foreignTotal);
+    return { ...plan, columns, prepared: this.#connection.prepare(sql) };
   }
 
   /** Executes a query as far as its first row. */
@@ -228,6 +256,7 @@ export class Executor {
     // A trigger can change rows even if its statement changes none.
     const totalBefore = plan.hasTriggers ? this.#readCounters()[2] : undefined;
     const { native, returnsRows } = this.#prepared(plan);
+    const hasInserted = plan.watchInsert?.();
     let result: ResultSet;
     if (returnsRows) {
       const returned = this.#read(plan, args, budget);
@@ -239,6 +268,8 @@ export class Executor {
       result = { changes: Number(changes), lastInsertRowid: rowid, columns: NO_COLUMNS, rows: [] };
     }
     for (const check of plan.rowidChecks) check();
+    this.counters.changes = result.changes;
+    if (hasInserted?.(result.changes) === true) this.counters.rowid = result.lastInsertRowid;
     const total = totalBefore === undefined ? 0 : Number(this.#readCounters()[2] - totalBefore);
     const rows = Math.max(total, result.changes);
     this.changedRows += rows;
@@ -265,7 +296,10 @@ export class Executor {
         if (sql.startsWith('ROLLBACK')) this.onRolledBack();
         return;
       case 'setCounters':
-        return setCounters(connection, executable);
+        this.#foreignTotal -= this.#readCounters()[2];
+        setCounters(connection, executable);
+        this.#foreignTotal += this.#readCounters()[2];
+        return;
       case 'vacuum':
         this.hasDefined = true;
         return connection.exec(COUNT_VACUUM);
@@ -377,6 +411,6 @@ function refuseShadowTables(schema: Schema, names: readonly string[]): void {
  */
 function isGroupable(schema: Schema, statement: Classified, reach: readonly Table[]): boolean {
   if (!statement.isQuery && !isModification(statement)) return false;
-  if (statement.callsChanges || schema.callsChanges) return false;
+  if (statement.counterCalls.includes('changes') || schema.callsChanges) return false;
   return !reach.some(({ isDeferred, type }) => isDeferred || type === 'virtual');
 }

@@ -5,6 +5,8 @@ import { type Classified, classify, mayReadClock } from './classify.ts';
 import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
+import { SchemaCounters } from './counter-uses.ts';
+import { functionOf } from './counters.ts';
 import type { NativeStatement } from './driver.ts';
 import { refused, translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
@@ -36,6 +38,7 @@ export class Reader {
   readonly #commits: Commits;
   readonly #checked = new WeakSet<Classified>();
   #costs: Costs | undefined;
+  #counters: SchemaCounters | undefined;
   #hasTimedViews: boolean | undefined;
   #schemaGeneration: number;
 
@@ -46,7 +49,7 @@ export class Reader {
     this.#commits = commits;
     this.#schemaGeneration = commits.schemaGeneration;
     this.#queries = new SqlCache(
-      (sql) => prepareQuery(connection, sql),
+      (sql) => prepareQuery(connection, sql, this.counters),
       ({ native }) => native.close?.(),
     );
   }
@@ -55,6 +58,11 @@ export class Reader {
   get costs(): Costs {
     this.#followSchema();
     return (this.#costs ??= new Costs(this.#connection, this.#commits));
+  }
+
+  get counters(): SchemaCounters {
+    this.#followSchema();
+    return (this.#counters ??= new SchemaCounters(this.#connection));
   }
 
   /** Whether a query can read the clock without naming it. */
@@ -120,19 +128,21 @@ export class Reader {
     if (this.#schemaGeneration === this.#commits.schemaGeneration) return;
     this.#schemaGeneration = this.#commits.schemaGeneration;
     this.#queries.clear();
-    this.#costs = this.#hasTimedViews = undefined;
+    this.#costs = this.#counters = this.#hasTimedViews = undefined;
     // SQLite would not load the statistics of a later ANALYZE by itself.
     this.#connection.exec('PRAGMA writable_schema = RESET');
   }
 }
 
-function prepareQuery(connection: Connection, sql: string): Query {
-  const { executable, isQuery, kind, placeholders, callsChanges, callsLastRowid } = classify(sql);
+function prepareQuery(connection: Connection, sql: string, schema: SchemaCounters): Query {
+  const query = classify(sql);
+  const { executable, isQuery, kind, placeholders, callsTotalChanges } = query;
   assert(isQuery, 'a reader gets only queries');
-  if (kind === 'query' && (callsChanges || callsLastRowid)) {
+  const [name] = callsTotalChanges ? ['total_changes'] : schema.readsOf(query).map(functionOf);
+  if (kind === 'query' && name !== undefined) {
     throw refused(
-      `${callsChanges ? 'changes' : 'last_insert_rowid'}() in a query by itself`,
-      'it would be 0; use the result of run(), or one batch() or transaction() with the write',
+      `${name}() in a query by itself`,
+      'it would be 0; use the result of run(), or one transaction() with the write',
     );
   }
   return { native: connection.prepare(executable).native, placeholders, columns: undefined };

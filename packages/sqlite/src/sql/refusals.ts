@@ -20,6 +20,7 @@ export const SCHEMA_COPY = 'temp._bellwether_schema';
 const ONE_FILE = 'only the main database is replicated; copy the data into its tables';
 const USE_BATCH = 'every call is atomic; use batch() or transaction() for several statements';
 export const USE_QUERY = 'its result may differ between replicas; use it in a separate query';
+const USE_TRANSACTION = 'it differs between replicas; read it with a query inside transaction()';
 
 const VERBS = new Map([
   ['attach', ONE_FILE],
@@ -150,7 +151,7 @@ export function checkTimeModifier(modifier: string): void {
 export const isReserved = (name: string): boolean => fold(name).startsWith(RESERVED_PREFIX);
 
 export const localFunctionRefused = (name: string): SqlError =>
-  refused(`${name}() in a write`, USE_QUERY);
+  refused(`${name}() in a write`, name === 'total_changes' ? USE_TRANSACTION : USE_QUERY);
 
 const reservedRefused = (name: string): SqlError =>
   refused(`${name} in a write`, `the prefix ${RESERVED_PREFIX} is reserved; use another name`);

@@ -6,6 +6,7 @@ import { isSqlError, type SqlError } from '../errors.ts';
 import type { ResultSet } from '../types.ts';
 import type { BoundStatement, TransactionHeader } from './command-codec.ts';
 import type { Connection } from './connection.ts';
+import type { Counters } from './counters.ts';
 import type { Executor } from './executor.ts';
 import type { Meta } from './meta.ts';
 import { isSavepoint, KEYS_OFF, type StepRunner } from './steps.ts';
@@ -19,7 +20,7 @@ export type StepOutcome = {
   /** False if the commit could still fail, or has work to do that later statements notice. */
   readonly isFinal: boolean;
 } & (
-  | { readonly ok: true; readonly value: ResultSet }
+  | { readonly ok: true; readonly value: ResultSet; readonly counters?: Partial<Counters> }
   /** OR ROLLBACK and RAISE(ROLLBACK) end the transaction. */
   | { readonly ok: false; readonly error: SqlError; readonly hasEnded: boolean }
 );
@@ -62,6 +63,7 @@ export class Rehearsal {
     meta.begin();
     this.#savepoint();
     meta.resetCounters();
+    executor.resetTotal();
     this.#writes = 0;
   }
 
@@ -77,7 +79,7 @@ export class Rehearsal {
       }
       executor.startStep(this.#writes++);
       isFinal = isSavepoint(step) || sql === KEYS_OFF.sql || executor.plan(sql).isGroupable;
-      return { ok: true, value: steps.attempt(step), isFinal };
+      return { ok: true, value: steps.attempt(step), isFinal, counters: executor.counters };
     } catch (error) {
       if (!isSqlError(error)) throw error;
       return { ok: false, error, hasEnded: !connection.inTransaction, isFinal };

@@ -1,6 +1,6 @@
 /** What the writer must know about the tables: their keys, and where a write to one can spread. */
-import { callsChanges } from './classify.ts';
 import type { Connection } from './connection.ts';
+import { countersCalledIn } from './counters.ts';
 import { refused } from './failures.ts';
 import { DATE_FUNCTIONS, temporaryRefused } from './refusals.ts';
 import { callsOf, findOutside, targetsInTrigger } from './syntax.ts';
@@ -186,7 +186,7 @@ function factsOf(connection: Connection, type: string, tableName: string, sql: s
     ),
     isDeferred: isTable && hasWord(tokens, 'deferred'),
     replacesOnConflict: hasWord(tokens, 'replace'),
-    callsChanges: callsChanges(tokens),
+    callsChanges: countersCalledIn(tokens).includes('changes'),
   };
 }
 

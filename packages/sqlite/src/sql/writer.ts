@@ -11,6 +11,7 @@ import { isSqlError } from '../errors.ts';
 import type { SqlValue, Transactions } from '../types.ts';
 import type { Command, WriteCommand } from './command-codec.ts';
 import type { Connection } from './connection.ts';
+import type { Counters } from './counters.ts';
 import { hashSlice, type Slice } from './digest.ts';
 import { Executor } from './executor.ts';
 import { Postponed } from './failures.ts';
@@ -25,7 +26,8 @@ import { admits, afterBlocked, afterRequest, afterWrite } from './write-lock.ts'
 import { type LockState, transactionId } from './write-lock.ts';
 
 export type Outcome<T = unknown> =
-  | { readonly ok: true; readonly value: T }
+  /** The counters are those that a write has set. */
+  | { readonly ok: true; readonly value: T; readonly counters?: Partial<Counters> | undefined }
   /** A blocked write had no effect because of the write lock, and may be proposed again. */
   | { readonly ok: false; readonly error: unknown; readonly isBlocked?: true };
 
@@ -239,7 +241,7 @@ export class Writer {
   #succeeded({ index }: Entry, value: unknown): Outcome {
     this.#index = index;
     for (const tables of this.executor.changed) for (const name of tables) this.#changed.add(name);
-    return { ok: true, value };
+    return { ok: true, value, counters: this.executor.counters };
   }
 
   #failed({ index, id }: Entry, error: unknown): Outcome {

@@ -4,9 +4,13 @@ import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
 import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
+import { classify } from '../sql/classify.ts';
+import type { Caller } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { isSavepoint } from '../sql/steps.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { TimeLimits } from '../types.ts';
+import { counterUseOn, pragmaFor } from '../writes/own-counters.ts';
 import type { Call, Turn } from '../writes/write-queue.ts';
 import { Draft } from './draft.ts';
 
@@ -31,6 +35,23 @@ export class Attempt {
   static async begin(replica: Replica, turn: Turn, call: Call): Promise<Attempt> {
     await replica.writes.hold(turn, call);
     return new Attempt(replica, turn, call.options);
+  }
+
+  /**
+   * Returns the step that must precede these, if they read a counter from before the transaction.
+   *
+   * @throws as `pragmaFor`
+   */
+  countersStep(steps: readonly Step[], caller: Caller | undefined): Step | undefined {
+    const own = this.draft.counters;
+    if (caller === undefined || ('rowid' in own && 'changes' in own)) return undefined;
+    const statements = steps.filter((it) => !isSavepoint(it)).map(({ sql }) => classify(sql));
+    const { needed, wanted } = counterUseOn(this.#replica, statements);
+    if (wanted.every((counter) => counter in own)) return undefined;
+    // The pragma sets both counters, and a later step may read the transaction's own changes().
+    const kept = 'changes' in own ? [...wanted, 'changes' as const] : wanted;
+    const sql = pragmaFor({ needed, wanted: kept }, { ...caller.counters, ...own });
+    return { sql, values: [], mode: 'write' };
   }
 
   /** After a rejection, the attempt must be abandoned. */

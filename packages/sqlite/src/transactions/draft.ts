@@ -4,6 +4,7 @@ import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { type CommandOf, type LoggedStep, stepMeter } from '../sql/command-codec.ts';
 import type { TransactionHeader } from '../sql/command-codec.ts';
 import { newSeed } from '../sql/commands.ts';
+import type { Counters } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { transactionId } from '../sql/write-lock.ts';
 import type { SqlValue } from '../types.ts';
@@ -20,6 +21,8 @@ const HASHED_FROM_CHARS = 128;
 /** A transaction that has not been committed: its statements, and the results that they had. */
 export class Draft {
   readonly steps: Recorded[] = [];
+  /** The counters that its steps have set. */
+  readonly counters: Partial<Counters> = {};
   header: TransactionHeader;
   /** The lock's `lastWrite` in the state in which the steps had these results; NaN if unknown. */
   after = Number.NaN;
@@ -63,6 +66,7 @@ export class Draft {
     const fingerprint = fingerprintOf(outcome);
     this.steps.push({ sql, values, mode, hasFailed: !outcome.ok, fingerprint });
     if (mode !== 'write') return;
+    Object.assign(this.counters, outcome.ok ? outcome.counters : { changes: 0 });
     this.writes += 1;
     this.writingMs += tookMs;
     this.#isFinal &&= outcome.isFinal;

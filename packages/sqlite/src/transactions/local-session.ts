@@ -4,6 +4,7 @@ import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
+import type { Caller, Counters } from '../sql/counters.ts';
 import { atStatement } from '../sql/failures.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { KEYS_OFF } from '../sql/steps.ts';
@@ -18,15 +19,22 @@ const stepsOf = (...all: string[]): Step[] => all.map((sql) => stepOf({ sql: `${
 export class LocalSession implements Session {
   readonly #attempt: Attempt;
   readonly #options: WriteOptions;
+  readonly #caller: Caller | undefined;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
   #timer: Timer;
   #isOver = false;
 
-  private constructor(attempt: Attempt, options: WriteOptions, timeoutMs: number) {
+  private constructor(
+    attempt: Attempt,
+    options: WriteOptions,
+    timeoutMs: number,
+    caller: Caller | undefined,
+  ) {
     const { signal } = options;
     this.#attempt = attempt;
     this.#options = options;
+    this.#caller = caller;
     attempt.signal = this.signal;
     this.#limitTo(timeoutMs);
     const onAborted = (): void =>
@@ -37,10 +45,19 @@ export class LocalSession implements Session {
     if (signal?.aborted === true) onAborted();
   }
 
-  static async begin(replica: Replica, options: WriteOptions): Promise<LocalSession> {
+  static async begin(
+    replica: Replica,
+    options: WriteOptions,
+    caller: Caller | undefined,
+  ): Promise<LocalSession> {
     const call = { options, beganMs: realTime.nowMs() };
     const attempt = await Attempt.begin(replica, replica.writes.newTurn(), call);
-    return new LocalSession(attempt, options, replica.machine.timing.transactionLimitMs(options));
+    return new LocalSession(
+      attempt,
+      options,
+      replica.machine.timing.transactionLimitMs(options),
+      caller,
+    );
   }
 
   get timeMs(): number {
@@ -55,6 +72,8 @@ export class LocalSession implements Session {
     this.signal.throwIfAborted();
     for (const step of steps) this.#attempt.draft.reserve(step);
     if (steps.some(switchesForeignKeysOff)) await this.#attempt.switchForeignKeysOff();
+    const counters = this.#attempt.countersStep(steps, this.#caller);
+    if (counters !== undefined) await this.#run([counters]);
     const kept = steps.map((step) => (switchesForeignKeysOff(step) ? KEYS_OFF : step));
     const outcomes = steps.length > 1 ? await this.#runAtomically(kept) : await this.#run(kept);
     return outcomes.map((outcome, at) => {
@@ -63,7 +82,12 @@ export class LocalSession implements Session {
     });
   }
 
-  async finish(how: 'commit' | 'rollback'): Promise<void> {
+  async finish(how: 'commit' | 'rollback'): Promise<Partial<Counters>> {
+    await this.#finish(how);
+    return this.#attempt.draft.counters;
+  }
+
+  async #finish(how: 'commit' | 'rollback'): Promise<void> {
     if (how === 'commit') this.signal.throwIfAborted();
     if (this.#isOver) return;
     this.#end();

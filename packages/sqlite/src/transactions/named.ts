@@ -10,6 +10,7 @@ import { inSteps } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
 import { argumentsCodec, transactionCommand } from '../sql/commands.ts';
+import type { Caller } from '../sql/counters.ts';
 import { parametersOf } from '../sql/parameters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { isSavepoint } from '../sql/steps.ts';
@@ -36,6 +37,7 @@ export async function runNamed(
   name: string,
   args: readonly unknown[],
   options: WriteOptions,
+  caller: Caller | undefined,
 ): Promise<Outcome> {
   const { transactions } = replica.machine;
   if (typeof name !== 'string' || !Object.hasOwn(transactions, name)) {
@@ -56,7 +58,7 @@ export async function runNamed(
     try {
       attempt = await Attempt.begin(replica, turn, call);
       const beganMs = realTime.nowMs();
-      const outcome = await rehearse(attempt, newCall);
+      const outcome = await rehearse(attempt, newCall, caller);
       tookMs = Math.ceil(realTime.nowMs() - beganMs);
       await attempt.commit(outcome.ok ? 'keep' : 'undo', call);
       return outcome;
@@ -72,14 +74,19 @@ export async function runNamed(
   }
 }
 
-async function rehearse(attempt: Attempt, newCall: () => FunctionCall): Promise<Outcome> {
+async function rehearse(
+  attempt: Attempt,
+  newCall: () => FunctionCall,
+  caller: Caller | undefined,
+): Promise<Outcome> {
   /** The texts and positions of the statements that have been tried. */
   const tried = new Set<string | number>();
+  const countersFor = (step: Step) => attempt.countersStep([step], caller);
   for (;;) {
     try {
       return await attempt.rehearse((rehearsals, job) =>
         rehearsals.runBlocking(job, (run) =>
-          outcomeOf(newCall(), job.draft, statementsOn(rehearsals, job, tried, run)),
+          outcomeOf(newCall(), job.draft, statementsOn(rehearsals, job, tried, run, countersFor)),
         ),
       );
     } catch (error) {
@@ -93,7 +100,11 @@ async function rehearse(attempt: Attempt, newCall: () => FunctionCall): Promise<
 
 function outcomeOf(call: FunctionCall, draft: Draft, run: RunStatement): Outcome {
   try {
-    return { ok: true, value: runFunction(call, draft.header.timeMs, run) };
+    return {
+      ok: true,
+      value: runFunction(call, draft.header.timeMs, run),
+      counters: draft.counters,
+    };
   } catch (error) {
     if (error instanceof FunctionFailed) return { ok: false, error: error.cause };
     throw error;
@@ -105,12 +116,15 @@ function statementsOn(
   { draft, limits }: Job,
   tried: ReadonlySet<string | number>,
   run: (step: Step) => StepOutcome,
+  countersFor: (step: Step) => Step | undefined,
 ): RunStatement {
   return (mode, sql, args) => {
     const step = stepOf({ sql, params: parametersOf(args) }, mode);
     draft.reserve(step);
+    const counters = countersFor(step);
     let outcome: StepOutcome;
     try {
+      if (counters !== undefined) run(counters);
       const isKnown = isSavepoint(step) || tried.has(step.sql) || tried.has(draft.steps.length);
       if (!isKnown && rehearsals.mayRunAway(classify(step.sql), limits)) throw new Suspect(step);
       outcome = run(step);

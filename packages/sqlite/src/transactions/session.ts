@@ -1,6 +1,7 @@
 import { kindOf } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { checkInWrite, classify } from '../sql/classify.ts';
+import type { Counters } from '../sql/counters.ts';
 import { badArgument, valuesFor } from '../sql/parameters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { savepointSql } from '../sql/steps.ts';
@@ -13,8 +14,12 @@ export interface Session {
   readonly signal: AbortSignal;
   /** Runs the steps atomically. */
   run(steps: readonly Step[]): Promise<ResultSet[]>;
-  /** A rollback rejects only with TRANSACTION_CONFLICT: what the transaction read was not valid. */
-  finish(how: 'commit' | 'rollback'): Promise<void>;
+  /**
+   * A rollback rejects only with TRANSACTION_CONFLICT: what the transaction read was not valid.
+   *
+   * @returns the counters that it has set, if its replica reports them
+   */
+  finish(how: 'commit' | 'rollback'): Promise<Partial<Counters> | undefined>;
   extend(timeoutMs: number): void;
 }
 

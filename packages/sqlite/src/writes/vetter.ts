@@ -8,12 +8,12 @@ import { isClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import { type Node, readCurrent, untimed } from '../replica.ts';
-import { type Classified, classify } from '../sql/classify.ts';
+import type { Classified } from '../sql/classify.ts';
 import { type Command, commandCodec, type WriteCommand } from '../sql/command-codec.ts';
+import { classifyCommand } from '../sql/commands.ts';
 import { type Cost, type Costs, isMaintenance, UNKNOWN_COST } from '../sql/costs.ts';
 import { atStatement } from '../sql/failures.ts';
 import type { Step } from '../sql/rehearsal.ts';
-import { classifyScript } from '../sql/script.ts';
 import { KEYS_OFF } from '../sql/steps.ts';
 import { timedOut } from '../timing.ts';
 import { Draft } from '../transactions/draft.ts';
@@ -37,7 +37,7 @@ export class Vetter {
   /** Returns how many of the command's statements must be tried; usually none. */
   countSuspects(command: Command, limits: TimeLimits): number {
     const limitMs = this.#limitOf(command, limits);
-    const statements = statementsOf(command);
+    const statements = classifyCommand(command);
     if (this.#missingFunction(statements) !== undefined) return statements.length;
     if (limitMs === Infinity) return 0;
     try {
@@ -54,7 +54,7 @@ export class Vetter {
     const isCostly = (statement: Classified): boolean =>
       state !== undefined && state.reader.costs.of(statement).worst > TIME_LIMITS.inlineRowsMax;
     try {
-      return statementsOf(command).some(isCostly) ? timing.expectedMs(command) : 0;
+      return classifyCommand(command).some(isCostly) ? timing.expectedMs(command) : 0;
     } catch {
       // As in `countSuspects`.
       return 0;
@@ -64,7 +64,7 @@ export class Vetter {
   /** @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish */
   async vet(command: WriteCommand, count: number, limits: TimeLimits): Promise<void> {
     const limitMs = this.#limitOf(command, limits);
-    const missing = this.#missingFunction(statementsOf(command));
+    const missing = this.#missingFunction(classifyCommand(command));
     if (missing !== undefined) throw missing;
     const bytes = commandCodec.encode({ ...command, seed: new Uint8Array(0) });
     const key = createHash('sha256').update(bytes).digest('base64');
@@ -133,7 +133,7 @@ export class Vetter {
 
   async #rehearse(command: WriteCommand, count: number, limitMs: number): Promise<void> {
     const { rehearsals, reader } = await readCurrent(this.#node, (state) => state, untimed());
-    const statements = statementsOf(command);
+    const statements = classifyCommand(command);
     const steps = statements.slice(0, count).map(({ kind, sql }, at): Step => {
       const values = 'statements' in command ? command.statements[at]!.values : [];
       return kind === 'foreignKeysOff' ? KEYS_OFF : { sql, values, mode: 'write' };
@@ -150,9 +150,4 @@ export class Vetter {
       this.#trusted.set(statement, { rows, tookMs: draft.writingMs });
     }
   }
-}
-
-function statementsOf(command: Command): readonly Classified[] {
-  if (command.kind === 'statements') return command.statements.map(({ sql }) => classify(sql));
-  return 'sql' in command ? classifyScript(command.sql) : [];
 }

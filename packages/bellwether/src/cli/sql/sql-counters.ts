@@ -9,8 +9,8 @@ type Write = (steps: readonly Step[]) => Promise<ResultSet[]>;
 type Use = ReturnType<typeof useOf>;
 
 /**
- * The session's `last_insert_rowid()` and `changes()`. Other writers change those of the database,
- * so each write begins by restoring them. They are undefined after a write without a result.
+ * The session's `last_insert_rowid()` and `changes()`. A replica of 0.4.0 does not keep them for its
+ * callers, so each write begins by restoring them. They are undefined after a write without a result.
  */
 export class SqlCounters {
   #rowid: number | bigint | undefined = 0;
@@ -59,8 +59,8 @@ function useOf(step: Step) {
   return {
     modifies,
     inserts: modifies && !/^(update|delete) /.test(step.opening),
-    readsRowid: calls && statement.callsLastRowid,
-    readsChanges: calls && statement.callsChanges,
+    readsRowid: calls && statement.counterCalls.includes('rowid'),
+    readsChanges: calls && statement.counterCalls.includes('changes'),
   };
 }
 

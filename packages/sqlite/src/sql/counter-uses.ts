@@ -1,0 +1,117 @@
+/** Finds the statements that read a counter which an earlier call has set. */
+import type { Classified } from './classify.ts';
+import type { Connection } from './connection.ts';
+import { explain } from './costs.ts';
+import { type Counter, COUNTER_FUNCTIONS, countersCalledIn } from './counters.ts';
+import { DML_VERBS, findOutside } from './syntax.ts';
+import { fold, hasWord, keyAt, type Tokens, tokensOf } from './tokens.ts';
+
+type Definition = [type: string, name: string, table: string, sql: string];
+
+const DEFINITIONS = 'SELECT type, name, tbl_name, sql FROM sqlite_schema WHERE sql NOT NULL';
+const TRIGGER_LABEL = '-- TRIGGER ';
+const NONE: readonly Counter[] = [];
+
+/** What one schema's triggers, views and defaults add to the text of a statement. */
+export class SchemaCounters {
+  readonly #connection: Connection;
+  /** The tables in which a successful INSERT may leave `last_insert_rowid()` as it is. */
+  readonly #unusualTables = new Set<string>();
+  readonly #readsOfTriggers = new Map<string, readonly Counter[]>();
+  readonly #reads = new WeakMap<Classified, readonly Counter[]>();
+  readonly #hasReads: boolean = false;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    for (const [type, name, table, sql] of connection.query(DEFINITIONS) as Definition[]) {
+      if (type === 'view' || /\b(?:without|ignore)\b/i.test(sql))
+        this.#unusualTables.add(fold(table));
+      if (!/last_insert_rowid|changes/i.test(sql)) continue;
+      const tokens = [...tokensOf(sql)];
+      const isTrigger = type === 'trigger';
+      const reads = isTrigger ? this.#readsOfTrigger(tokens, table) : countersCalledIn(tokens);
+      if (isTrigger) this.#readsOfTriggers.set(name, reads);
+      this.#hasReads ||= reads.length > 0;
+    }
+  }
+
+  readsOf(statement: Classified): readonly Counter[] {
+    if (!this.#hasReads || !evaluates(statement)) return statement.counterCalls;
+    let reads = this.#reads.get(statement);
+    if (reads === undefined) this.#reads.set(statement, (reads = this.#compiledReads(statement)));
+    return reads;
+  }
+
+  alwaysInserts({ inserts, targets }: Classified): boolean {
+    return inserts === 'always' && !this.#unusualTables.has(fold(targets[0]!));
+  }
+
+  /** Most triggers read only what their own statements, or the row that fires them, have set. */
+  #readsOfTrigger(tokens: Tokens, table: string): Counter[] {
+    const head = tokens.slice(0, findOutside(tokens, 0, 'on'));
+    const followsInsert = hasWord(head, 'after') && hasWord(head, 'insert');
+    const hasRowid = followsInsert && !this.#unusualTables.has(fold(table));
+    const reads = (counter: Counter, setters: readonly string[]): Counter[] => {
+      const setter = tokens.findIndex(
+        ({ key }, at) => setters.includes(key) && [';', 'begin'].includes(keyAt(tokens, at - 1)),
+      );
+      const before = setter < 0 ? tokens : tokens.slice(0, findOutside(tokens, setter, ';'));
+      return countersCalledIn(before).filter((it) => it === counter);
+    };
+    return [
+      ...(hasRowid ? [] : reads('rowid', ['insert', 'replace'])),
+      ...reads('changes', [...DML_VERBS]),
+    ];
+  }
+
+  /** The bytecode has the views and defaults that a statement uses, followed by its triggers. */
+  #compiledReads(statement: Classified): Counter[] {
+    const reads = new Set(statement.counterCalls);
+    let ofTrigger: readonly Counter[] | undefined;
+    for (const [, opcode, , , , operand] of explain(this.#connection, statement) ?? []) {
+      const text = String(operand);
+      if (opcode === 'Init' && text.startsWith(TRIGGER_LABEL)) {
+        ofTrigger = this.#readsOfTriggers.get(text.slice(TRIGGER_LABEL.length));
+      }
+      const counter = opcode === 'Function' && COUNTER_FUNCTIONS.get(text.replace('(0)', ''));
+      if (counter && ofTrigger?.includes(counter) !== false) reads.add(counter);
+    }
+    return [...reads];
+  }
+}
+
+/** False for a definition, which only stores its calls. */
+export function evaluates({ kind, sql }: Classified): boolean {
+  if (kind === 'createTable') return /\bselect\b/i.test(sql);
+  return kind === 'insert' || kind === 'modify' || kind === 'query';
+}
+
+export interface CounterUse {
+  /** The counters that a statement reads before any has set them. */
+  readonly needed: readonly Counter[];
+  /** Also those that are read only if an INSERT adds no row, or by a definition in the same call. */
+  readonly wanted: readonly Counter[];
+}
+
+const UNUSED: CounterUse = { needed: NONE, wanted: NONE };
+
+/** @param schema undefined to go by the text alone */
+export function counterUseOf(
+  statements: readonly Classified[],
+  schema: SchemaCounters | undefined,
+): CounterUse {
+  const readsOf = (it: Classified) => schema?.readsOf(it) ?? it.counterCalls;
+  if (statements.every((it) => readsOf(it).length === 0)) return UNUSED;
+  const [needed, wanted] = [new Set<Counter>(), new Set<Counter>()];
+  const set = { rowid: 'never', changes: 'never' };
+  for (const statement of statements.slice(0, statements.findLastIndex(evaluates) + 1)) {
+    for (const counter of readsOf(statement)) {
+      if (set[counter] !== 'always') wanted.add(counter);
+      if (set[counter] === 'never' && evaluates(statement)) needed.add(counter);
+    }
+    if (statement.kind === 'insert' || statement.kind === 'modify') set.changes = 'always';
+    if (statement.inserts === 'never' || set.rowid === 'always') continue;
+    set.rowid = schema?.alwaysInserts(statement) === true ? 'always' : 'maybe';
+  }
+  return { needed: [...needed], wanted: [...wanted] };
+}
