@@ -7,7 +7,7 @@ export { databaseStateMachine } from './recovery.ts';
 export { loadDriver } from './sql/driver.ts';
 export { classify } from './sql/classify.ts';
 export { sourceOf, statementsOf, tokensOf } from './sql/tokens.ts';
-export { encodingOf } from './import/dump-reader.ts';
+export { decodeScript, previewOf } from './import/sql-file.ts';
 export { loadFile } from './import/load.ts';
 export { scriptCommand } from './sql/commands.ts';
 export { beginsAsDump } from './sql/dump.ts';

@@ -1,5 +1,6 @@
 /** The table in which an ORM records its migrations. Its migrator and `migrations` both keep it. */
 import { SqlError } from './errors.ts';
+import type { SqlFile } from './import/sql-file.ts';
 import { statementsOf } from './sql/tokens.ts';
 import { quoteName, quoteText } from './sql/values.ts';
 import type { ResultSet } from './types.ts';
@@ -17,9 +18,8 @@ export interface HistoryEntry {
   readonly row: Readonly<Record<string, string>>;
 }
 
-export interface TrackedMigration {
+export interface TrackedMigration extends SqlFile {
   readonly name: string;
-  readonly sql: string;
   readonly history: HistoryEntry;
 }
 

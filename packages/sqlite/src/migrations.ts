@@ -13,11 +13,14 @@ import {
 import { readCurrent, untimed, type Replica } from './replica.ts';
 import { type Command, migrateCommand, scriptCommand } from './sql/commands.ts';
 import { failureOf, hashOf, migrationChanged, signatureOf, titleOf } from './sql/migrations.ts';
+import { badArgument } from './sql/parameters.ts';
 import type { Migration } from './types.ts';
 
 /** The history is not sent: it decides which command is. */
 export type MigrateCommand = ReturnType<typeof migrateCommand> & {
   readonly history?: HistoryEntry;
+  /** See `SqlFile`. */
+  readonly fault?: string | undefined;
 };
 
 /** A replica, or a script's connection to one. */
@@ -45,10 +48,15 @@ const RECORDING_TIMEOUT_MS = 3000;
 export function migrateCommands(migrations: readonly Migration[]): readonly MigrateCommand[] {
   const entries = new Set<string>();
   return migrations.map((migration, at) => {
-    const { name, sql, history }: Pick<MigrateCommand, 'name' | 'sql' | 'history'> =
+    const {
+      name,
+      sql,
+      history,
+      fault,
+    }: Pick<MigrateCommand, 'name' | 'sql' | 'history' | 'fault'> =
       typeof migration === 'string' ? { name: '', sql: migration } : migration;
     try {
-      const command = migrateCommand(at + 1, name, sql);
+      const command = { ...migrateCommand(at + 1, name, sql), fault };
       // Two concatenated lists may use the same name for different migrations.
       if (history === undefined || entries.has(history.table + history.isApplied)) return command;
       entries.add(history.table + history.isApplied);
@@ -162,7 +170,8 @@ async function nextStep(read: Read, migration: MigrateCommand): Promise<Step> {
 }
 
 function commandFor(step: Step, migration: MigrateCommand, target: MigrationTarget): Command {
-  const { history, ...plain } = migration;
+  const { history, fault, ...plain } = migration;
+  if (step === 'apply' && fault !== undefined) throw failureOf(plain, badArgument(fault));
   if (history === undefined) return plain;
   const signed = (sql: string) =>
     migrateCommand(plain.number, plain.name + signatureOf(plain), sql);

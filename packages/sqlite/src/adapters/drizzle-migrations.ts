@@ -1,7 +1,8 @@
 import { join } from 'node:path';
+import { readSqlFile } from '../import/sql-file.ts';
 import type { TrackedMigration } from '../migration-history.ts';
 import { badArgument } from '../sql/parameters.ts';
-import { checksumOf, pathOf, readText } from './migration-files.ts';
+import { checksumOf, pathOf } from './migration-files.ts';
 
 interface Entry {
   readonly tag: string;
@@ -22,21 +23,21 @@ export function readJournal(
 ): TrackedMigration[] {
   const path = pathOf(folder);
   const files = entriesIn(join(path, 'meta', '_journal.json')).map(({ tag, when }) => {
-    const sql = readText(join(path, `${tag}.sql`));
-    return { tag, when: Number(when) || 0, sql, hash: checksumOf(sql) };
+    const file = readSqlFile(join(path, `${tag}.sql`));
+    return { tag, when: Number(when) || 0, file, hash: checksumOf(file.sql) };
   });
-  return files.map(({ tag, when, sql, hash }, at) => {
+  return files.map(({ tag, when, file, hash }, at) => {
     const row = { hash: `'${hash}'`, created_at: String(when) };
     return {
       name: tag,
-      sql,
+      ...file,
       history: { table, columns: COLUMNS, isApplied: isApplied(files, at), row },
     };
   });
 }
 
 function entriesIn(journal: string): readonly Entry[] {
-  const text = readText(journal).trim();
+  const text = readSqlFile(journal).sql.trim();
   let problem = 'it has no list of entries with tags';
   try {
     const { entries } = JSON.parse(text) as { entries?: Entry[] };

@@ -1,6 +1,5 @@
 /** Reads and applies the SQL files that Drizzle Kit and Prisma Migrate write. */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { kindOf } from '@bellwether/basics';
@@ -21,12 +20,6 @@ export function pathOf(folder: string | URL): string {
   throw badArgument(`the folder of migrations is ${kindOf(folder)}: pass a path or a file URL`);
 }
 
-/** PowerShell's `>` writes UTF-16. */
-export function readText(file: string): string {
-  const bytes = readFileSync(file);
-  return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
-}
-
 export const checksumOf = (sql: string): string => createHash('sha256').update(sql).digest('hex');
 
 /** Each migration is one write together with its record, so there is no lock to be left behind. */
@@ -44,6 +37,7 @@ export async function applyMissing(
       params: [migration.name, hashOf(migration)],
     });
     try {
+      if (rows.length === 0 && migration.fault !== undefined) throw badArgument(migration.fault);
       await database.exec(
         rows.length > 0 ? recordingScript(migration.history) : applyingScript(migration),
       );

@@ -1,8 +1,9 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { readSqlFile } from '../import/sql-file.ts';
 import type { HistoryEntry, TrackedMigration } from '../migration-history.ts';
 import { quoteText } from '../sql/values.ts';
-import { checksumOf, pathOf, readText } from './migration-files.ts';
+import { checksumOf, pathOf } from './migration-files.ts';
 
 const COLUMNS = `id TEXT PRIMARY KEY NOT NULL, checksum TEXT NOT NULL, finished_at DATETIME,
   migration_name TEXT NOT NULL, logs TEXT, rolled_back_at DATETIME,
@@ -17,8 +18,8 @@ export function readFolders(folder: string | URL): TrackedMigration[] {
     .filter((name) => !name.startsWith('.') && statSync(join(path, name)).isDirectory())
     .sort()
     .map((name) => {
-      const sql = readText(join(path, name, 'migration.sql'));
-      return { name, sql, history: historyEntry(name, sql) };
+      const file = readSqlFile(join(path, name, 'migration.sql'));
+      return { name, ...file, history: historyEntry(name, file.sql) };
     });
 }
 

@@ -7,8 +7,9 @@ import { controlOf, FAILED_DUMP, isNotNeeded, NO_COMMIT } from '../sql/dump.ts';
 import { Sequences, withPortableValues } from '../sql/dump.ts';
 import { qualifiedNameAt } from '../sql/syntax.ts';
 import { fold, keyAt, tokensOf } from '../sql/tokens.ts';
-import { asUtf8, DumpReader, type FileStatement } from './dump-reader.ts';
+import { DumpReader, type FileStatement } from './dump-reader.ts';
 import { type Reporting, reportTenths } from './progress.ts';
+import { asUtf8, notUtf8 } from './sql-file.ts';
 
 /** As in the shell, foreign keys are off. One transaction around everything is much faster. */
 const SETTINGS = `PRAGMA foreign_keys = OFF; PRAGMA synchronous = OFF;
@@ -22,21 +23,31 @@ const PRAGMAS = new Set([
 
 const NOT_PLAIN = /^(?:(?:begin|commit|end|rollback|pragma|attach|vacuum|explain)\b|\.)/i;
 
+export interface SqlSource {
+  readonly file: string;
+  /** A dump has the bytes that its database had, which are kept even if they are not UTF-8. */
+  readonly isDump: boolean;
+}
+
 /** @throws Error with the line of the fault; as a Connection */
 export async function loadDump(
   connection: ThreadConnection,
-  file: string,
+  { file, isDump }: SqlSource,
   { log, signal }: Reporting,
 ): Promise<void> {
   const [reader, script] = [new DumpReader(), new Script()];
   const report = reportTenths('read', statSync(file).size, log);
+  const translate = (statements: readonly FileStatement[]): FileStatement[] => {
+    if (isDump || reader.invalidTextLine === undefined) return script.translate(statements);
+    throw new Error(notUtf8(reader.invalidTextLine));
+  };
   await connection.exec(SETTINGS);
   const stream = createReadStream(file, { signal });
   for await (const chunk of asUtf8(stream)) {
-    await run(connection, script.translate(reader.add(chunk)));
+    await run(connection, translate(reader.add(chunk)));
     report(stream.bytesRead);
   }
-  const last = script.translate(reader.end());
+  const last = translate(reader.end());
   script.end();
   await run(connection, last);
   await connection.exec('COMMIT');

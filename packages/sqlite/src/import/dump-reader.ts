@@ -1,6 +1,5 @@
 /* Divides a file of SQL into statements. It works on bytes: a dump's text need not be UTF-8. */
 import { isUtf8 } from 'node:buffer';
-import { TextDecoder } from 'node:util';
 import { isInsideTrigger, nameOf, replaceTokens, tokensOf } from '../sql/tokens.ts';
 import { UPKEEP_LIMITS } from '../files/limits.ts';
 
@@ -18,7 +17,7 @@ export interface FileStatement {
 }
 
 export class DumpReader {
-  /** The line of the first statement with a string that is not UTF-8. */
+  /** The line of the first statement that is not UTF-8, apart from its comments. */
   invalidTextLine: number | undefined;
   /** The unfinished statement. */
   #parts: Uint8Array[] = [];
@@ -79,10 +78,15 @@ export class DumpReader {
     const text = isValid ? bytes.toString() : withStringsAsBytes(bytes);
     const [{ start } = { start: text.length }] = tokensOf(text);
     const line = this.#startLine + text.slice(0, start).split('\n').length - 1;
-    if (!isValid) this.invalidTextLine ??= line;
+    if (!isValid && hasInvalidToken(bytes)) this.invalidTextLine ??= line;
     return { sql: text.slice(start), line };
   }
 }
+
+const hasInvalidToken = (statement: Buffer): boolean =>
+  [...tokensOf(statement.toString('latin1'))].some(
+    ({ text }) => !isUtf8(Buffer.from(text, 'latin1')),
+  );
 
 /** The drivers take SQL only as a string, but SQLite stores any bytes as text. */
 function withStringsAsBytes(statement: Buffer): string {
@@ -92,20 +96,4 @@ function withStringsAsBytes(statement: Buffer): string {
     return `(CAST(x'${bytes.toString('hex')}' AS TEXT))`;
   });
   return Buffer.from(text, 'latin1').toString();
-}
-
-/** The encoding of SQL that begins with these bytes. PowerShell's `>` writes UTF-16. */
-export function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff || second === 0) return 'utf-16le';
-  return first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8';
-}
-
-export async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let decoder: TextDecoder | undefined;
-  for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(encodingOf(chunk));
-    yield decoder.encoding === 'utf-8'
-      ? chunk
-      : Buffer.from(decoder.decode(chunk, { stream: true }));
-  }
 }

@@ -51,7 +51,7 @@ export async function loadFile(link: CallLink, file: string, options: LoadOption
   const write = async (): Promise<void> => {
     await receiveBackup(link, copy, { signal: options.signal });
     await withThread(copy, 'write', dropEmptyHistory);
-    await prepareCopy(copy, file, options);
+    await prepareCopy(copy, { file, isDump: true }, options);
   };
   const begin = { kind: 'import', step: 'load' } as const;
   if (await new Attempt(propose, options).run(begin, copy, write)) return;

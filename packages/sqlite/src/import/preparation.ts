@@ -12,7 +12,7 @@ import { schemaOf, sqlErrorOf } from '../files/stored-schema.ts';
 import { vacuumPrivate } from '../files/vacuum.ts';
 import { quoteName } from '../sql/values.ts';
 import { correctDoubleQuotes } from './double-quotes.ts';
-import { loadDump } from './dump-loader.ts';
+import { loadDump, type SqlSource } from './dump-loader.ts';
 import type { Reporting } from './progress.ts';
 import { rowFindings } from './row-findings.ts';
 import { type Finding, schemaFindings } from './schema-findings.ts';
@@ -24,7 +24,7 @@ const FINDING_CHARACTERS_MAX = 1000;
  * @param dump a file of SQL to run on the copy first
  * @throws Error with all findings; as `loadDump` and `detach`
  */
-export function prepareCopy(copy: string, dump: string | undefined, reporting: Reporting) {
+export function prepareCopy(copy: string, dump: SqlSource | undefined, reporting: Reporting) {
   const prepare = async (connection: ThreadConnection): Promise<void> => {
     if (dump !== undefined) {
       await whileFlushing([copy], () => loadDump(connection, dump, reporting));

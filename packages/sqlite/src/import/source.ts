@@ -5,10 +5,12 @@ import { writeNewFile } from '@bellwether/cluster/internal';
 import { FileSet, MAGIC } from '../files/file-set.ts';
 import { JOURNAL_SUFFIXES } from '../files/journals.ts';
 import { FILE_LIMITS } from '../limits.ts';
+import { beginsAsDump } from '../sql/dump.ts';
 import { tokensOf } from '../sql/tokens.ts';
 import type { Transactions } from '../types.ts';
-import { encodingOf } from './dump-reader.ts';
+import type { SqlSource } from './dump-loader.ts';
 import type { Reporting } from './progress.ts';
+import { previewOf } from './sql-file.ts';
 import { copyStopped, standaloneReplicasIn } from './standalone-directory.ts';
 import { prepareCopy } from './preparation.ts';
 
@@ -25,7 +27,7 @@ export async function copySource(
 ): Promise<void> {
   const { signal } = reporting;
   try {
-    const dump = (await isSql(file)) ? file : undefined;
+    const dump = await sqlSourceOf(file);
     if (dump !== undefined) await FileSet.create(copy);
     else if (standaloneReplicasIn(file).length > 0) await copyStopped(file, copy, transactions);
     else await copyWithJournals(realpathSync(file), copy, signal);
@@ -70,11 +72,13 @@ async function startOf(file: string, bytes: number): Promise<Buffer> {
   return Buffer.concat(await createReadStream(file, { end: bytes - 1 }).toArray());
 }
 
-async function isSql(file: string): Promise<boolean> {
-  if (!statSync(file).isFile()) return false;
-  const start = await startOf(file, FILE_LIMITS.chunkBytesMax);
-  const [first] = tokensOf(new TextDecoder(encodingOf(start)).decode(start));
-  return /^(?:pragma|begin|savepoint|create|drop|insert|\.)$/.test(first?.key ?? '');
+/** Undefined unless the file has SQL. The output of the shell's `.recover` begins with a dot. */
+async function sqlSourceOf(file: string): Promise<SqlSource | undefined> {
+  if (!statSync(file).isFile()) return undefined;
+  const start = previewOf(await startOf(file, FILE_LIMITS.chunkBytesMax));
+  const [{ key } = { key: '' }] = tokensOf(start);
+  if (!/^(?:pragma|begin|savepoint|create|drop|insert|\.)$/.test(key)) return undefined;
+  return { file, isDump: key === '.' || beginsAsDump(start) };
 }
 
 /** Undefined for a missing or empty file. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type CallLink, temporaryDirectoryOr } from '@bellwether/cluster/internal';
 import type { Queries } from '@bellwether/sqlite';
-import { beginsAsDump, encodingOf, loadFile, scriptCommand } from '@bellwether/sqlite/internal';
+import { beginsAsDump, loadFile, previewOf, scriptCommand } from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
 import { nameForTerminal } from '../keys/text.ts';
 import { TABLES } from './sql-session.ts';
@@ -44,8 +44,7 @@ export async function inspectInput(source: AsyncIterable<Uint8Array>): Promise<I
   return { chunks: all(), kind: isDump ? 'largeDump' : 'script' };
 }
 
-const textOf = (chunks: readonly Uint8Array[]): string =>
-  new TextDecoder(encodingOf(chunks[0]!)).decode(Buffer.concat(chunks));
+const textOf = (chunks: readonly Uint8Array[]): string => previewOf(Buffer.concat(chunks));
 
 function kindOf(text: string): Input['kind'] {
   try {

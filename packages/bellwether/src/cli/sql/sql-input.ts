@@ -1,8 +1,7 @@
 /* Divides the input of `bellwether sql` into statements and commands. */
-import { TextDecoder } from 'node:util';
 import {
   classify,
-  encodingOf,
+  decodeScript,
   sourceOf,
   statementsOf,
   tokensOf,
@@ -96,33 +95,19 @@ export class SqlInput {
   }
 }
 
-/** Reads UTF-8 or UTF-16. CRLF stays, as it may be in a string. */
+/** CRLF stays, as it may be in a string. */
 export async function* linesOf(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): AsyncGenerator<string> {
-  let decoder: TextDecoder | undefined;
   let rest = '';
-  let hasNewline = false;
-  for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
-    const lines = decoded(decoder, chunk).split('\n');
+  for await (const text of decodeScript(chunks)) {
+    const lines = text.split('\n');
     lines[0] = rest + lines[0]!;
     rest = lines.pop()!;
     checkLength(rest);
-    hasNewline ||= lines.length > 0;
     yield* lines;
   }
-  if (decoder !== undefined) rest += decoded(decoder, undefined);
-  // With only carriage returns, a first comment would hide the whole script.
-  yield* hasNewline ? [rest] : rest.split('\r');
-}
-
-function decoded(decoder: TextDecoder, chunk: Uint8Array | undefined): string {
-  try {
-    return decoder.decode(chunk, { stream: chunk !== undefined });
-  } catch {
-    throw new UserError(`the input is not valid ${decoder.encoding}: save the script as UTF-8`);
-  }
+  yield rest;
 }
 
 function checkLength({ length }: string): void {
