@@ -230,3 +230,22 @@ export type DatabaseOptions<T extends Transactions = Transactions> = SqliteOptio
 /** The options of `recoverCluster`, with the functions that the logs may call. */
 export type RecoverDatabaseOptions = Omit<RecoverOptions, 'stateMachine' | 'stateMachineFor'> &
   Pick<SqliteOptions, 'transactions'>;
+
+/** The options of `restoreTable`. */
+export interface RestoreTableOptions {
+  readonly table: string;
+  /** An SQLite file with the earlier rows, such as a backup. It is only read. */
+  readonly from: string;
+  /** Restores only the rows that still exist, or only those that do not. Default: both. */
+  readonly only?: 'changed' | 'deleted' | undefined;
+  /** The columns to restore in the rows that still exist. Default: all. */
+  readonly columns?: readonly string[] | undefined;
+  /** Runs neither the table's triggers nor ON UPDATE actions. Default: false. */
+  readonly skipTriggers?: boolean | undefined;
+}
+
+/** The numbers of rows that `restoreTable` has put back. */
+export interface RestoredTable {
+  readonly updated: number;
+  readonly inserted: number;
+}

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { withApp } from '../app/app-options.ts';
 import { timeoutArgument } from '../arguments.ts';
 import { tlsOptions } from '../server-option.ts';
@@ -31,6 +31,12 @@ export function addSql(program: Command, onExitCode: (code: number) => void): vo
     .option('--database <name>', 'the database, if the application has several')
     .option('--file <file>', 'read the script or dump from this file')
     .option('--as-dump', 'load the script as a large dump is loaded', false)
+    .option('--restore-table <table>', "put this table's rows back from the SQLite file in --file")
+    .addOption(
+      new Option('--only <rows>', 'restore only these rows').choices(['changed', 'deleted']),
+    )
+    .option('--columns <names>', 'restore only these columns of changed rows, separated by commas')
+    .option('--skip-triggers', "restore without running the table's triggers")
     .option(
       '--statement-timeout <ms>',
       "how long a statement may run (default: the database's statementTimeoutMs)",

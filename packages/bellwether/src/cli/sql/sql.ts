@@ -8,13 +8,12 @@ import { askReplica, replicasOf, rethrowForUser, type TimedAppOptions } from '..
 import { nameForTerminal } from '../keys/text.ts';
 import { inspectInput, loadIfDump } from './sql-dump.ts';
 import { linesOf, SqlInput } from './sql-input.ts';
+import { type RestoreFlags, restoreOptionsOf, runRestore } from './sql-restore.ts';
 import { SqlSession } from './sql-session.ts';
 
-export interface SqlOptions extends TimedAppOptions {
+export interface SqlOptions extends TimedAppOptions, RestoreFlags {
   readonly database?: string;
   readonly json: boolean;
-  readonly file?: string;
-  readonly asDump: boolean;
   readonly statementTimeout?: number;
 }
 
@@ -22,7 +21,8 @@ export interface SqlOptions extends TimedAppOptions {
 export async function runSql(sql: string | undefined, options: SqlOptions): Promise<number> {
   const { json, statementTimeout: statementTimeoutMs } = options;
   const timeout = options.timeout + (statementTimeoutMs ?? 0);
-  const source = await sourceOf(sql, options);
+  const restore = restoreOptionsOf(sql, options);
+  const source = restore === undefined ? await sourceOf(sql, options) : undefined;
   const replicas = await replicasOf(options);
   const groupHost = new RemoteGroups(replicas);
   try {
@@ -35,6 +35,7 @@ export async function runSql(sql: string | undefined, options: SqlOptions): Prom
     const app = { name: replicas.options.name ?? '', groupHost };
     const opened = await openDatabase({ app, name, requestTimeoutMs: timeout });
     const database = opened.with({ statementTimeoutMs });
+    if (restore !== undefined) return await runRestore(database, restore, options);
     const isScript = source !== undefined;
     const session = new SqlSession(database, { databases, json, timeoutMs: timeout, isScript });
     if (source === undefined) return await runShell(session, name);
@@ -99,8 +100,10 @@ function chooseDatabase(wanted: string | undefined, names: readonly string[]): s
 
 /** What an import accepts, but a write does not. */
 const OF_DUMP =
-  /_bellwether_|sqlite_s[tc]|longer than|characters|not valid utf|no parent|localtime/;
+  /_bellwether_|sqlite_s[tc]|longer than|characters|not valid UTF-8|no parent|localtime/;
 const DUMP_ADVICE = 'If this is a dump, load it with --as-dump, or with importFrom of openDatabase';
+const RESTORE_ADVICE =
+  'To put its earlier rows back, use --restore-table. DROP TABLE could delete rows that refer to it';
 
 async function runScript(
   session: SqlSession,
@@ -118,6 +121,7 @@ async function runScript(
   } catch (error) {
     const place = session.line === undefined ? '' : `line ${session.line}: `;
     process.stderr.write(`bellwether: ${place}${textOf(error)}\n`);
+    if (/^table .* already exists/.test(textOf(error))) process.stderr.write(`${RESTORE_ADVICE}\n`);
     if (OF_DUMP.test(textOf(error))) process.stderr.write(`${DUMP_ADVICE}\n`);
     return EXIT_FAILED;
   }
