@@ -94,6 +94,20 @@ async function resultsOf(prisma) {
 }
 
 serveTasks({
+  /** Deletes the first 10 of 100 books, which were loaded after the client's first query. */
+  async deleteAfterLoad(dataDir) {
+    const db = await openDatabase({ dataDir, migrations: readMigrations(MIGRATIONS) });
+    const prisma = new PrismaClient({ adapter: adapter(db) });
+    const early = { where: { published: { lt: new Date(10_000) } } };
+    await prisma.book.deleteMany(early);
+    const books = Array.from({ length: 100 }, (_, at) => `(1, ${at * 1000})`);
+    await db.exec(`INSERT INTO Author VALUES (1, 'a');
+      INSERT INTO Book (authorId, published) VALUES ${books.join()}`);
+    const { count } = await prisma.book.deleteMany(early);
+    await db.close();
+    return count;
+  },
+
   /** Ours imports the file after the first migration, and is not told the format of its dates. */
   async compare(directory, timestampFormat) {
     const [first, second] = readMigrations(MIGRATIONS);

@@ -33,7 +33,10 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
   });
   const reopen = async (): Promise<void> => {
     use(await openReplica({ ...plan, signal: undefined }));
-    if (closed !== undefined) await closeReplica(replica);
+    if (closed !== undefined) return closeReplica(replica);
+    // The new file was filled before there was a listener on it.
+    const { state } = replica.machine;
+    if (state) emitChange(events, { tables: state.tables, index: state.writer.appliedIndex });
   };
   const use = (opened: OpenReplica): void => {
     replica = opened;

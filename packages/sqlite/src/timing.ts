@@ -23,7 +23,7 @@ export class Timing {
   readonly log: Log;
   readonly slowMs: number;
   readonly #options: TimingOptions;
-  readonly #lastRunMs = new WeakMap<Classified, number>();
+  #lastRunMs = new WeakMap<Classified, number>();
   readonly #delegated = new SqlCache<{ meanMs?: number }>(() => ({}));
   readonly #reported = new Set<string>();
   #reportedSinceMs = 0;
@@ -32,6 +32,12 @@ export class Timing {
     this.log = log;
     this.slowMs = options.slowStatementMs ?? TIME_LIMITS.slowMs;
     this.#options = options;
+  }
+
+  /** Call it when the measurements are those of other contents. */
+  forget(): void {
+    this.#lastRunMs = new WeakMap();
+    this.#delegated.clear();
   }
 
   /** Undefined unless the program has set one. */

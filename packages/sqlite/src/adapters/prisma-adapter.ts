@@ -1,9 +1,15 @@
 /** Prisma's interface for drivers is structural, so this imports none of its packages. */
+import { isClusterError } from '@bellwether/cluster';
+import { isSqlError } from '../errors.ts';
+import { TIME_LIMITS } from '../limits.ts';
+import { classify } from '../sql/classify.ts';
+import type { Queries, ResultSet } from '../types.ts';
 import { type Executor, statementOf, withMethod } from './common.ts';
+import { DateFormats } from './prisma-dates.ts';
 import { adapterError, rethrowForPrisma, rethrowFromCommit } from './prisma-errors.ts';
 import {
   argumentOf,
-  detectTimestampFormat,
+  isDate,
   type PrismaResult,
   resultFor,
   type TimestampFormat,
@@ -53,20 +59,13 @@ export function createAdapter(
   database: Executor,
   given: TimestampFormat | undefined,
 ): PrismaAdapter {
-  let known = given && Promise.resolve(given);
-  // Not in `connect`, which may precede the migrations, and should not need a majority.
-  const format = (): Promise<TimestampFormat> =>
-    (known ??= detectTimestampFormat(database).catch((error: unknown) => {
-      known = undefined;
-      return rethrowForPrisma(error);
-    }));
+  const format = given ?? new DateFormats();
   const connection: PrismaConnection = {
     ...queryable(database, format),
     executeScript: (script) => withMethod(database, 'exec').exec(script).catch(rethrowForPrisma),
     async startTransaction(level = 'SERIALIZABLE') {
       if (level && level !== 'SERIALIZABLE')
         throw adapterError({ kind: 'InvalidIsolationLevel', level });
-      await format();
       const tx = await withMethod(database, 'begin').begin().catch(rethrowForPrisma);
       const onSavepoint = (verb: string) => async (name: string) => {
         await tx.run(`${verb} ${quoteName(name)}`).catch(rethrowForPrisma);
@@ -87,14 +86,37 @@ export function createAdapter(
   return { ...IDENTITY, connect: () => Promise.resolve(connection) };
 }
 
-function queryable(executor: Executor, format: () => Promise<TimestampFormat>): Queryable {
-  async function execute({ sql, args, argTypes }: Query) {
-    const timestamps = await format();
-    const params = args.map((value, at) => argumentOf(value, argTypes[at]?.scalarType, timestamps));
-    return executor
-      .execute(statementOf(withRealDivision(sql, argTypes), params))
-      .catch(rethrowForPrisma);
-  }
+async function run(
+  executor: Executor,
+  query: Query,
+  dates: TimestampFormat | DateFormats,
+): Promise<ResultSet> {
+  const { sql, args, argTypes } = query;
+  const runWith = (format: TimestampFormat): Promise<ResultSet> => {
+    const params = args.map((value, at) => argumentOf(value, argTypes[at]?.scalarType, format));
+    return executor.execute(statementOf(withRealDivision(sql, argTypes), params));
+  };
+  if (typeof dates === 'string') return runWith(dates);
+  if (!args.some((value, at) => isDate(value, argTypes[at]?.scalarType))) return runWith('iso8601');
+  // Undefined in a transaction. A write meets the current rows, even through a stale view.
+  const current = classify(sql).isQuery
+    ? undefined
+    : (executor as Partial<Queries>).with?.({ consistency: 'linearizable' });
+  const { format, isGuess } = await dates.choose(current ?? executor, sql);
+  if (!isGuess || current === undefined) return runWith(format);
+  // A load must not fill the table between the sample and the write.
+  return current
+    .with({ transactionTimeoutMs: TIME_LIMITS.longMs })
+    .transaction((tx) => run(tx, query, dates))
+    .catch((error: unknown) => {
+      if (isSqlError(error, 'TRANSACTION_CONFLICT')) return run(executor, query, dates);
+      if (isClusterError(error, 'VERSION_NOT_SUPPORTED')) return runWith(format);
+      throw error;
+    });
+}
+
+function queryable(executor: Executor, dates: TimestampFormat | DateFormats): Queryable {
+  const execute = (query: Query) => run(executor, query, dates).catch(rethrowForPrisma);
   return {
     ...IDENTITY,
     queryRaw: async (query) => resultFor(await execute(query)),

@@ -1,9 +1,7 @@
 /** Converts values as Prisma's own SQLite adapters do, so that existing files keep their meaning. */
 import { types } from 'node:util';
 import { tokensOf } from '../sql/tokens.ts';
-import { quoteName } from '../sql/values.ts';
 import type { ResultSet, SqlValue } from '../types.ts';
-import type { Executor } from './common.ts';
 
 export type TimestampFormat = 'iso8601' | 'unixepoch-ms';
 
@@ -76,6 +74,9 @@ function valueFor(value: SqlValue, type: ColumnType): unknown {
   return type === TYPE.int32 || type === TYPE.int64 ? Math.trunc(value) : value;
 }
 
+export const isDate = (value: unknown, type: string | undefined): boolean =>
+  types.isDate(value) || (type === 'datetime' && typeof value === 'string');
+
 /** Prisma passes most values as text, with their type beside them. */
 export function argumentOf(
   value: unknown,
@@ -107,38 +108,4 @@ export function withRealDivision(
   );
   const starts = [0, ...reals.map(({ start }) => start + 1)];
   return starts.map((start, at) => sql.slice(start, reals[at]?.start)).join('(? + 0.0)');
-}
-
-const DATE_COLUMNS = `SELECT owner.name, field.name
-  FROM sqlite_schema AS owner, pragma_table_info(owner.name) AS field
-  WHERE owner.type = 'table' AND owner.rootpage > 0 AND owner.name <> '_prisma_migrations'
-    AND upper(field.type) IN ('DATETIME', 'TIMESTAMP')`;
-const SAMPLE_ROWS = 1000;
-
-/**
- * Prisma's built-in driver stored milliseconds, and its adapters store text. SQLite sorts all
- * numbers before all text, so the wrong format makes every comparison of dates wrong.
- */
-export async function detectTimestampFormat(database: Executor): Promise<TimestampFormat> {
-  const columns = (await database.execute({ sql: DATE_COLUMNS })).rows as [string, string][];
-  let [numbers, texts] = [0, 0];
-  await Promise.all(
-    columns.map(async ([table, column]) => {
-      // CURRENT_TIMESTAMP writes text without the T, whatever Prisma's format is.
-      const { rows } = await database.execute({
-        sql: `SELECT total(typeof(v) = 'integer'), total(v GLOB '*-??T*')
-        FROM (SELECT ${quoteName(column)} AS v FROM ${quoteName(table)} NOT INDEXED LIMIT ${SAMPLE_ROWS})`,
-      });
-      numbers += rows[0]![0] as number;
-      texts += rows[0]![1] as number;
-    }),
-  );
-  const format = numbers > texts ? 'unixepoch-ms' : 'iso8601';
-  if (numbers > 0 && texts > 0) {
-    process.emitWarning(
-      `the database has dates both as numbers and as text, which do not compare correctly. Prisma will write '${format}': convert the others, or set timestampFormat`,
-      'DatabaseWarning',
-    );
-  }
-  return format;
 }

@@ -36,6 +36,8 @@ interface MachineEvents {
   change: [change: Change];
   /** The state's `control` may have changed. */
   control: [];
+  /** The file has been opened, imported or restored, and may have any contents. */
+  replaced: [];
   /** A read has found damage, which the next commit reports to the node. */
   damage: [];
   /** The verification of a copy has found damage. */
@@ -268,14 +270,19 @@ export class DatabaseMachine
   }
 
   async #install(): Promise<void> {
+    const { tables } = this.#open;
     await extractImport(this.#open, this.#open.control.import!);
     await this.close();
     await this.#openFile();
-    this.#onReplaced();
+    this.#onReplaced(tables);
   }
 
-  #onReplaced(): void {
-    const { tables, writer } = this.#open;
+  /** @param former the tables of the previous file, which a load may have dropped */
+  #onReplaced(former: readonly string[] = []): void {
+    const { writer } = this.#open;
+    const tables = [...new Set([...this.#open.tables, ...former])];
+    this.timing.forget();
+    this.emit('replaced');
     this.#lastWriteIndex = writer.appliedIndex;
     this.checks.needsPass = true;
     if (tables.length > 0) this.emit('change', { tables, index: writer.appliedIndex });

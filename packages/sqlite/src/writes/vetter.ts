@@ -26,12 +26,16 @@ const MAY_LOOP = /\b(?:select|update|delete)\b/i;
 
 export class Vetter {
   readonly #node: Node;
-  readonly #trusted = new WeakMap<Classified, { readonly rows: number; readonly tookMs: number }>();
+  #trusted = new WeakMap<Classified, { readonly rows: number; readonly tookMs: number }>();
   /** The limits that commands have exceeded lately, by their hashes. */
   readonly #refused = new Map<string, number>();
 
   constructor(node: Node) {
     this.#node = node;
+    node.machine.on('replaced', () => {
+      this.#trusted = new WeakMap();
+      this.#refused.clear();
+    });
   }
 
   /** Returns how many of the command's statements must be tried; usually none. */

@@ -7,6 +7,7 @@ import { temporaryDirectory } from '../node/support.ts';
 import { PROJECT, whyNotInstalled } from './project.ts';
 
 interface Tasks {
+  deleteAfterLoad(directory: string): number;
   compare(directory: string, format: string): Record<'ours' | 'theirs', Record<string, string>>;
 }
 
@@ -29,6 +30,14 @@ function run(command: string) {
   return status === 0 ? 'ok' : stdout + stderr;
 }
 
+function startProgram(): Replica<Tasks> {
+  const command = [process.execPath, fileURLToPath(new URL('prisma.mjs', PROJECT))];
+  const program = new Replica<Tasks>(command, { name: 'prisma' });
+  program.start();
+  onTestFinished(() => program.kill());
+  return program;
+}
+
 describe.skipIf(whyNotInstalled)(
   titled('the Prisma adapter', whyNotInstalled),
   { timeout: 60_000 },
@@ -41,16 +50,14 @@ describe.skipIf(whyNotInstalled)(
       expect(run(`../../node_modules/typescript/bin/tsc ${options} types.ts`)).toBe('ok');
     });
 
+    it('follows the dates of a dump that is loaded after its first query', async () => {
+      expect(await startProgram().ask('deleteAfterLoad', temporaryDirectory())).toBe(10);
+    });
+
     it.skipIf(whyNoReference).each(['iso8601', 'unixepoch-ms'])(
       titled("answers as Prisma's own on an imported file with %s dates", whyNoReference),
       async (format) => {
-        const program = new Replica<Tasks>(
-          [process.execPath, fileURLToPath(new URL('prisma.mjs', PROJECT))],
-          { name: 'prisma' },
-        );
-        program.start();
-        onTestFinished(() => program.kill());
-        const { ours, theirs } = await program.ask('compare', temporaryDirectory(), format);
+        const { ours, theirs } = await startProgram().ask('compare', temporaryDirectory(), format);
         expect(ours).toEqual(theirs);
         expect(ours['byDate']).toBe('2');
         expect(ours['unique']).toContain('P2002');

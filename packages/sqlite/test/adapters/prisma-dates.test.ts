@@ -1,0 +1,67 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Queries } from '../../src/index.ts';
+import { adapter } from '../../src/prisma.ts';
+import { sharedDatabase } from './open.ts';
+
+const withContents = sharedDatabase();
+
+const TABLES = 'CREATE TABLE sessions (expires DATETIME); CREATE TABLE visits (at DATETIME);';
+const NUMBERS = 'INSERT INTO sessions VALUES (1000), (3000), (4000);';
+const TEXT = "'1970-01-01T00:00:05.000+00:00'";
+const EXPIRE = 'DELETE FROM `main`.`sessions` WHERE `main`.`sessions`.`expires` < ?';
+
+/** Runs statements with one date, as Prisma's client does. */
+async function connect(db: Queries) {
+  const connection = await adapter(db).connect();
+  return (sql: string) =>
+    connection.executeRaw({ sql, args: [new Date(2000)], argTypes: [{ scalarType: 'datetime' }] });
+}
+
+it.each([
+  ['no rows', TABLES],
+  ['the other format', `${TABLES} INSERT INTO sessions VALUES (${TEXT})`],
+  ['other columns', 'CREATE TABLE sessions (expires, began DATETIME); CREATE TABLE visits (at)'],
+])('follows the dates that are loaded into tables with %s', async (_, before) => {
+  const db = await withContents(before);
+  const run = await connect(db);
+  expect(await run(EXPIRE)).toBe(0);
+  await withContents(TABLES + NUMBERS);
+  await run('INSERT INTO visits VALUES (?)');
+  expect(await run(EXPIRE)).toBe(1);
+  expect(await db.all('SELECT at FROM visits')).toEqual([{ at: 2000 }]);
+});
+
+it('follows a load for which the write has to wait', async () => {
+  const db = await withContents(TABLES);
+  const [run, load] = [await connect(db), await db.begin()];
+  await load.exec(NUMBERS);
+  const deleted = run(EXPIRE);
+  // This takes as many reads as the sample of the write.
+  await (
+    await connect(db)
+  )('SELECT 1 FROM sessions WHERE expires < ?');
+  await load.commit();
+  expect(await deleted).toBe(1);
+});
+
+it('reports tables with different formats once, and uses the format of each', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const db = await withContents(TABLES);
+  const run = await connect(db);
+  for (let count = 0; count < 5; count++) await run('INSERT INTO visits VALUES (?)');
+  await db.exec(NUMBERS);
+  expect([await run(EXPIRE), await run('DELETE FROM visits WHERE at <= ?')]).toEqual([1, 5]);
+  const text = expect.stringMatching(/numbers \(in "sessions"."expires".*text \(in "visits"."at"/);
+  expect(warn.mock.calls).toEqual([[text, 'DatabaseWarning']]);
+});
+
+it('refuses to delete by a column with both formats, and says how to convert it', async () => {
+  const texts = Array.from({ length: 2000 }, () => `(${TEXT})`).join();
+  const db = await withContents(`${TABLES} INSERT INTO sessions VALUES ${texts}; ${NUMBERS}`);
+  const run = await connect(db);
+  const message = String(await run(EXPIRE).catch(String));
+  expect(message).toContain('would change the wrong rows');
+  await db.exec(message.slice(message.indexOf('UPDATE')));
+  expect(await run(EXPIRE)).toBe(1);
+});
