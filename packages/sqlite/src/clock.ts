@@ -9,7 +9,7 @@ import { realTime, sleep } from '@bellwether/basics';
 import type { Cluster } from '@bellwether/cluster';
 import { isOfKind, JSON_KINDS, jsonInMessage, jsonMessage } from '@bellwether/cluster/internal';
 import { TIME_LIMITS } from './limits.ts';
-import { VERSION } from './machine/commands.ts';
+import { TIMED_VERSION } from './machine/commands.ts';
 
 type Node = Pick<Cluster, 'id' | 'status' | 'failure' | 'inspection' | 'lowestVersion'>;
 
@@ -89,7 +89,7 @@ export class DatabaseClock {
 
   /** Version 1 cannot read a write that carries its time. */
   get #isUsable(): boolean {
-    return this.#node.lowestVersion >= VERSION;
+    return this.#node.lowestVersion >= TIMED_VERSION;
   }
 
   get #reached(): readonly number[] {

@@ -141,13 +141,13 @@ export class Applier implements Commits {
   readonly #gate = (statement: Classified): void => {
     const isLong =
       this.#statements++ > 0 && realTime.nowMs() - this.#beganMs! > TIME_LIMITS.inlineMsMax;
-    const { worst } = this.#writer.executor.costs.of(statement);
+    const { worst } = this.#writer.executor.costOf(statement);
     if (isLong || worst > TIME_LIMITS.inlineRowsMax) throw new Postponed('costly');
   };
 
   /** A function cannot leave this process. It is postponed only to be named first. */
   readonly #gateOfFunction = (statement: Classified): void => {
-    const { nested } = this.#writer.executor.costs.of(statement);
+    const { nested } = this.#writer.executor.costOf(statement);
     if (nested > TIME_LIMITS.trustedRowsMax) throw new Postponed('costly');
   };
 

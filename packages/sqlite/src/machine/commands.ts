@@ -30,14 +30,18 @@ export type DatabaseCommand = Command | Announce | ImportStep | Condition;
 export const isSql = (command: DatabaseCommand): command is Command =>
   command.kind !== 'announce' && command.kind !== 'import' && command.kind !== 'condition';
 
-/** The state machine's version. 2 has the write lock, rehearsed transactions and timed commands. */
-export const VERSION = 2;
+/**
+ * The state machine's version. 2 has the write lock, rehearsed transactions and timed commands, and
+ * 3 the mode 'kept' of `countersPragma`.
+ */
+export const VERSION = 3;
+export const TIMED_VERSION = 2;
 
 export function requiredVersion(command: DatabaseCommand): number {
   if (command.kind === 'announce') return 1;
-  if (command.kind === 'import') return command.step === 'load' ? VERSION : 1;
-  if (command.kind === 'condition' || command.kind === 'lock') return VERSION;
-  return 'timeMs' in command ? VERSION : sqlVersionOf(command);
+  if (command.kind === 'import') return command.step === 'load' ? 2 : 1;
+  if (command.kind === 'condition' || command.kind === 'lock') return 2;
+  return Math.max('timeMs' in command ? TIMED_VERSION : 1, sqlVersionOf(command));
 }
 
 /** The first byte of an SQL command is lower. */

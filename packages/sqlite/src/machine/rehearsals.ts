@@ -93,7 +93,7 @@ export class Rehearsals {
 
   /** In the state of the open rehearsal. */
   mayRunAway(statement: Classified, limits: TimeLimits): boolean {
-    return this.#timing.mayRunAway(statement, this.#writer.executor.costs.of(statement), limits);
+    return this.#timing.mayRunAway(statement, this.#writer.executor.costOf(statement), limits);
   }
 
   /** Prepares for the next transaction, which sees this one's writes if they are kept. */
@@ -236,7 +236,7 @@ export class Rehearsals {
 
   #isCostly(statement: Classified, limits: TimeLimits): boolean {
     if (realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax) return true;
-    const cost = this.#writer.executor.costs.of(statement);
+    const cost = this.#writer.executor.costOf(statement);
     if (statement.isQuery) return this.#timing.isCostlyQuery(statement, cost, limits);
     return cost.worst > TIME_LIMITS.inlineRowsMax;
   }

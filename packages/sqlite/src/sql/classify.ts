@@ -80,7 +80,7 @@ export interface Classified {
   /** Whether it creates a TEMP object. */
   readonly isTemporary: boolean;
   /** The first version of the state machine that accepts it in a write. */
-  readonly version: 1 | 2;
+  readonly version: 1 | 2 | 3;
   /** The message of the refusal if this query is part of a write. */
   readonly refusalInWrite: string | undefined;
 }
@@ -166,7 +166,7 @@ interface Effect {
   readonly kind: StatementKind;
   readonly targets?: readonly string[];
   readonly isTemporary?: boolean;
-  readonly version?: 1 | 2;
+  readonly version?: 1 | 2 | 3;
   /** The statement to run in its place. */
   readonly substitute?: string;
 }

@@ -75,7 +75,14 @@ export function transactionCommand(
 
 /** The first version of the state machine that accepts the command's SQL. */
 export function sqlVersionOf(command: Command): number {
-  return classifyCommand(command).some(({ version }) => version > 1) ? 2 : 1;
+  // A transaction's steps may be savepoints, and only its pragmas can need more than version 2.
+  const statements =
+    command.kind === 'replay' || command.kind === 'part'
+      ? command.statements
+          .filter(({ sql }) => /^pragma\b/i.test(sql))
+          .map(({ sql }) => classify(sql))
+      : classifyCommand(command);
+  return statements.reduce((highest, { version }) => Math.max(highest, version), 1);
 }
 
 /** The statements of a batch, a script or a migration. */

@@ -48,6 +48,12 @@ export function isMaintenance({ kind, isQuery, sql }: Classified): boolean {
   return kind !== 'createTable' || !/\bselect\b/i.test(sql);
 }
 
+/** True for an INSERT that has no loop. @param withTriggers names of tables, in lower case */
+export const isPlainInsert = (
+  { kind, sql, targets }: Classified,
+  withTriggers: ReadonlySet<string>,
+): boolean => kind === 'insert' && !withTriggers.has(fold(targets[0]!)) && !/\bselect\b/i.test(sql);
+
 const FULL_TEXT_COMMAND = /values\s*\(\s*'(?:rebuild|optimize|integrity-check)'\s*\)/i;
 const WITHOUT_ROWS = /^(?:pragma|vacuum|explain|savepoint|release|rollback|begin|commit|end)\b/i;
 
@@ -83,7 +89,7 @@ export class Costs {
   }
 
   #estimate(statement: Classified): Expiring<Cost> {
-    const { kind, sql, targets } = statement;
+    const { kind, sql } = statement;
     const free = { value: FREE, until: Infinity };
     if (kind === 'setCounters') {
       return { ...free, value: { worst: countersIn(statement.executable)!.changes, nested: 0 } };
@@ -94,8 +100,7 @@ export class Costs {
       if (kind === 'createTable') return free;
       return { value: { worst: this.#rowsInFile(), nested: 0 }, until: -1 };
     }
-    const isPlain = kind === 'insert' && !this.#withTriggers.has(fold(targets[0]!));
-    if (isPlain && !/\bselect\b/i.test(sql)) return free;
+    if (isPlainInsert(statement, this.#withTriggers)) return free;
     const bytecode = this.#bytecodes.get(statement) ?? this.#explain(statement);
     if (bytecode === undefined) return { value: UNKNOWN_COST, until: -1 };
     if (!bytecode.hasLoops) return free;

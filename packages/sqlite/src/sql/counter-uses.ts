@@ -1,7 +1,7 @@
 /** Finds the statements that read a counter which an earlier call has set. */
 import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
-import { explain } from './costs.ts';
+import { explain, isPlainInsert } from './costs.ts';
 import { type Counter, COUNTER_FUNCTIONS, countersCalledIn } from './counters.ts';
 import { DML_VERBS, findOutside } from './syntax.ts';
 import { fold, hasWord, keyAt, type Tokens, tokensOf } from './tokens.ts';
@@ -17,6 +17,7 @@ export class SchemaCounters {
   readonly #connection: Connection;
   /** The tables in which a successful INSERT may leave `last_insert_rowid()` as it is. */
   readonly #unusualTables = new Set<string>();
+  readonly #withTriggers = new Set<string>();
   readonly #readsOfTriggers = new Map<string, readonly Counter[]>();
   readonly #reads = new WeakMap<Classified, readonly Counter[]>();
   readonly #hasReads: boolean = false;
@@ -26,6 +27,7 @@ export class SchemaCounters {
     for (const [type, name, table, sql] of connection.query(DEFINITIONS) as Definition[]) {
       if (type === 'view' || /\b(?:without|ignore)\b/i.test(sql))
         this.#unusualTables.add(fold(table));
+      if (type === 'trigger') this.#withTriggers.add(fold(table));
       if (!/last_insert_rowid|changes/i.test(sql)) continue;
       const tokens = [...tokensOf(sql)];
       const isTrigger = type === 'trigger';
@@ -44,6 +46,11 @@ export class SchemaCounters {
 
   alwaysInserts({ inserts, targets }: Classified): boolean {
     return inserts === 'always' && !this.#unusualTables.has(fold(targets[0]!));
+  }
+
+  /** Whether the estimate of its cost may explain a write; see `Executor.costOf`. */
+  mayResetChanges(statement: Classified): boolean {
+    return !statement.isQuery && !isPlainInsert(statement, this.#withTriggers);
   }
 
   /** Most triggers read only what their own statements, or the row that fires them, have set. */
@@ -91,9 +98,11 @@ export interface CounterUse {
   readonly needed: readonly Counter[];
   /** Also those that are read only if an INSERT adds no row, or by a definition in the same call. */
   readonly wanted: readonly Counter[];
+  /** Whether it needs the mode 'kept' of `countersPragma`. */
+  readonly mustKeep: boolean;
 }
 
-const UNUSED: CounterUse = { needed: NONE, wanted: NONE };
+const UNUSED: CounterUse = { needed: NONE, wanted: NONE, mustKeep: false };
 
 /** @param schema undefined to go by the text alone */
 export function counterUseOf(
@@ -104,8 +113,10 @@ export function counterUseOf(
   if (statements.every((it) => readsOf(it).length === 0)) return UNUSED;
   const [needed, wanted] = [new Set<Counter>(), new Set<Counter>()];
   const set = { rowid: 'never', changes: 'never' };
+  let mustKeep = false;
   for (const statement of statements.slice(0, statements.findLastIndex(evaluates) + 1)) {
     for (const counter of readsOf(statement)) {
+      mustKeep ||= counter === 'changes' && schema?.mayResetChanges(statement) !== false;
       if (set[counter] !== 'always') wanted.add(counter);
       if (set[counter] === 'never' && evaluates(statement)) needed.add(counter);
     }
@@ -113,5 +124,12 @@ export function counterUseOf(
     if (statement.inserts === 'never' || set.rowid === 'always') continue;
     set.rowid = schema?.alwaysInserts(statement) === true ? 'always' : 'maybe';
   }
-  return { needed: [...needed], wanted: [...wanted] };
+  return { needed: [...needed], wanted: [...wanted], mustKeep };
 }
+
+/** For replicas that cannot keep `changes()`: they agree on it only if it starts at 0. */
+export const withoutKeeping = ({ needed, wanted }: CounterUse): CounterUse => ({
+  needed: needed.filter((counter) => counter === 'rowid'),
+  wanted: wanted.filter((counter) => counter === 'rowid'),
+  mustKeep: false,
+});

@@ -34,22 +34,30 @@ export const countersCalledIn = (tokens: Tokens): Counter[] =>
 /** Not one of SQLite's pragmas. */
 export const COUNTERS = 'bellwether_counters';
 
-/** Sets both, so that a write continues from its caller's previous one. */
-export const countersPragma = (rowid: number | bigint, changes: number): string =>
-  `PRAGMA ${COUNTERS} = '${rowid} ${changes}'`;
+/**
+ * Sets both, so that a write continues from its caller's previous one.
+ *
+ * @param mode 'kept' also protects `changes()` for the rest of the write; see `Executor.costOf`
+ */
+export const countersPragma = (rowid: number | bigint, changes: number, mode?: 'kept'): string =>
+  `PRAGMA ${COUNTERS} = '${rowid} ${changes}${mode === undefined ? '' : ` ${mode}`}'`;
+
+/** The first version of the state machine that accepts the mode 'kept'. */
+export const KEPT_VERSION = 3;
 
 /** @returns undefined if the pragma's argument is invalid */
-export function countersIn(argument: string): { rowid: bigint; changes: number } | undefined {
-  const match = /^(-?\d{1,19}) (\d+)$/.exec(argument);
+export function countersIn(
+  argument: string,
+): { rowid: bigint; changes: number; isKept: boolean } | undefined {
+  const match = /^(-?\d{1,19}) (\d+)( kept)?$/.exec(argument);
   if (match === null) return undefined;
   const [rowid, changes] = [BigInt(match[1]!), Number(match[2])];
   const fits = BigInt.asIntN(64, rowid) === rowid && changes <= SQL_LIMITS.recursionStepsMax;
-  return fits ? { rowid, changes } : undefined;
+  return fits ? { rowid, changes, isKept: match[3] !== undefined } : undefined;
 }
 
 /** The only way is to insert that rowid, that many times. `Meta` creates the table. */
-export function setCounters(connection: Connection, argument: string): void {
-  const { rowid, changes } = countersIn(argument)!;
+export function setCounters(connection: Connection, rowid: bigint, changes: number): void {
   const insert = `REPLACE INTO _bellwether_rowid (rowid, single) SELECT ${rowid}, 1`;
   connection.exec(`${insert};
     WITH n AS (SELECT 1 UNION ALL SELECT 1 FROM n LIMIT ${changes}) ${insert} FROM n`);

@@ -4,9 +4,10 @@ import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
-import { Costs } from './costs.ts';
+import { type Cost, Costs } from './costs.ts';
 import {
   type Counters,
+  countersIn,
   type InsertWatch,
   insertWatch,
   setCounters,
@@ -81,6 +82,7 @@ export class Executor {
   #uncommittedRows = 0;
   /** The part of `total_changes()` that is not the open transaction's. */
   #foreignTotal = 0n;
+  #keepsChanges = false;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -96,7 +98,7 @@ export class Executor {
     this.#functions.startCommand(inputs);
     this.changed = [];
     this.counters = {};
-    this.hasDefined = false;
+    this.hasDefined = this.#keepsChanges = false;
   }
 
   startStep(number: number): void {
@@ -126,8 +128,23 @@ export class Executor {
     if (this.hasDefined) this.#forgetSchema();
   }
 
-  get costs(): Costs {
-    return (this.#costs ??= new Costs(this.#connection, this));
+  /**
+   * An estimate that is not cached explains the statement, and for a write that sets `changes()` to
+   * 0. Versions up to 2 leave it so, which their entries must still see. Later ones ask to keep it.
+   */
+  costOf(statement: Classified): Cost {
+    const costs = (this.#costs ??= new Costs(this.#connection, this));
+    if (!this.#keepsChanges) return costs.of(statement);
+    const [changes, rowid] = this.#readCounters();
+    const cost = costs.of(statement);
+    if (this.#readCounters()[0] !== changes) this.#setCounters(rowid, Number(changes));
+    return cost;
+  }
+
+  #setCounters(rowid: bigint, changes: number): void {
+    const totalBefore = this.#readCounters()[2];
+    setCounters(this.#connection, rowid, changes);
+    this.#foreignTotal += this.#readCounters()[2] - totalBefore;
   }
 
   /** Returns the schema, after updating it and the guards if a statement has changed it. */
@@ -295,11 +312,11 @@ export class Executor {
         connection.exec(sql);
         if (sql.startsWith('ROLLBACK')) this.onRolledBack();
         return;
-      case 'setCounters':
-        this.#foreignTotal -= this.#readCounters()[2];
-        setCounters(connection, executable);
-        this.#foreignTotal += this.#readCounters()[2];
-        return;
+      case 'setCounters': {
+        const { rowid, changes, isKept } = countersIn(executable)!;
+        this.#keepsChanges ||= isKept;
+        return this.#setCounters(rowid, changes);
+      }
       case 'vacuum':
         this.hasDefined = true;
         return connection.exec(COUNT_VACUUM);

@@ -1,5 +1,5 @@
 /** The allow-list of pragmas. SQLite applies many of them as soon as they are prepared. */
-import { COUNTERS, countersIn } from './counters.ts';
+import { COUNTERS, countersIn, KEPT_VERSION } from './counters.ts';
 import { refused } from './failures.ts';
 import { CONTENT_PRAGMAS } from './refusals.ts';
 import { qualifiedNameAt } from './syntax.ts';
@@ -26,7 +26,7 @@ export type PragmaKind =
 
 interface PragmaEffect {
   readonly kind: PragmaKind;
-  readonly version?: 2;
+  readonly version?: 2 | 3;
   readonly substitute?: string;
 }
 
@@ -84,8 +84,11 @@ function effectInVersion2(name: string, argument: string | undefined): PragmaEff
     return { kind: 'query', version, substitute: "SELECT 'wal' AS journal_mode" };
   if (name === DELETE_ACTIONS)
     return { kind: isOff ? 'deleteActionsOff' : 'deleteActionsOn', version };
-  if (name === COUNTERS)
-    return countersIn(argument ?? '') && { kind: 'setCounters', version, substitute: argument! };
+  if (name === COUNTERS) {
+    const counters = countersIn(argument ?? '');
+    const first = counters?.isKept === true ? KEPT_VERSION : version;
+    return counters && { kind: 'setCounters', version: first, substitute: argument! };
+  }
   const isHarmless = TUNING.has(name) || HOUSEKEEPING.has(name) || (ALWAYS_OFF.has(name) && isOff);
   return isHarmless ? { kind: 'ignored', version } : undefined;
 }

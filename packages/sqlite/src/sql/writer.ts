@@ -131,7 +131,8 @@ export class Writer {
     };
     this.rehearsal.discard();
     const entry = { index, timeMs, seed: NO_SEED, work: { run }, id: this.lock.lastWrite };
-    return this.#applyAlone(entry) as Outcome<T>;
+    const outcome = this.#applyAlone(entry) as Outcome<T>;
+    return outcome.ok ? { ok: true, value: outcome.value } : outcome;
   }
 
   /** Commits the run, and returns the tables that may have changed since the previous call. */

@@ -5,7 +5,8 @@ import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
 import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
-import type { Caller } from '../sql/counters.ts';
+import { withoutKeeping } from '../sql/counter-uses.ts';
+import { type Caller, KEPT_VERSION } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { isSavepoint } from '../sql/steps.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
@@ -38,19 +39,21 @@ export class Attempt {
   }
 
   /**
-   * Returns the step that must precede these, if they read a counter from before the transaction.
+   * Returns the step that must precede these, if they would otherwise read a wrong counter.
    *
    * @throws as `pragmaFor`
    */
   countersStep(steps: readonly Step[], caller: Caller | undefined): Step | undefined {
     const own = this.draft.counters;
-    if (caller === undefined || ('rowid' in own && 'changes' in own)) return undefined;
+    if (caller === undefined) return undefined;
     const statements = steps.filter((it) => !isSavepoint(it)).map(({ sql }) => classify(sql));
-    const { needed, wanted } = counterUseOn(this.#replica, statements);
-    if (wanted.every((counter) => counter in own)) return undefined;
+    let use = counterUseOn(this.#replica, statements);
+    if (use.mustKeep && this.#replica.cluster.lowestVersion < KEPT_VERSION)
+      use = withoutKeeping(use);
+    if (!use.mustKeep && use.wanted.every((counter) => counter in own)) return undefined;
     // The pragma sets both counters, and a later step may read the transaction's own changes().
-    const kept = 'changes' in own ? [...wanted, 'changes' as const] : wanted;
-    const sql = pragmaFor({ needed, wanted: kept }, { ...caller.counters, ...own });
+    const wanted = 'changes' in own ? [...use.wanted, 'changes' as const] : use.wanted;
+    const sql = pragmaFor({ ...use, wanted }, { ...caller.counters, ...own });
     return { sql, values: [], mode: 'write' };
   }
 

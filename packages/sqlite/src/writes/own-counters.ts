@@ -9,7 +9,7 @@ import { SQL_LIMITS } from '../limits.ts';
 import type { Node, Replica } from '../replica.ts';
 import type { Classified } from '../sql/classify.ts';
 import { classifyCommand, type Command } from '../sql/commands.ts';
-import { type CounterUse, counterUseOf, evaluates } from '../sql/counter-uses.ts';
+import { type CounterUse, counterUseOf, evaluates, withoutKeeping } from '../sql/counter-uses.ts';
 import { type Counters, countersPragma, functionOf } from '../sql/counters.ts';
 import { refused } from '../sql/failures.ts';
 import { classifyScript } from '../sql/script.ts';
@@ -28,7 +28,7 @@ export function counterUseOn({ machine }: Node, statements: readonly Classified[
 }
 
 /** @throws SqlError SQL_REFUSED if a value that is needed is not available */
-export function pragmaFor({ needed, wanted }: CounterUse, counters: Counters): string {
+export function pragmaFor({ needed, wanted, mustKeep }: CounterUse, counters: Counters): string {
   const remedy = 'run both statements in one batch() or transaction()';
   const unknown = needed.find((counter) => counters[counter] === null);
   if (unknown !== undefined) {
@@ -38,7 +38,7 @@ export function pragmaFor({ needed, wanted }: CounterUse, counters: Counters): s
   if (changes > SQL_LIMITS.recursionStepsMax) {
     throw refused(`changes() after a write of ${changes} rows`, remedy);
   }
-  return countersPragma(counters.rowid ?? 0, changes);
+  return countersPragma(counters.rowid ?? 0, changes, mustKeep ? 'kept' : undefined);
 }
 
 /**
@@ -50,10 +50,11 @@ export function writeWithCounters(
   command: Command,
   options: WriteOptions,
   counters: Counters | undefined,
+  use = counterUseOn(replica, classifyCommand(command)),
 ): Promise<Outcome> {
   const { writes } = replica;
-  const use = counterUseOn(replica, classifyCommand(command));
-  if (counters === undefined || use.wanted.length === 0) return writes.write(command, options);
+  const isUnused = use.wanted.length === 0 && !use.mustKeep;
+  if (counters === undefined || isUnused) return writes.write(command, options);
   const [extended, at] = withPragma(command, pragmaFor(use, counters));
   const renumbered = (error: unknown): unknown => {
     if (isSqlError(error) && (error.statementIndex ?? 0) > at) error.statementIndex!--;
@@ -65,9 +66,10 @@ export function writeWithCounters(
       return { ...outcome, value: (outcome.value as unknown[] | undefined)?.toSpliced(at, 1) };
     },
     (error: unknown) => {
-      // While a member has version 1, which lacks the pragma, a write runs as it would there.
-      if (isClusterError(error, 'VERSION_NOT_SUPPORTED')) return writes.write(command, options);
-      throw renumbered(error);
+      if (!isClusterError(error, 'VERSION_NOT_SUPPORTED')) throw renumbered(error);
+      // During an upgrade, a write gets as much of the pragma as the older replicas know.
+      if (!use.mustKeep) return writes.write(command, options);
+      return writeWithCounters(replica, command, options, counters, withoutKeeping(use));
     },
   );
 }

@@ -134,6 +134,22 @@ describe.each([
     expect(inside).toEqual([{ id: 2 }, { 'changes()': 3, 'total_changes()': 3 }]);
   });
 
+  it.each<[string, (db: Shop, texts: string[]) => Promise<unknown>]>([
+    ['calls', (db, texts) => Promise.all(texts.map((text) => db.run(text)))],
+    ['a batch', (db, texts) => db.batch(texts)],
+    ['a script', (db, texts) => db.exec(texts.join(';'))],
+    [
+      'a transaction',
+      (db, texts) => db.transaction((tx) => Promise.all(texts.map((text) => tx.run(text)))),
+    ],
+  ])('gives changes() to an UPDATE that no replica has seen yet, in %s', async (name, run) => {
+    await run(all[at]!, [
+      `${order(1)}, (2)`,
+      `UPDATE orders /* ${name} ${at} */ SET n = changes()`,
+    ]);
+    for (const db of all) expect(await db.get('SELECT n FROM orders')).toEqual({ n: 2 });
+  });
+
   it("tells an upsert's rowid from another caller's, even if they are equal", async () => {
     const db = all[at]!;
     await db.run('INSERT INTO lines (rowid, parent) VALUES (77, 0)');

@@ -3,10 +3,11 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { App } from 'bellwether';
+import { type App, connectToCluster } from 'bellwether';
 import { type Database, openDatabase } from 'bellwether/sqlite';
+import { adapter } from 'bellwether/sqlite/prisma';
 import { startTestApp, type TestApp } from 'bellwether/testing';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 const COMMAND = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 const SLOW = { timeout: 90_000 };
@@ -18,7 +19,7 @@ let db: Database;
 const asDump = (body: string): string =>
   `PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n${body}\nCOMMIT;\n`;
 
-function sql(input: string, ...args: string[]) {
+function sql(input: string | Buffer, ...args: string[]) {
   const { discovery, secret } = shop.connectOptions;
   const env = {
     BELLWETHER_DISCOVERY: String(discovery),
@@ -96,6 +97,51 @@ describe('bellwether sql', SLOW, () => {
       { id: 1, n: 1 },
     ]);
     await expect(db.get('SELECT changes()')).rejects.toMatchObject({ code: 'SQL_REFUSED' });
+  });
+
+  it('gives triggers its own changes()', async () => {
+    await db.exec(`CREATE TABLE w (a); CREATE TABLE counted (n);
+      CREATE TRIGGER counts BEFORE DELETE ON w BEGIN INSERT INTO counted VALUES (changes()); END`);
+    await sql('INSERT INTO w VALUES (1), (2); DELETE FROM w WHERE a = 1');
+    expect(await db.all('SELECT n FROM counted')).toEqual([{ n: 2 }]);
+  });
+
+  it('refuses Windows-1252 with its line, except in a comment', async () => {
+    const script = '-- caf\xe9\nSELECT 1;\n';
+    expect(await sql(Buffer.from(script, 'latin1'))).toMatchObject({ code: 0, errors: '' });
+    expect(await sql(Buffer.from(`${script}SELECT 'caf\xe9';`, 'latin1'))).toMatchObject({
+      code: 1,
+      out: '',
+      errors: expect.stringContaining('line 3 is not valid UTF-8'),
+    });
+  });
+
+  it('leaves no outdated sample behind a load, on a replica or in a script', async () => {
+    const app = await connectToCluster(shop.connectOptions);
+    onTestFinished(() => app.close());
+    const databases = [db, await openDatabase({ app, name: 'shop' })];
+    const clients = await Promise.all(databases.map((it) => adapter(it).connect()));
+    const query = {
+      sql: 'SELECT count(*) FROM sessions WHERE expires < ?',
+      args: [new Date(2000)],
+      argTypes: [{ scalarType: 'datetime' }],
+    };
+    const expired = () => Promise.all(clients.map(async (it) => (await it.queryRaw(query)).rows));
+    await db.exec(`CREATE TABLE sessions (expires DATETIME); CREATE TABLE dropped (a);
+      CREATE TABLE many AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9999)
+      SELECT i FROM n`);
+    expect(await expired()).toEqual([[[0]], [[0]]]);
+    const slow = 'DELETE FROM many WHERE i = (SELECT count(*) FROM many a, many b, many c)';
+    const limited = db.with({ statementTimeoutMs: 1000 });
+    await expect(limited.run(slow)).rejects.toMatchObject({ code: 'SQL_TIMED_OUT' });
+    const changed: string[] = [];
+    db.on('change', ({ tables }) => changed.push(...tables));
+    const dump = `INSERT INTO sessions VALUES (1000), (3000);
+      DROP TABLE dropped; DELETE FROM many WHERE i > 100`;
+    expect(await sql(dump, '--as-dump')).toMatchObject({ code: 0 });
+    expect(await expired()).toEqual([[[1]], [[1]]]);
+    expect(await limited.run(slow)).toMatchObject({ changes: 0 });
+    expect(changed).toContain('dropped');
   });
 
   it('prints the results and errors of a transaction that it rolls back', async () => {
