@@ -74,10 +74,11 @@ export class Callers {
     const caller = this.#current;
     const result = this.#runner.read(...args);
     if (caller?.isAnswered !== true) return result;
-    return result.finally(() => {
-      if (this.#current === caller || caller.isContinued) return undefined;
-      return new Promise((resolve) => this.#deliver(caller, resolve, undefined));
-    });
+    const resuming = (settle: (value: unknown) => void) => (value: unknown) => {
+      if (this.#current === caller || caller.isContinued) settle(value);
+      else this.#deliver(caller, settle, value);
+    };
+    return new Promise((resolve, reject) => void result.then(resuming(resolve), resuming(reject)));
   }
 
   write(command: Command, options: QueryOptions): Promise<Outcome> {

@@ -144,12 +144,8 @@ export function createQueries(
       checkCall(more, QUERY_OPTIONS);
       if (more.failFast === true && !outages) throw new ClusterError('BAD_OPTIONS', NO_APP);
       const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      return createQueries(
-        callers,
-        { ...settings, ...Object.fromEntries(given) },
-        placement,
-        scope,
-      );
+      const merged = { ...settings, ...Object.fromEntries(given) };
+      return createQueries(callers, merged, placement, scope);
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;

@@ -31,7 +31,7 @@ function run(command: string) {
 }
 
 function startProgram(): Replica<Tasks> {
-  const command = [process.execPath, fileURLToPath(new URL('prisma.mjs', PROJECT))];
+  const command = [process.execPath, fileURLToPath(new URL('prisma.mjs', PROJECT))] as const;
   const program = new Replica<Tasks>(command, { name: 'prisma' });
   program.start();
   onTestFinished(() => program.kill());

@@ -31,7 +31,7 @@ type Call = (db: Shop, tag: number) => Promise<unknown>;
 
 /** Three replicas, and a script. */
 const all: Shop[] = [];
-let shop: TestApp<unknown>;
+let shop: TestApp;
 let script: App;
 
 beforeAll(async () => {

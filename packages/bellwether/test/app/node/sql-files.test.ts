@@ -137,7 +137,7 @@ describe('bellwether sql', SLOW, () => {
     const changed: string[] = [];
     db.on('change', ({ tables }) => changed.push(...tables));
     const dump = `INSERT INTO sessions VALUES (1000), (3000);
-      DROP TABLE dropped; DELETE FROM many WHERE i > 100`;
+      DROP TABLE dropped; DELETE FROM many WHERE i > 70`;
     expect(await sql(dump, '--as-dump')).toMatchObject({ code: 0 });
     expect(await expired()).toEqual([[[1]], [[1]]]);
     expect(await limited.run(slow)).toMatchObject({ changes: 0 });

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { openDatabase } from '@bellwether/sqlite';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import { ROOT } from '../../docs/blocks.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
@@ -28,14 +28,14 @@ const SHOP = `
   INSERT INTO lines SELECT id FROM orders`;
 
 it('puts a table back after an UPDATE without WHERE, as the manual prints it', async () => {
-  const [cwd, [port]] = [scratchDirectory(), await findFreePorts(1)];
+  const [cwd, port] = [scratchDirectory(), await findFreePortBlock(2)];
   const [discovery, secret] = [`127.0.0.1:${port}`, 'the secret of this test of the manual'];
   const dataDir = join(cwd, 'data');
   const app = await start({
     dataDir,
     discovery: [discovery],
     secret,
-    port: port!,
+    port,
     expectedReplicas: 1,
   });
   const db = await openDatabase({ app, name: 'shop', migrations: [SHOP] });
