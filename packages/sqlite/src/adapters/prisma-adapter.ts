@@ -86,10 +86,12 @@ export function createAdapter(
   return { ...IDENTITY, connect: () => Promise.resolve(connection) };
 }
 
+/** @param linearizable undefined in a transaction */
 async function run(
   executor: Executor,
   query: Query,
   dates: TimestampFormat | DateFormats,
+  linearizable?: Queries,
 ): Promise<ResultSet> {
   const { sql, args, argTypes } = query;
   const runWith = (format: TimestampFormat): Promise<ResultSet> => {
@@ -98,10 +100,7 @@ async function run(
   };
   if (typeof dates === 'string') return runWith(dates);
   if (!args.some((value, at) => isDate(value, argTypes[at]?.scalarType))) return runWith('iso8601');
-  // Undefined in a transaction. A write meets the current rows, even through a stale view.
-  const current = classify(sql).isQuery
-    ? undefined
-    : (executor as Partial<Queries>).with?.({ consistency: 'linearizable' });
+  const current = classify(sql).isQuery ? undefined : linearizable;
   const { format, isGuess } = await dates.choose(current ?? executor, sql);
   if (!isGuess || current === undefined) return runWith(format);
   // A load must not fill the table between the sample and the write.
@@ -109,14 +108,17 @@ async function run(
     .with({ transactionTimeoutMs: TIME_LIMITS.longMs })
     .transaction((tx) => run(tx, query, dates))
     .catch((error: unknown) => {
-      if (isSqlError(error, 'TRANSACTION_CONFLICT')) return run(executor, query, dates);
+      if (isSqlError(error, 'TRANSACTION_CONFLICT')) return run(executor, query, dates, current);
       if (isClusterError(error, 'VERSION_NOT_SUPPORTED')) return runWith(format);
       throw error;
     });
 }
 
 function queryable(executor: Executor, dates: TimestampFormat | DateFormats): Queryable {
-  const execute = (query: Query) => run(executor, query, dates).catch(rethrowForPrisma);
+  // A write meets the current rows, even through a stale view.
+  const linearizable = (executor as Partial<Queries>).with?.({ consistency: 'linearizable' });
+  const execute = (query: Query) =>
+    run(executor, query, dates, linearizable).catch(rethrowForPrisma);
   return {
     ...IDENTITY,
     queryRaw: async (query) => resultFor(await execute(query)),

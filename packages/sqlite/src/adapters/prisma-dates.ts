@@ -3,6 +3,7 @@
  * numbers before all text, so the wrong format makes every comparison of dates wrong. Any replica or
  * script may load other rows at any time, so the rows are sampled for each statement with a date.
  */
+import { realTime } from '@bellwether/basics';
 import { isSqlError } from '../errors.ts';
 import { SqlCache } from '../sql/cache.ts';
 import { classify } from '../sql/classify.ts';
@@ -12,7 +13,7 @@ import { type Executor, refusal } from './common.ts';
 import type { TimestampFormat } from './prisma-values.ts';
 
 /** A sample has the first dates from each end of a table, among a limited number of rows. */
-const SAMPLE = { dates: 32, rows: 1000, columnsPerQuery: 100 } as const;
+const SAMPLE = { dates: 32, rows: 1000, columnsPerQuery: 100, columnsToConfirm: 16 } as const;
 
 /** The parameter is a JSON array of names, or NULL for all tables. */
 const IS_CHOSEN = `owner.type = 'table' AND owner.rootpage > 0 AND owner.name <> '_prisma_migrations'
@@ -25,6 +26,7 @@ const DATE_COLUMNS = `SELECT owner.name, field.name, owner.sql NOT LIKE '%withou
 type Column = readonly [table: string, name: string, hasRowid: number];
 
 interface Sample {
+  readonly column: Column;
   readonly table: string;
   readonly name: string;
   readonly numbers: number;
@@ -55,18 +57,21 @@ export class DateFormats {
    */
   async choose(executor: Executor, sql: string): Promise<Choice> {
     const { tables, compared } = this.#statements.get(sql);
+    const { isQuery } = classify(sql);
+    const confirmed = (isQuery || compared.length === 0) && (await tables.confirm(executor));
+    if (confirmed) return { format: confirmed, isGuess: false };
     const named = await tables.sample(executor);
     const deciding = named.filter(({ name }) => compared.includes(fold(name)));
-    const selectsForWrite = deciding.length > 0 && !classify(sql).isQuery;
+    const selectsForWrite = deciding.length > 0 && !isQuery;
     if (selectsForWrite && isMixed(deciding)) {
       throw refusal(`the write would change the wrong rows, because ${mixture(deciding)}`);
     }
     const own = formatOf(deciding) ?? formatOf(named);
-    const isAsBefore = own !== undefined && own === this.#previous;
+    const ofOthers = own === undefined ? await this.#all.confirm(executor) : undefined;
+    const isAsBefore = this.#previous !== undefined && (own ?? ofOthers) === this.#previous;
     const samples = isAsBefore ? named : await this.#all.sample(executor);
     if (isMixed(samples)) this.#report(mixture(samples));
-    const found = own ?? formatOf(samples);
-    this.#previous = found ?? this.#previous;
+    this.#previous = own ?? ofOthers ?? formatOf(samples) ?? this.#previous;
     const isGuess = selectsForWrite && formatOf(deciding) === undefined;
     return { format: this.#previous ?? 'iso8601', isGuess };
   }
@@ -83,13 +88,45 @@ const REPORTS_MAX = 10;
 /** Remembers the date columns of some tables, for as long as their definitions stay the same. */
 class Tables {
   readonly #params: readonly [string | null];
+  /** The statements of one turn share a query, which starts after all of them. */
+  readonly #planned = new Map<Executor, Promise<TimestampFormat | undefined>>();
+  /** Set if the latest sample had a single format. */
+  #uniform: { readonly format: TimestampFormat; readonly sql: string } | undefined;
   #known: { readonly definitions: unknown; readonly columns: readonly Column[] } | undefined;
 
   constructor(names: ReadonlySet<string> | undefined) {
     this.#params = [names === undefined ? null : JSON.stringify([...names])];
   }
 
+  /** The latest sample's format, if the first and the last rows still have that and no other. */
+  confirm(executor: Executor): Promise<TimestampFormat | undefined> {
+    const answer = this.#planned.get(executor) ?? this.#confirmSoon(executor);
+    this.#planned.set(executor, answer);
+    return answer;
+  }
+
+  async #confirmSoon(executor: Executor): Promise<TimestampFormat | undefined> {
+    await new Promise<void>((resolve) => realTime.setImmediate(resolve));
+    this.#planned.delete(executor);
+    if (this.#uniform === undefined) return undefined;
+    const { format, sql } = this.#uniform;
+    const result = await executor.execute({ sql }).catch(unlessDropped);
+    return result?.rows[0]![0] === FORMAT_BITS[format] ? format : undefined;
+  }
+
   async sample(executor: Executor): Promise<Sample[]> {
+    const samples = await this.#read(executor);
+    const format = formatOf(samples);
+    const dated = (it: Sample): number => Math.sign(it.numbers + it.texts);
+    const columns = samples
+      .toSorted((a, b) => dated(b) - dated(a))
+      .slice(0, SAMPLE.columnsToConfirm)
+      .map(({ column }) => column);
+    this.#uniform = format && !isMixed(samples) ? { format, sql: endsQuery(columns) } : undefined;
+    return samples;
+  }
+
+  async #read(executor: Executor): Promise<Sample[]> {
     const read = async (sql: string) =>
       (await executor.execute({ sql, params: this.#params })).rows;
     const known = this.#known;
@@ -123,21 +160,36 @@ async function sampleColumns(executor: Executor, columns: readonly Column[]): Pr
   }
   const results = await Promise.all(queries.map((sql) => executor.execute({ sql })));
   const counts = results.flatMap(({ rows }) => rows) as [number, number][];
-  return columns.map(([table, name], at) => {
+  return columns.map((column, at) => {
+    const [table, name] = column;
     const [numbers, texts] = counts[at]!;
-    return { table, name, numbers, texts };
+    return { column, table, name, numbers, texts };
   });
 }
 
-function countsQuery([table, name, hasRowid]: Column): string {
-  const ends = (hasRowid === 1 ? ['', 'ORDER BY _rowid_ DESC'] : ['']).map((order) => {
-    const rows = `SELECT ${quoteName(name)} AS v FROM ${quoteName(table)} NOT INDEXED ${order}`;
-    return `SELECT v FROM (SELECT v FROM (${rows} LIMIT ${SAMPLE.rows})
-      WHERE v NOT NULL LIMIT ${SAMPLE.dates})`;
-  });
-  // CURRENT_TIMESTAMP writes text without the T, whatever Prisma's format is.
-  return `SELECT total(typeof(v) = 'integer'), total(v GLOB '*-??T*')
-    FROM (${ends.join(' UNION ALL ')})`;
+const IS_NUMBER = "typeof(v) = 'integer'";
+/** CURRENT_TIMESTAMP writes text without the T, whatever Prisma's format is. */
+const IS_TEXT = "v GLOB '*-??T*'";
+const FORMAT_BITS = { 'unixepoch-ms': 1, iso8601: 2 } as const;
+
+/** Queries of a column's values, as `v`, from each end of its table. */
+const endsOf = ([table, name, hasRowid]: Column): string[] =>
+  (hasRowid === 1 ? ['', 'ORDER BY _rowid_ DESC'] : ['']).map(
+    (order) => `SELECT ${quoteName(name)} AS v FROM ${quoteName(table)} NOT INDEXED ${order}`,
+  );
+
+function countsQuery(column: Column): string {
+  const ends = endsOf(column).map(
+    (rows) => `SELECT v FROM (SELECT v FROM (${rows} LIMIT ${SAMPLE.rows})
+      WHERE v NOT NULL LIMIT ${SAMPLE.dates})`,
+  );
+  return `SELECT total(${IS_NUMBER}), total(${IS_TEXT}) FROM (${ends.join(' UNION ALL ')})`;
+}
+
+/** Selects the `FORMAT_BITS` of the first and the last rows. */
+function endsQuery(columns: readonly Column[]): string {
+  const ends = columns.flatMap(endsOf).map((rows) => `SELECT (${rows} LIMIT 1) AS v`);
+  return `SELECT max(${IS_NUMBER}) + 2 * max(${IS_TEXT}) FROM (${ends.join(' UNION ALL ')})`;
 }
 
 const totalOf = (samples: readonly Sample[], kind: 'numbers' | 'texts'): number =>

@@ -31,6 +31,21 @@ it.each([
   expect(await db.all('SELECT at FROM visits')).toEqual([{ at: 2000 }]);
 });
 
+it('repeats a statement with one more read, and notices a load with that', async () => {
+  const db = await withContents(`${TABLES} INSERT INTO sessions VALUES (${TEXT})`);
+  const execute = vi.fn<Queries['execute']>(db.execute);
+  const counted: Queries = { ...db, execute, with: () => counted };
+  const run = await connect(counted);
+  const insert = 'INSERT INTO sessions VALUES (?)';
+  await run(insert);
+  execute.mockClear();
+  await run(insert);
+  expect(execute).toHaveBeenCalledTimes(2);
+  await withContents(TABLES + NUMBERS);
+  await run(insert);
+  expect(await db.get('SELECT sum(expires) AS sum FROM sessions')).toEqual({ sum: 10_000 });
+});
+
 it('follows a load for which the write has to wait', async () => {
   const db = await withContents(TABLES);
   const [run, load] = [await connect(db), await db.begin()];
