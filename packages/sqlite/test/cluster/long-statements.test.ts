@@ -124,7 +124,7 @@ describe('a statement that would not end', () => {
     ]);
     const named = /INSERT INTO total.*skipEntries: \['(.*)'\]/;
     await expect.poll(() => find(named)).toBeDefined();
-    expect(await countOf(db.stale, 'sale')).toBe(30_000);
+    expect(await countOf(db.stale.with({ statementTimeoutMs: Infinity }), 'sale')).toBe(30_000);
     await db.close();
     expect((await stuck)[0]).toMatchObject({ reason: { code: 'STOPPED', indeterminate: true } });
     const again = await open({ ...options, skipEntries: [named.exec(find(named)!)![1]!] });
