@@ -30,18 +30,24 @@ export class Releases {
   constructor(directory: string, options: Settings) {
     this.#directory = directory;
     this.script = join(directory, 'current', 'app.mjs');
-    this.#install('tested', options.package);
-    if (options.from !== undefined) this.#install('earlier', options.from);
-    this.current = options.from === undefined ? 'tested' : 'earlier';
+    const { from, hasDisks } = options;
+    this.#install('tested', findPackage(options.package));
+    const earlier = from === undefined ? undefined : findPackage(from);
+    if (earlier !== undefined) this.#install('earlier', earlier);
+    this.current = earlier === undefined ? 'tested' : 'earlier';
     this.switchTo(this.current);
-    if (options.hasDisks && options.from === undefined) this.addShop();
+    const earlierShop = earlier && join(earlier, '../../examples/shop');
+    if (!hasDisks || (earlierShop !== undefined && !existsSync(earlierShop))) return;
+    this.addShop();
+    if (earlierShop !== undefined) this.addShop('earlier', earlierShop);
   }
 
-  /** Replicas of the tested release that start from here on also run examples/shop. */
-  addShop(): void {
-    const folder = join(this.#directory, 'releases', 'tested');
-    cpSync(inCheckout('examples/shop/dist'), join(folder, 'shop'), { recursive: true });
-    cpSync(inCheckout('examples/shop/package.json'), join(folder, 'shop', 'package.json'));
+  /** Replicas of that release that start from here on also run examples/shop. */
+  addShop(release: Release = 'tested', shop = inCheckout('examples/shop')): void {
+    const folder = join(this.#directory, 'releases', release);
+    if (existsSync(join(folder, 'shop'))) return;
+    cpSync(join(shop, 'dist'), join(folder, 'shop'), { recursive: true });
+    cpSync(join(shop, 'package.json'), join(folder, 'shop', 'package.json'));
     const driver = 'node_modules/better-sqlite3';
     if (existsSync(inCheckout(driver))) symlinkSync(inCheckout(driver), join(folder, driver));
   }
@@ -53,10 +59,10 @@ export class Releases {
   }
 
   /** Copies the package, so that a build during the run does not change it. */
-  #install(release: Release, source: string | undefined): void {
+  #install(release: Release, source: string): void {
     const folder = join(this.#directory, 'releases', release);
     const modules = join(folder, 'node_modules');
-    cpSync(findPackage(source), join(modules, 'bellwether'), {
+    cpSync(source, join(modules, 'bellwether'), {
       recursive: true,
       verbatimSymlinks: true,
     });

@@ -195,7 +195,7 @@ export const RELEASE_CHANGES: readonly Step[] = [
   {
     ...upgrade,
     run(deployment, random) {
-      // The first replica with the database runs beside replicas that never open it.
+      // If the earlier release has no shop, its replicas never open the new database.
       if (deployment.settings.hasDisks) deployment.releases.addShop();
       return upgrade.run(deployment, random);
     },

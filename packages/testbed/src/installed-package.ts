@@ -87,6 +87,11 @@ function install(checkout: string, directory: string, stamp: () => string): Inst
   const flags = ['--offline', '--no-audit', '--no-fund', '--prefix', directory];
   run('npm', ['install', ...flags, tarball], directory);
   fs.rmSync(tarball);
+  // An upgrade starts with the example of its own commit, which needs no later features.
+  for (const path of ['examples/shop/dist', 'examples/shop/package.json']) {
+    const source = join(checkout, path);
+    if (fs.existsSync(source)) fs.cpSync(source, join(directory, path), { recursive: true });
+  }
   const preload = fileURLToPath(new URL(PRELOAD, import.meta.url));
   fs.copyFileSync(preload, packageIn(directory).preload);
   if (process.getuid?.() === 0) shareWithAll(directory);
