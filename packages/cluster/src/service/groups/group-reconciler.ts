@@ -68,6 +68,8 @@ export class GroupReconciler {
   #phase: 'behind' | 'current' | 'stopping' = 'behind';
   #isReconcilePlanned = false;
   #membersVersion: number | undefined;
+  /** True from a change of the catalogue until the next status, whose members are as recent. */
+  #isStatusBehind = false;
   #pinnedText = '[]';
   #assignedText: string | undefined;
 
@@ -121,6 +123,7 @@ export class GroupReconciler {
     this.#isReconcilePlanned = false;
     const { catalogue, defaultGroup, onChange } = this.#options;
     const before = this.#known;
+    this.#isStatusBehind = true;
     const founded = [...catalogue.groups.values()].filter(hasFounders);
     this.#known = new Map(founded.map((group) => [group.id, group]));
     this.#reportPinned();
@@ -139,6 +142,7 @@ export class GroupReconciler {
   /** The default group has reported its status. */
   onStatus(): void {
     const { members, raft } = this.#options.defaultGroup.status;
+    this.#isStatusBehind = false;
     const isRetryDue = ++this.#statuses % GROUP_LIMITS.recordRetryStatuses === 0;
     if (isRetryDue && raft.leaderId !== NO_NODE && !this.isStopping) {
       for (const outcome of this.#unrecorded.values()) this.onOutcome(outcome);
@@ -198,7 +202,13 @@ export class GroupReconciler {
   #place(group: GroupRecord): void {
     const { defaultGroup, channels, membersOf, votersKept = 1 } = this.#options;
     if (!this.#replicas.has(group.id)) return;
-    const members = membersOf(group, defaultGroup.status.members?.members ?? []);
+    const all = defaultGroup.status.members?.members ?? [];
+    // A move to a node that has just been added would otherwise complete without it.
+    if (this.#isStatusBehind && group.nodes?.some((node) => all.every(({ id }) => id !== node))) {
+      this.#membersVersion = undefined;
+      return;
+    }
+    const members = membersOf(group, all);
     // All its voters were removed from the cluster: the group stays unchanged until it is moved.
     if (problemsInMembers(members).length > 0) return;
     const place = {
