@@ -309,9 +309,11 @@ export class EmbeddedBackend implements Backend {
         if (isSuspended) this.#lease.fail();
         server.consensus.setSuspended(isSuspended);
       },
-      saveState: (done) => {
+      saveState: (onDone) => {
         const { coordinator } = server.replica.service;
-        this.#platform.saveState(coordinator, this.#settings.backups?.directory).then(done, done);
+        this.#platform
+          .saveState(coordinator, this.#settings.backups?.directory)
+          .then(onDone, onDone);
       },
       onStatus,
     });

@@ -78,7 +78,12 @@ describe.concurrent('a replica', { timeout: 60_000 }, () => {
     await expect(replica.connect({ connectTimeoutMs: 2000 })).rejects.toThrow('limit of 1 ');
     const greet = (version: number) =>
       replica.greet({ secrets: [secret] }, { version, service: 'admin' });
-    expect(await greet(1)).toEqual({ version: 1, sessionTimeoutMs: 5000, isDurable: false });
+    expect(await greet(1)).toEqual({
+      version: 1,
+      sessionTimeoutMs: 5000,
+      isDurable: false,
+      lacksDisk: true,
+    });
     expect(await greet(2)).toMatchObject({ refusal: { code: 'VERSION_NOT_SUPPORTED' } });
   });
 
