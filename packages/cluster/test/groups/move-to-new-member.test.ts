@@ -23,7 +23,7 @@ it.each([
         order(order) {
           if (order.type === 'place') targets.push(order.place.members.map(({ id }) => id));
         },
-        soon: (action) => action(),
+        soon: () => {},
       },
       membersOf: ({ nodes }, all) => all.filter(({ id }) => nodes!.includes(id)),
       onChange: () => {},
@@ -35,6 +35,7 @@ it.each([
 
   catalogue.groups.set('a', { ...group, nodes: [2, 4], version: 1 });
   catalogue.onChange();
+  reconciler.reconcile();
   status.members = { version: members.length - 2, members: voters(...members) };
   reconciler.onStatus();
   expect(targets).toEqual([[1, 2], target]);
