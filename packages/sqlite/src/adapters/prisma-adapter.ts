@@ -100,15 +100,17 @@ async function run(
   };
   if (typeof dates === 'string') return runWith(dates);
   if (!args.some((value, at) => isDate(value, argTypes[at]?.scalarType))) return runWith('iso8601');
-  const current = classify(sql).isQuery ? undefined : linearizable;
-  const { format, isGuess } = await dates.choose(current ?? executor, sql);
-  if (!isGuess || current === undefined) return runWith(format);
+  if (classify(sql).isQuery) return dates.query(executor, sql, runWith);
+  const { format, isGuess } = await dates.chooseForWrite(linearizable ?? executor, sql);
+  if (!isGuess || linearizable === undefined) return runWith(format);
   // A load must not fill the table between the sample and the write.
-  return current
+  return linearizable
     .with({ transactionTimeoutMs: TIME_LIMITS.longMs })
     .transaction((tx) => run(tx, query, dates))
     .catch((error: unknown) => {
-      if (isSqlError(error, 'TRANSACTION_CONFLICT')) return run(executor, query, dates, current);
+      if (isSqlError(error, 'TRANSACTION_CONFLICT')) {
+        return run(executor, query, dates, linearizable);
+      }
       if (isClusterError(error, 'VERSION_NOT_SUPPORTED')) return runWith(format);
       throw error;
     });

@@ -10,11 +10,16 @@ const NUMBERS = 'INSERT INTO sessions VALUES (1000), (3000), (4000);';
 const TEXT = "'1970-01-01T00:00:05.000+00:00'";
 const EXPIRE = 'DELETE FROM `main`.`sessions` WHERE `main`.`sessions`.`expires` < ?';
 
-/** Runs statements with one date, as Prisma's client does. */
+/** A statement with one date, as Prisma's client sends it. */
+const withDate = (sql: string) => ({
+  sql,
+  args: [new Date(2000)],
+  argTypes: [{ scalarType: 'datetime' }],
+});
+
 async function connect(db: Queries) {
   const connection = await adapter(db).connect();
-  return (sql: string) =>
-    connection.executeRaw({ sql, args: [new Date(2000)], argTypes: [{ scalarType: 'datetime' }] });
+  return (sql: string) => connection.executeRaw(withDate(sql));
 }
 
 it.each([
@@ -45,6 +50,26 @@ it('repeats a statement with one more read, and notices a load with that', async
   await run(insert);
   expect(await db.get('SELECT sum(expires) AS sum FROM sessions')).toEqual({ sum: 10_000 });
 });
+
+it.each(['sessions', 'visits'])(
+  'sends a query together with its sample if %s has dates, and repeats it after a load',
+  async (table) => {
+    const db = await withContents(`${TABLES} INSERT INTO ${table} VALUES (${TEXT})`);
+    const events: string[] = [];
+    const execute: Queries['execute'] = (statement) => {
+      events.push('sent');
+      return db.execute(statement).finally(() => events.push('answered'));
+    };
+    const connection = await adapter({ ...db, execute }).connect();
+    const query = withDate('SELECT 1 FROM sessions WHERE expires < ?');
+    await connection.queryRaw(query);
+    events.length = 0;
+    expect((await connection.queryRaw(query)).rows).toHaveLength(0);
+    expect(events.lastIndexOf('sent')).toBeLessThan(events.indexOf('answered'));
+    await withContents(TABLES + NUMBERS);
+    expect((await connection.queryRaw(query)).rows).toHaveLength(1);
+  },
+);
 
 it('follows a load for which the write has to wait', async () => {
   const db = await withContents(TABLES);
