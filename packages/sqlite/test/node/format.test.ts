@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { cpSync, createReadStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { databaseCodec, requiredVersion } from '../../src/machine/commands.ts';
@@ -81,4 +81,17 @@ describe('the format of the _bellwether_ tables', () => {
     const bytes = databaseCodec.encode({ kind: 'import', step: 'pause' as 'cancel', attempt: 1 });
     expect(() => databaseCodec.decode(bytes)).toThrow('unknown kind');
   });
+});
+
+// Each fixture is a data directory without its database file. A statement, a batch and a transaction
+// insert 2, 3 and 4 rows, and store last_insert_rowid() and changes(). Release 0.4.0 wrote version 2.
+it.each([
+  [2, ['2 0', '5 0', '9 0']],
+  [3, ['2 2', '5 3', '9 4']],
+])('replays a log of version %i as the release that wrote it does', async (version, values) => {
+  const dataDir = temporaryDirectory();
+  const fixture = new URL(`../testdata/log-version-${version}`, import.meta.url);
+  cpSync(fixture, dataDir, { recursive: true });
+  const db = await open({ dataDir });
+  expect(await db.all('SELECT value FROM seen')).toEqual(values.map((value) => ({ value })));
 });
