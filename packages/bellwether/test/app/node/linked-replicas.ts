@@ -37,13 +37,18 @@ export async function linkedHosts(count: number, { onTestFinished }: TestContext
       else setImmediate(() => onDone('silent'));
     },
   });
-  async function start(host: number, options: JoinOptions = {}): Promise<LinkedReplica> {
+  async function start(
+    host: number,
+    options: JoinOptions = {},
+    saveState = REAL_PLATFORM.saveState,
+  ): Promise<LinkedReplica> {
     const place = { discovery, port: firstPort + 2 * host, secret: 'a secret that is long enough' };
     const settings = settingsOf({ ...place, ...options }, {});
     const log = loggerFor(options.log ?? false);
     const replica = { id: randomUUID(), name: `host-${host}` };
     const backend = await EmbeddedBackend.start(settings, replica, log, {
       ...REAL_PLATFORM,
+      saveState,
       createNode: (it) => REAL_PLATFORM.createNode({ ...it, adapt: (real) => adapt(real, host) }),
       createConsensus: (it, onEvent) =>
         REAL_PLATFORM.createConsensus({ ...it, partitionTable }, onEvent),

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { openDatabase } from 'bellwether/sqlite';
-import { expect, it, type TestContext } from 'vitest';
+import { expect, it, type TestContext, vi } from 'vitest';
+import { saveAbandonedState } from '../../../src/app/embedded/abandoned-state.ts';
 import { joinCluster } from '../../../src/app/join-cluster.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
 import { SLOW } from './handler-calls.ts';
@@ -35,9 +36,9 @@ const problemOf = ({ backend }: LinkedReplica) => expect.poll(() => backend.prob
 const sideOf = ({ app }: Pick<LinkedReplica, 'app'>) =>
   expect.poll(() => app.map('state').get('side'), SLOW);
 
-/** Opens the file that the replica's message names, as the manual describes. */
-async function savedBy({ errors }: LinkedReplica, { onTestFinished }: TestContext) {
-  const file = () => /saved its state in (\S+),/.exec(errors.join())?.[1];
+/** Opens the file that a replica's messages name, as the manual describes. */
+async function savedIn(messages: readonly string[], { onTestFinished }: TestContext) {
+  const file = () => /saved (?:its state )?in (\S+\.backup)/.exec(messages.join())?.[1];
   await expect.poll(file, SLOW).toBeDefined();
   const app = await joinCluster({ log: false, closeOnSignals: false });
   onTestFinished(() => app.close());
@@ -64,14 +65,15 @@ it('without disks, the newer cluster saves its state and joins', TIMEOUT, async 
   for (const replica of restarted) {
     await sideOf(replica).toBe('old');
     await problemOf(replica).toBeUndefined();
-    await sideOf(await savedBy(replica, test)).toBe('new');
+    await sideOf(await savedIn(replica.errors, test)).toBe('new');
   }
   expect(old.errors.join()).toContain('This one continues');
 });
 
-it('a survivor without a majority does the same', TIMEOUT, async (test) => {
+it('a survivor without a majority does the same, once it can save', TIMEOUT, async (test) => {
   const hosts = await linkedHosts(3, test);
-  const [a, b, old] = await Promise.all([hosts.start(0), hosts.start(1), hosts.start(2)]);
+  const save = vi.fn(saveAbandonedState).mockRejectedValueOnce(new Error('the disk is full'));
+  const [a, b, old] = await Promise.all([hosts.start(0), hosts.start(1), hosts.start(2, {}, save)]);
   await old.app.map('state').set('side', 'old');
   hosts.cutOff(2);
   await Promise.all([a.kill(), b.kill()]);
@@ -79,9 +81,30 @@ it('a survivor without a majority does the same', TIMEOUT, async (test) => {
   await restarted.app.map('state').set('side', 'new');
 
   hosts.heal();
-  await sideOf(await savedBy(old, test)).toBe('old');
+  await sideOf(await savedIn(old.errors, test)).toBe('old');
   await sideOf(old).toBe('new');
   await problemOf(old).toBeUndefined();
+  expect(old.errors.join()).toContain('It cannot save its state: the disk is full');
+});
+
+it('a replica saves the writes that its restarted cluster lacks', TIMEOUT, async (test) => {
+  const hosts = await linkedHosts(3, test);
+  const lines: string[] = [];
+  const log = (line: string) => void lines.push(line);
+  const [behind, lost, ahead] = await Promise.all([
+    hosts.start(0, { recoverAfterMs: 5000 }),
+    hosts.start(1),
+    hosts.start(2, { log: { info: log, warn: log, error: log } }),
+  ]);
+  await behind.app.map('state').set('side', 'common');
+  hosts.cutOff(0);
+  await ahead.app.map('state').set('side', 'ahead');
+  await lost.kill();
+  await expect.poll(() => behind.errors.join(), SLOW).toContain('restarting the cluster');
+
+  hosts.heal();
+  await sideOf(await savedIn(lines, test)).toBe('ahead');
+  await sideOf(ahead).toBe('common');
 });
 
 it(
