@@ -53,7 +53,7 @@ const INTEGRATION = [
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
      membership-change
-     peer-tls repair/damaged-files repair/full-disk repair/lost-files
+     peer-tls repair/damaged-files repair/full-disk repair/late-voter repair/lost-files
      repair/grown-cluster repair/old-disks repair/rebuild tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),

@@ -180,7 +180,9 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       await ports.close();
       this.#clientAddress = await listenWithRetry(() => this.defaultGroup.listen());
       this.groups.start(this.#clientAddress);
-      this.#schedule = scheduleBackups(this.defaultGroup, this.#extension.backups);
+      const { backups } = this.#extension;
+      this.#schedule = scheduleBackups(this.defaultGroup, backups);
+      this.#node.consensus.watchMissedVoters(() => backups?.contents === 'empty');
       this.#condition.onStarted();
       this.#extension.onStarted?.('success');
     } catch (error) {

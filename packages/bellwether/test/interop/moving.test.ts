@@ -138,7 +138,9 @@ describe('an import that one of three initial members has', () => {
         .toMatch(/this node has the data of import .*event=historyConflict/);
       const health = async () => (await outcomeOf('health', '--server', cluster.connectString)).out;
       await expect.poll(health).toContain('have different histories and reject each other');
-      expect(await first!.mode()).toBeUndefined();
+      for (const node of cluster.nodes) {
+        await expect.poll(() => node.mode(), { timeout: 30_000 }).toBeUndefined();
+      }
       await first!.stop();
       const { out } = await outcomeOf('inspect', first!.dataDirectory, '--json');
       expect(JSON.parse(out)).toMatchObject({ ephemerals: expected.ephemerals });

@@ -52,20 +52,25 @@ describe.runIf(canRun)(
       await machines.expectGrown(1);
     });
 
-    it('keeps its data if they bootstrapped while it was down', async () => {
+    it.each([1, 3])('stops their empty cluster if it starts late, as node %i', async (late) => {
       const machines = await ThreeMachines.create('yaml');
-      const first = await machines.startWithData(1, []);
+      const others = ALL.filter((id) => id !== late);
+      const first = await machines.startWithData(late, []);
       await first.kill();
-      for (const id of [2, 3]) await machines.start(id, ALL);
+      for (const id of others) await machines.start(id, ALL);
       await machines.node(2).waitUntilServing();
-      await (await machines.start(1, ALL)).waitUntilServing();
+      await (await machines.start(late, ALL)).waitUntilServing();
+      for (const node of others.map((id) => machines.node(id))) {
+        await expect.poll(() => node.output, PATIENTLY).toContain('so it stops serving');
+        await expect.poll(() => node.mode(), PATIENTLY).toBeUndefined();
+      }
       await expect
         .poll(() => healthAt(machines.node(2).address), PATIENTLY)
-        .toContain('to keep the history of node 1, stop nodes 2, 3, move the data away');
-      for (const id of [2, 3]) await machines.erase(id);
-      for (const id of [2, 3]) await machines.start(id, ALL);
+        .toContain(`history of node ${late}, stop nodes ${others.join(', ')}, move the data away`);
+      for (const id of others) await machines.erase(id);
+      for (const id of others) await machines.start(id, ALL);
       await followCommands(first.output);
-      await machines.expectGrown(1);
+      await machines.expectGrown(late);
     });
 
     it('grows with DNS discovery', async () => {

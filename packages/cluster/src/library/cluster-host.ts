@@ -101,7 +101,9 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       checkFixedStart(node, defaultName);
       const parts = await startCatalogue(node);
       parts.node.consensus.useWitness(node.witness);
-      return new ClusterHost(given, node, parts);
+      const host = new ClusterHost(given, node, parts);
+      parts.node.consensus.watchMissedVoters(() => host.#backups.isBlank);
+      return host;
     }
     return startDiscovered<HostOptions, ClusterHost>(given, {
       defaultName,

@@ -135,7 +135,9 @@ export class Cluster<
       checkOptions(options);
       checkFixedStart(options, defaultName);
       const cluster = await Cluster.startWithConsensus(options, ownConsensus);
-      cluster.#parts.consensus.useWitness(options.witness);
+      const { consensus, service } = cluster.#parts;
+      consensus.useWitness(options.witness);
+      consensus.watchMissedVoters(() => service.isBlank);
       return cluster;
     }
     return startDiscovered<Options, Cluster<Command, Result, Query, Answer>>(given, {

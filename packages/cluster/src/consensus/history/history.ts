@@ -147,7 +147,17 @@ export class History implements BootstrapWatch {
   status(peers: readonly NodeId[]): HistoryStatus | undefined {
     if (this.identity === undefined) return undefined;
     const disk = this.disks?.own.status;
-    return { ...this.identity.status(peers), ...(disk && { disk }) };
+    const status = this.identity.status(peers);
+    const foreign = status.foreign.map((it) =>
+      this.#missedBootstrap(it.nodeId, status) ? { ...it, missedBootstrap: true as const } : it,
+    );
+    return { ...status, foreign, ...(disk && { disk }) };
+  }
+
+  /** Every member that has connected has told this node about its disk. */
+  #missedBootstrap(peer: NodeId, { id, origin }: HistoryStatus): boolean {
+    if (this.disks === undefined || id === undefined || origin !== 'bootstrap') return false;
+    return this.#node.core.membership.voters.includes(peer) && !this.disks.peers.knownOf(peer, id);
   }
 
   /** True while the node is finding out what it may have promised, or is in a conflict. */

@@ -43,6 +43,7 @@ import { isPooled } from '../../shared/channel/buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
 import type { ClaimRequest, WitnessView } from '../../shared/witness/witness.ts';
+import { MissedVoterWatch } from '../missed-voter.ts';
 import { keeperOfFixedMembers } from '../witness/fixed-members.ts';
 import type { RecordKeeper } from '../witness/record-keeper.ts';
 import { witnessOf, type WitnessOption } from '../witness/witness-option.ts';
@@ -90,6 +91,7 @@ export class ConsensusClient implements Consensus {
   #isStopping = false;
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
+  #missedVoters: MissedVoterWatch | undefined;
   readonly #flush = (): void => this.#flushCommands();
 
   /**
@@ -267,6 +269,12 @@ export class ConsensusClient implements Consensus {
     this.#witness = { keeper: keeperOfFixedMembers(this, port, name, this.#onEvent), stop };
   }
 
+  /** For a started node with `id` and `peers`. Under discovery, the formation resolves conflicts. */
+  watchMissedVoters(isBlank: () => boolean): void {
+    const setSuspended = (isSuspended: boolean): void => this.setSuspended(isSuspended);
+    this.#missedVoters = new MissedVoterWatch({ isBlank, setSuspended, onEvent: this.#onEvent });
+  }
+
   setWitness(view: WitnessView): void {
     this.#post({ type: 'witness', view });
   }
@@ -381,6 +389,7 @@ export class ConsensusClient implements Consensus {
       case 'status':
         this.#status = message.status;
         this.#witness?.keeper.tick();
+        this.#missedVoters?.onStatus(message.status);
         service.onStatus?.();
         return this.onStatus?.();
       case 'failover':

@@ -34,6 +34,8 @@ export interface ForeignPeer {
   readonly nodeId: NodeId;
   readonly id: string | undefined;
   readonly description: string;
+  /** Set for a voter that has never taken part in this history, which empty nodes began. */
+  readonly missedBootstrap?: true;
 }
 
 /** An automatic repair in progress. */
