@@ -61,7 +61,7 @@ describe.runIf(canRun)(
       await machines.node(2).waitUntilServing();
       await (await machines.start(late, ALL)).waitUntilServing();
       for (const node of others.map((id) => machines.node(id))) {
-        await expect.poll(() => node.output, PATIENTLY).toContain('so it stops serving');
+        await expect.poll(() => node.output, PATIENTLY).toContain('so it does not lead');
         await expect.poll(() => node.mode(), PATIENTLY).toBeUndefined();
       }
       await expect

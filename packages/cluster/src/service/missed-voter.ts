@@ -35,6 +35,6 @@ export class MissedVoterWatch {
 
 const missedText = ({ nodeId, description }: ForeignPeer): string =>
   `this cluster was bootstrapped while node ${nodeId} did not answer, and that node has ` +
-  `${description}. This node has no data, so it stops serving. To keep the data of node ${nodeId}, ` +
-  'stop the empty nodes, move their data directories away, and start them again. To continue empty ' +
-  `instead, stop node ${nodeId}`;
+  `${description}. This node has no data, so it does not lead. If all nodes of its history are empty, ` +
+  `they stop serving. To keep the data of node ${nodeId} then, stop them, move their data ` +
+  `directories away, and start them again. To continue empty instead, stop node ${nodeId}`;

@@ -26,8 +26,8 @@ async function bootstrapWithoutFirst() {
     (await start(id, { onEvent, dataDir: join(directory, folder) })).cluster;
   const others = await Promise.all([run(2), run(3)]);
   await serving(others).toBe(2);
-  const stops = (): number => events.filter((it) => it.includes('stops serving')).length;
-  return { run, others, directory, stops };
+  const stops = (): number => events.filter((it) => it.includes('does not lead')).length;
+  return { run, peers, events, others, directory, stops };
 }
 
 async function untilRefused(nodes: readonly Node[]): Promise<void> {
@@ -46,6 +46,16 @@ it('an empty cluster stops beside a late voter, until that is empty too', SLOW, 
   await late.stop();
   rmSync(join(directory, '1'), { recursive: true });
   expect(await (await run(1)).propose(deposit('a'))).toBe(1);
+});
+
+it('a node that copies from the late voter does not defer to the empty cluster', SLOW, async () => {
+  const { run, peers, events, others } = await bootstrapWithoutFirst();
+  const late = await run(1);
+  await others[0].stop();
+  const emptied = await run(2, 'empty');
+  await late.addNode(peers[1]!);
+  expect(await emptied.propose(deposit('a'))).toBe(8);
+  expect(events.join()).not.toContain('while node 3 did not answer');
 });
 
 it('a cluster with a write continues, also after a restart', SLOW, async () => {

@@ -156,7 +156,9 @@ export class History implements BootstrapWatch {
 
   /** Every member that has connected has told this node about its disk. */
   #missedBootstrap(peer: NodeId, { id, origin }: HistoryStatus): boolean {
-    if (this.disks === undefined || id === undefined || origin !== 'bootstrap') return false;
+    // A node that is still copying knows neither the members nor their disks.
+    if (this.disks === undefined || this.#rejoin !== undefined) return false;
+    if (id === undefined || origin !== 'bootstrap') return false;
     return this.#node.core.membership.voters.includes(peer) && !this.disks.peers.knownOf(peer, id);
   }
 
