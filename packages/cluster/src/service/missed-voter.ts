@@ -33,8 +33,8 @@ export class MissedVoterWatch {
   }
 }
 
-const missedText = ({ nodeId, description }: ForeignPeer): string =>
-  `this cluster was bootstrapped while node ${nodeId} did not answer, and that node has ` +
-  `${description}. This node has no data, so it does not lead. If all nodes of its history are empty, ` +
-  `they stop serving. To keep the data of node ${nodeId} then, stop them, move their data ` +
-  `directories away, and start them again. To continue empty instead, stop node ${nodeId}`;
+const missedText = ({ nodeId }: ForeignPeer): string =>
+  `this cluster started empty while node ${nodeId} did not answer, but that node has a cluster ` +
+  'of its own. This node has no data, so it does not lead, and its cluster stops serving if all ' +
+  'its nodes are empty. In that case, stop them, move their data directories away, and start them ' +
+  `again, to keep the data of node ${nodeId}. To continue empty instead, stop node ${nodeId}`;
