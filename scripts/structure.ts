@@ -48,6 +48,7 @@ const LAYERS: readonly string[] = [
   'tls',
   'remote',
   'node',
+  'objects',
   'zookeeper',
   'config',
   'tools',
@@ -212,6 +213,9 @@ function checkBellwetherLayer({ file, specifier }: Import, layerOf: LayerOf): st
     return isForbidden ? `is part of ZooKeeper's protocol: ${from}/ must not import it` : undefined;
   }
   const to = layerOf(resolve(dirname(file), specifier));
+  if (from === 'objects' && to !== from && to !== 'common') {
+    return 'is not in common/, the only other layer that objects/ may import';
+  }
   const isBelow = LAYERS.slice(0, LAYERS.indexOf(from) + 1).includes(to);
   return isBelow
     ? undefined

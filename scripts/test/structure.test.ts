@@ -232,6 +232,7 @@ describe('the layers of the package bellwether', () => {
   });
 
   test.each([
+    ['objects/a.ts', '../node/b.ts', 'the only other layer that objects/ may import'],
     ['node/http/a.ts', '../../zookeeper/b.ts', 'node/ must not import zookeeper'],
     ['cli/a.ts', '../index.ts', 'cli/ must not import an entry point'],
     ['node/a.ts', '@bellwether/protocol', "is part of ZooKeeper's protocol"],

@@ -16,37 +16,46 @@ import {
   ClusterError,
 } from '@bellwether/cluster';
 import { checkCall } from '@bellwether/cluster/internal';
-import { APPS_PATH, encodeName } from '../common/app-znodes.ts';
+import { APPS_PATH, encodeName } from '../objects/app-znodes.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend, BackupFiles } from './backend.ts';
-import { AppClock } from './clock/app-clock.ts';
-import { openContext, type JobContext, type OpenContext, type ReplicaIdentity } from './context.ts';
-import { CrashGate } from './crash-gate.ts';
+import { AppClock } from '../objects/clock/app-clock.ts';
+import {
+  openContext,
+  type JobContext,
+  type OpenContext,
+  type ReplicaIdentity,
+} from '../objects/context.ts';
+import { CrashGate } from '../objects/crashes/crash-gate.ts';
 import { type GroupHost, refusingHost } from './groups/group-host.ts';
 import { createHandler, type AppHandler } from './handler/handler.ts';
 import type { DashboardOptions } from './handler/options.ts';
-import type { CronFunction } from './jobs/cron-run.ts';
-import { CronJob, type CronOptions } from './jobs/cron.ts';
-import { Roles } from './jobs/roles.ts';
-import { markerForRestore } from './jobs/rollback-mark.ts';
-import { Singleton, type SingletonFunction, type SingletonOptions } from './jobs/singleton.ts';
-import { Counters, type SharedCounter } from './data/counters.ts';
-import { type Maps, openMaps } from './data/maps.ts';
-import { type RateLimit, type RateLimitOptions, RateLimits } from './data/rate-limits.ts';
-import type { MapOptions, SharedMap } from './data/shared-map.ts';
-import { beginJointDrain } from './joint-drain.ts';
-import { messageOf } from './json.ts';
-import { Activity } from './locks/activity.ts';
-import { openLock, openSemaphore, type AppLock } from './locks/lock.ts';
-import { AppMembers } from './members.ts';
-import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from './limits.ts';
-import { checkName } from './object-path.ts';
-import { warnOfMemoryOnly } from './queues/memory-only.ts';
-import type { AppQueueOptions } from './queues/options.ts';
-import type { AppQueue } from './queues/queue.ts';
-import { Queues } from './queues/queues.ts';
-import { keepSessionMargin } from './session-margin.ts';
-import { openRoot, watchFormat } from './stored-format.ts';
+import type { CronFunction } from '../objects/jobs/cron-run.ts';
+import { CronJob, type CronOptions } from '../objects/jobs/cron.ts';
+import { Roles } from '../objects/jobs/roles.ts';
+import { markerForRestore } from '../objects/jobs/rollback-mark.ts';
+import {
+  Singleton,
+  type SingletonFunction,
+  type SingletonOptions,
+} from '../objects/jobs/singleton.ts';
+import { Counters, type SharedCounter } from '../objects/data/counters.ts';
+import { type Maps, openMaps } from '../objects/data/maps.ts';
+import { type RateLimit, type RateLimitOptions, RateLimits } from '../objects/data/rate-limits.ts';
+import type { MapOptions, SharedMap } from '../objects/data/shared-map.ts';
+import { beginJointDrain } from '../objects/joint-drain.ts';
+import { messageOf } from '../objects/json.ts';
+import { Activity } from '../objects/locks/activity.ts';
+import { openLock, openSemaphore, type AppLock } from '../objects/locks/lock.ts';
+import { AppMembers } from '../objects/members.ts';
+import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
+import { checkName } from '../objects/object-path.ts';
+import { warnOfMemoryOnly } from './memory-only.ts';
+import type { AppQueueOptions } from '../objects/queues/options.ts';
+import type { AppQueue } from '../objects/queues/queue.ts';
+import { Queues } from '../objects/queues/queues.ts';
+import { keepSessionMargin } from '../objects/session-margin.ts';
+import { openRoot, watchFormat } from '../objects/stored-format.ts';
 
 /** Events of an application. */
 export interface AppEvents {

@@ -1,9 +1,9 @@
 import type { Given, KeyMaterial } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
-import type { LocalTreeOf, ReplicaIdentity } from './context.ts';
-import type { PeerHistory } from './crash-gate.ts';
-import type { CrashSigns } from './crash-signs.ts';
+import type { LocalTreeOf, ReplicaIdentity } from '../objects/context.ts';
+import type { PeerHistory } from '../objects/crashes/crash-gate.ts';
+import type { CrashSigns } from './process/crash-signs.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
 import type { GroupHost } from './groups/group-host.ts';
 

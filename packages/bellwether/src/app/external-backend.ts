@@ -1,7 +1,7 @@
 import { Client, type Servers } from '@bellwether/client';
 import type { Backend } from './backend.ts';
-import type { ReplicaIdentity } from './context.ts';
-import { CrashSigns } from './crash-signs.ts';
+import type { ReplicaIdentity } from '../objects/context.ts';
+import { CrashSigns } from './process/crash-signs.ts';
 import type { AppSettings } from './options.ts';
 
 /** Connects to Bellwether or ZooKeeper servers. @throws ClientError as `Client.connect` */

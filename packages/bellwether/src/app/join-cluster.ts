@@ -4,16 +4,16 @@ import { NO_OPTIONS } from '@bellwether/basics';
 import type { Logger } from '../common/log/logger.ts';
 import { openApp, type App } from './app.ts';
 import type { Backend } from './backend.ts';
-import type { ReplicaIdentity } from './context.ts';
+import type { ReplicaIdentity } from '../objects/context.ts';
 import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
 import { pm2DrainWarning, pm2StartWarning, pm2Warning } from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
-import { lacksDisk } from './queues/memory-only.ts';
+import { lacksDisk } from './memory-only.ts';
 import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
-import { settlesWithin } from './within.ts';
+import { settlesWithin } from '../objects/within.ts';
 
 const SLOW_START_MS = 10_000;
 

@@ -41,12 +41,7 @@ import { LocalSessions } from './sessions/local-sessions.ts';
 import { ReadOnlyMode } from './sessions/read-only-mode.ts';
 import { SessionHandshake } from './sessions/session-handshake.ts';
 import type { ZookeeperServerOptions } from './zookeeper-server-options.ts';
-
-/** The tree, for a client in this process that saves requests and watch events. */
-export interface LocalTree extends Pick<Coordinator, 'observe'> {
-  /** Reads with the session's permissions. Valid only in this turn, as is its result. */
-  getData(path: string): ReturnType<Coordinator['getData']>;
-}
+import type { LocalTree } from '../objects/context.ts';
 
 /** A replica that serves ZooKeeper's protocol without the rest of a node, for tests. */
 export function zookeeperReplica(options: ZookeeperServerOptions): Replica<ZookeeperServer> {

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, vi, type TestContext } from 'vitest';
-import { nodeCronCoordinator } from '../../src/app/adapters/node-cron.ts';
+import { nodeCronCoordinator } from '../../src/objects/adapters/node-cron.ts';
 import { openApp, type App } from '../../src/app/app.ts';
-import { vote } from '../../src/app/clock/vote.ts';
+import { vote } from '../../src/objects/clock/vote.ts';
 import { loggerFor } from '../../src/app/log.ts';
 import { startTestServer, type TestServer } from '../../src/testing.ts';
 import { errorsOf } from './replicas.ts';

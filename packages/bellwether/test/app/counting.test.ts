@@ -1,8 +1,8 @@
 import { realTime } from '@bellwether/basics';
 import { describe, expect, test } from 'vitest';
-import { openContext } from '../../src/app/context.ts';
+import { openContext } from '../../src/objects/context.ts';
 
-import { Counters } from '../../src/app/data/counters.ts';
+import { Counters } from '../../src/objects/data/counters.ts';
 import {
   ascending,
   IS_ZOOKEEPER,

@@ -1,8 +1,8 @@
 import type { Client } from '@bellwether/client';
 import { describe, expect, it } from 'vitest';
-import { CrashGate } from '../../src/app/crash-gate.ts';
-import { afterDeath, decodeRoleRecord } from '../../src/app/jobs/role-record.ts';
-import { cronFigures } from '../../src/zookeeper/crons/job-figures.ts';
+import { CrashGate } from '../../src/objects/crashes/crash-gate.ts';
+import { afterDeath, decodeRoleRecord } from '../../src/objects/jobs/role-record.ts';
+import { cronFigures } from '../../src/objects/jobs/job-figures.ts';
 
 const RECORD_FORMAT_1 =
   '{"format":1,"starts":3,"failures":0,"crashes":1,' +

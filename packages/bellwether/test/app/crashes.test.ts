@@ -12,7 +12,7 @@ import {
 } from '@bellwether/testbed';
 import { describe, expect, it, type TestContext } from 'vitest';
 import type { App } from '../../src/app/app.ts';
-import { readRollback } from '../../src/app/jobs/rollback-mark.ts';
+import { readRollback } from '../../src/objects/jobs/rollback-mark.ts';
 import { joinCluster } from '../../src/app/join-cluster.ts';
 import type { JoinOptions } from '../../src/app/options.ts';
 

@@ -7,9 +7,9 @@ import {
   hasRoom,
   rewind,
   takeOver,
-} from '../../src/app/jobs/cron-state.ts';
-import type { CronRules, CronState } from '../../src/app/jobs/cron-state.ts';
-import { Schedule } from '../../src/app/jobs/schedule.ts';
+} from '../../src/objects/jobs/cron-state.ts';
+import type { CronRules, CronState } from '../../src/objects/jobs/cron-state.ts';
+import { Schedule } from '../../src/objects/jobs/schedule.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

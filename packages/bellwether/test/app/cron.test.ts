@@ -1,12 +1,12 @@
 import { createTask } from 'node-cron';
 import { describe, expect, it, vi } from 'vitest';
-import { nodeCronCoordinator } from '../../src/app/adapters/node-cron.ts';
+import { nodeCronCoordinator } from '../../src/objects/adapters/node-cron.ts';
 import type { App } from '../../src/app/app.ts';
-import { openContext } from '../../src/app/context.ts';
-import { CrashGate } from '../../src/app/crash-gate.ts';
-import type { CronContext, CronFunction } from '../../src/app/jobs/cron-run.ts';
-import { CronJob, type CronOptions } from '../../src/app/jobs/cron.ts';
-import { Roles } from '../../src/app/jobs/roles.ts';
+import { openContext } from '../../src/objects/context.ts';
+import { CrashGate } from '../../src/objects/crashes/crash-gate.ts';
+import type { CronContext, CronFunction } from '../../src/objects/jobs/cron-run.ts';
+import { CronJob, type CronOptions } from '../../src/objects/jobs/cron.ts';
+import { Roles } from '../../src/objects/jobs/roles.ts';
 import { errorsOf, gate, loseReply, untilAborted, useReplicas } from './replicas.ts';
 
 const replicas = useReplicas();

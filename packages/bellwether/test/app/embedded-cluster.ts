@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Client, type Transport, type TransportHandlers } from '@bellwether/client';
 import { findFreePortBlock } from '@bellwether/testbed';
 import type { App } from '../../src/app/app.ts';
-import type { LocalTreeOf } from '../../src/app/context.ts';
+import type { LocalTreeOf } from '../../src/objects/context.ts';
 import { joinCluster } from '../../src/app/join-cluster.ts';
 import { innerRuntime } from '../../src/zookeeper/dashboard/inner-client.ts';
 

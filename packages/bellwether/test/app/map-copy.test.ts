@@ -1,6 +1,6 @@
 import { ClientError } from '@bellwether/client';
 import { expect, it } from 'vitest';
-import { MapCopy } from '../../src/app/data/map-copy.ts';
+import { MapCopy } from '../../src/objects/data/map-copy.ts';
 
 it('a write that cannot be read from the local tree is indeterminate', async () => {
   const cause = new ClientError('closed');

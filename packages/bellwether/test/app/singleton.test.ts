@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import type { App } from '../../src/app/app.ts';
-import { planRoles } from '../../src/app/jobs/plan.ts';
-import type { SingletonContext } from '../../src/app/jobs/singleton.ts';
-import { HAND_OVER_MS_MAX } from '../../src/app/limits.ts';
-import { roleFigures, roleRecordPath } from '../../src/zookeeper/crons/job-figures.ts';
+import { planRoles } from '../../src/objects/jobs/plan.ts';
+import type { SingletonContext } from '../../src/objects/jobs/singleton.ts';
+import { HAND_OVER_MS_MAX } from '../../src/objects/limits.ts';
+import { roleFigures, roleRecordPath } from '../../src/objects/jobs/job-figures.ts';
 import { errorsOf, gate, untilAborted, useReplicas } from './replicas.ts';
 
 const replicas = useReplicas();

@@ -1,8 +1,8 @@
 import { Client } from '@bellwether/client';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { encodeFailed, entryName, timedName } from '../../src/common/queues/layout.ts';
-import { QueueAdmin } from '../../src/zookeeper/queues/queue-admin.ts';
-import { QueueStore } from '../../src/zookeeper/queues/queue-store.ts';
+import { encodeFailed, entryName, timedName } from '../../src/objects/queues/layout.ts';
+import { QueueAdmin } from '../../src/objects/queues/queue-admin.ts';
+import { QueueStore } from '../../src/objects/queues/queue-store.ts';
 import type { JobsReport } from '../../src/zookeeper/recipes/jobs.ts';
 import { RECIPE_LIMITS } from '../../src/zookeeper/recipes/limits.ts';
 import type { QueueItemsReport } from '../../src/zookeeper/recipes/queue-items.ts';

@@ -1,6 +1,6 @@
 import { type Mutant, patch } from './mutant.ts';
 
-const QUEUES = 'bellwether/src/app/queues';
+const QUEUES = 'bellwether/src/objects/queues';
 const ON_REPLICAS = { application: 'replicas', nodes: 3 } as const;
 
 /** Bugs in an application's queues, and in the containment of work that crashes. */

@@ -1,8 +1,8 @@
 /* What the backup schedule asks about an application's tree, and about a backup of only that. */
 import { type BackupSource, unpackedFile } from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
-import { APPS_PATH, decodeRecord, encodeName } from '../../common/app-znodes.ts';
-import { ITEM_FOLDERS } from '../../common/queues/layout.ts';
+import { APPS_PATH, decodeRecord, encodeName } from '../../objects/app-znodes.ts';
+import { ITEM_FOLDERS } from '../../objects/queues/layout.ts';
 
 /** Replicas fill these folders merely by running. */
 const BOOKKEEPING = new Set([

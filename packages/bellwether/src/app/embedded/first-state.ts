@@ -7,8 +7,8 @@ import {
   lastZxid,
 } from '@bellwether/coordination';
 import { isContainer, ttlOf } from '@bellwether/protocol';
-import { ZXIDS_PER_MS } from '../../common/app-znodes.ts';
-import { markRollback } from '../jobs/rollback-mark.ts';
+import { ZXIDS_PER_MS } from '../../objects/app-znodes.ts';
+import { markRollback } from '../../objects/jobs/rollback-mark.ts';
 
 /** More than another replica can have ordered in the seconds since it was last heard. */
 export const UNSEEN_ZXIDS = 1_000_000;

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import { failuresTolerated } from '@bellwether/cluster/internal';
-import type { PeerHistory } from '../crash-gate.ts';
-import { OUTAGE_MS } from '../limits.ts';
+import type { PeerHistory } from '../../objects/crashes/crash-gate.ts';
+import { OUTAGE_MS } from '../../objects/limits.ts';
 
 /** A connection that was only reset is back within this time. */
 const RECONNECT_MS = 300;

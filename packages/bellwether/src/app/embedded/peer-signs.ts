@@ -1,6 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { jsonInMessage, jsonMessage, MessageKind } from '../../node/peer-messages.ts';
-import type { HeardSign, Sign, SignExchange } from '../crash-signs.ts';
+import type { HeardSign, Sign } from '../../objects/crashes/signs.ts';
+import type { SignExchange } from '../process/crash-signs.ts';
 import type { EmbeddedServer } from './embedded-server.ts';
 
 /** A heap that runs out blocks the event loop for longer than this. */

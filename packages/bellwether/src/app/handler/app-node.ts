@@ -6,7 +6,7 @@ import type { GroupFigures } from '../../node/reports/node-report.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
-import { memoryOnlyNotes } from '../queues/memory-only.ts';
+import { memoryOnlyNotes } from '../memory-only.ts';
 
 /** Starts answering the checks of the other replicas. */
 export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {

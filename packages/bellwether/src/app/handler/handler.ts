@@ -2,7 +2,7 @@ import { Refusal } from '../../common/refusal.ts';
 import { type Handler, handlerOf } from '../../node/handler/handler.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
 import type { Backend } from '../backend.ts';
-import type { AppContext } from '../context.ts';
+import type { AppContext } from '../../objects/context.ts';
 import type { DashboardOptions } from './options.ts';
 import { REPLICA_METRICS } from './replica-metrics.ts';
 import { WORK_METRICS } from './work-metrics.ts';

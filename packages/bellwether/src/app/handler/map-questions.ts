@@ -1,5 +1,5 @@
 /* The dashboard's lists of an application's maps and their entries. */
-import { APPS_PATH, decodeName, encodeName } from '../../common/app-znodes.ts';
+import { APPS_PATH, decodeName, encodeName } from '../../objects/app-znodes.ts';
 import type { Questions } from '../../node/dashboard/questions.ts';
 import {
   childPath,
@@ -10,7 +10,7 @@ import {
 } from '../../zookeeper/recipes/tree-reader.ts';
 import { runPaced } from '../../zookeeper/reports/pacing.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
-import { EXPIRY } from '../data/map-entry.ts';
+import { EXPIRY } from '../../objects/data/map-entry.ts';
 
 interface Named {
   /** A map's name, or an entry's key. */

@@ -1,7 +1,7 @@
 /* Metrics by name. They describe the whole application, so every replica reports the same values. */
 import { gauge, type Metric, type Sample } from '../../node/metrics/metric.ts';
-import type { CronFigures, RoleFigures } from '../../zookeeper/crons/job-figures.ts';
-import type { QueueStatus } from '../../zookeeper/queues/queue-status.ts';
+import type { CronFigures, RoleFigures } from '../../objects/jobs/job-figures.ts';
+import type { QueueStatus } from '../../objects/queues/queue-status.ts';
 
 export interface Named<Figures> {
   readonly figures: ReadonlyMap<string, Figures>;

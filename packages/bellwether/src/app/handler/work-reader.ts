@@ -1,15 +1,15 @@
 import { realTime } from '@bellwether/basics';
 import { isClientError } from '@bellwether/client';
 import { isTransient } from '@bellwether/client/internal';
-import { decodeName, decodeRecord, encodeName } from '../../common/app-znodes.ts';
+import { decodeName, decodeRecord, encodeName } from '../../objects/app-znodes.ts';
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
-import { cronControlPath } from '../../zookeeper/crons/cron-control.ts';
-import { cronFigures, roleFigures, roleRecordPath } from '../../zookeeper/crons/job-figures.ts';
-import { QueueAdmin } from '../../zookeeper/queues/queue-admin.ts';
-import { chunksOf } from '../../zookeeper/queues/queue-store.ts';
-import type { AppContext } from '../context.ts';
-import { WORK_METRICS_LIMITS } from '../limits.ts';
-import { settlesWithin } from '../within.ts';
+import { cronControlPath } from '../../objects/jobs/cron-control.ts';
+import { cronFigures, roleFigures, roleRecordPath } from '../../objects/jobs/job-figures.ts';
+import { QueueAdmin } from '../../objects/queues/queue-admin.ts';
+import { chunksOf } from '../../objects/queues/queue-store.ts';
+import type { AppContext } from '../../objects/context.ts';
+import { WORK_METRICS_LIMITS } from '../../objects/limits.ts';
+import { settlesWithin } from '../../objects/within.ts';
 import type { JobFigures, Named, WorkReport } from './work-metrics.ts';
 
 type Context = Pick<AppContext, 'client' | 'root' | 'wallMs'>;

@@ -1,4 +1,4 @@
-import { DRAIN_MS } from '../limits.ts';
+import { DRAIN_MS } from '../../objects/limits.ts';
 
 /** pm2's defaults are 3,000 and 1,600 ms, which a start or a hand-over often exceeds. */
 const RELOAD_SETTINGS = { wait_ready: true, listen_timeout: 60_000, kill_timeout: 30_000 };

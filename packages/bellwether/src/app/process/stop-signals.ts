@@ -1,7 +1,7 @@
 /* oxlint-disable typescript/unbound-method -- the functions of `process` do not use `this` */
 import { constants } from 'node:os';
 import { realTime } from '@bellwether/basics';
-import { isRefusal } from '../refusals.ts';
+import { isRefusal } from '../../objects/refusals.ts';
 import { processWide } from './process-wide.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;

@@ -1,4 +1,4 @@
-import { APPS_PATH, encodeName } from '../../common/app-znodes.ts';
+import { APPS_PATH, encodeName } from '../../objects/app-znodes.ts';
 
 /**
  * The znode that shows that an application without a disk has had a script. Its holds have no

@@ -4,7 +4,7 @@ import { settingsOf } from '../../app/options.ts';
 import type { AdminRequest } from '../../app/scripts/protocol.ts';
 import { ReplicaLink } from '../../app/scripts/script/replica-link.ts';
 import { Replicas, type ReplicasOptions } from '../../app/scripts/script/replicas.ts';
-import { settlesWithin } from '../../app/within.ts';
+import { settlesWithin } from '../../objects/within.ts';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { tlsFrom } from '../../remote/tls-flags.ts';

@@ -9,8 +9,8 @@ import {
 import { Coordinator, freeze } from '@bellwether/coordination';
 import type { Entry, LogIndex } from '@bellwether/raft';
 import { firstZxidOf } from '@bellwether/zookeeper-files';
-import { checkAppFormat } from '../../common/app-format.ts';
-import { ZXIDS_PER_MS } from '../../common/app-znodes.ts';
+import { checkAppFormat } from '../../objects/app-format.ts';
+import { ZXIDS_PER_MS } from '../../objects/app-znodes.ts';
 import { withCatalogue } from '../../node/groups/catalogue-format.ts';
 import { backupOf } from '../../zookeeper/backup-format/backup-content.ts';
 import { zxidAfterRestore } from '../../zookeeper/backup-format/backup-reader.ts';

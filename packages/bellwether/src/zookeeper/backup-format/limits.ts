@@ -1,4 +1,5 @@
 import { assert } from '../../common/assert.ts';
+import { EPOCHS_ABOVE_BACKUP } from '../../common/restored-epochs.ts';
 
 export const BACKUP_LIMITS = {
   /** Bytes of a backup, written or read in one turn of the event loop. */
@@ -20,11 +21,7 @@ export const BACKUP_LIMITS = {
    * The leader abandons a restore that makes no progress for this long, because its node is gone.
    */
   abandonedAfterMs: 60_000,
-  /**
-   * A restored cluster starts this many epochs above the backup, whose cluster may have had
-   * elections since.
-   */
-  epochsAboveBackup: 100,
+  epochsAboveBackup: EPOCHS_ABOVE_BACKUP,
   /**
    * A recovered cluster skips this many more, because the lost nodes may have had restores since.
    */

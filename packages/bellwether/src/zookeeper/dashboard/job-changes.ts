@@ -1,10 +1,10 @@
 /* The dashboard's changes of queues and cron jobs. They call the same functions as an application. */
 import type { Client } from '@bellwether/client';
 import { z } from 'zod';
-import { APPS_PATH } from '../../common/app-znodes.ts';
+import { APPS_PATH } from '../../objects/app-znodes.ts';
 import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
-import { pauseCron, resumeCron, runCronNow } from '../crons/cron-control.ts';
-import { QueueAdmin } from '../queues/queue-admin.ts';
+import { pauseCron, resumeCron, runCronNow } from '../../objects/jobs/cron-control.ts';
+import { QueueAdmin } from '../../objects/queues/queue-admin.ts';
 
 const pathIn = (folder: string) =>
   z.string().regex(new RegExp(`^${APPS_PATH}/[^/]+/${folder}/[^/]+$`), {

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type Coordinator, ownerOf } from '@bellwether/coordination';
 import { type Contender, toContender } from '@bellwether/protocol';
-import { decodeRecord } from '../../common/app-znodes.ts';
+import { decodeRecord } from '../../objects/app-znodes.ts';
 import { FirstItems } from '../../common/first-items.ts';
 import { serverIdOf } from '../../common/server-id.ts';
 import type { Steps } from '../reports/pacing.ts';

@@ -1,12 +1,12 @@
-/* Reads the znodes that app/jobs/placement.ts and app/jobs/cron-state.ts describe. */
-import { APPS_PATH, decodeName, decodeRecord, encodeName } from '../../common/app-znodes.ts';
-import { cronControlPath } from '../crons/cron-control.ts';
+/* Reads the znodes that objects/jobs/placement.ts and objects/jobs/cron-state.ts describe. */
+import { APPS_PATH, decodeName, decodeRecord, encodeName } from '../../objects/app-znodes.ts';
+import { cronControlPath } from '../../objects/jobs/cron-control.ts';
 import {
   cronFigures,
   type CronFigures,
   roleFigures,
   roleRecordPath,
-} from '../crons/job-figures.ts';
+} from '../../objects/jobs/job-figures.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { addAddresses, type ContenderRow } from './contenders.ts';

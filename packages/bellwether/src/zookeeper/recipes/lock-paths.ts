@@ -5,7 +5,7 @@
  */
 import { type Coordinator, znodeAt } from '@bellwether/coordination';
 import { type Contender, toContender } from '@bellwether/protocol';
-import { APPS_PATH } from '../../common/app-znodes.ts';
+import { APPS_PATH } from '../../objects/app-znodes.ts';
 
 const CURATOR_LEASES = '/leases';
 const CURATOR_QUEUE = '/locks';

@@ -1,5 +1,5 @@
 import type { Coordinator } from '@bellwether/coordination';
-import { AGE_ORDERS, timeOf } from '../../common/queues/layout.ts';
+import { AGE_ORDERS, timeOf } from '../../objects/queues/layout.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import { RECIPE_LIMITS } from './limits.ts';
 import type { TreeReader } from './tree-reader.ts';

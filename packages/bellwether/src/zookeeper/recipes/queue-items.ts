@@ -1,5 +1,5 @@
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
-import { decodeFailed, factsOf, timeOf } from '../../common/queues/layout.ts';
+import { decodeFailed, factsOf, timeOf } from '../../objects/queues/layout.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';

@@ -1,10 +1,10 @@
 /*
- * Reads the znodes that common/queues/layout.ts describes. The figures are those of
+ * Reads the znodes that objects/queues/layout.ts describes. The figures are those of
  * `QueueAdmin.status`, but come from the tree: that needs no session, and can be paced.
  */
-import { APPS_PATH, decodeName } from '../../common/app-znodes.ts';
-import { decodeTotals, PAUSED, type QueueFolder, TOTALS } from '../../common/queues/layout.ts';
-import type { QueueStatus } from '../queues/queue-status.ts';
+import { APPS_PATH, decodeName } from '../../objects/app-znodes.ts';
+import { decodeTotals, PAUSED, type QueueFolder, TOTALS } from '../../objects/queues/layout.ts';
+import type { QueueStatus } from '../../objects/queues/queue-status.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { RECIPE_LIMITS } from './limits.ts';

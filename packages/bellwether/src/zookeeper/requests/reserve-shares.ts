@@ -1,6 +1,6 @@
 /* The writes that go on at the memory quota. They draw on a small reserve above it. */
 import type { Growth } from '@bellwether/coordination';
-import { APPS_PATH } from '../../common/app-znodes.ts';
+import { APPS_PATH } from '../../objects/app-znodes.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 
 const APP_COUNTS = new RegExp(`^${APPS_PATH}/[^/]+/(?:counters|rate-limits)(?:/|$)`);
@@ -8,7 +8,7 @@ const APP_COUNTS = new RegExp(`^${APPS_PATH}/[^/]+/(?:counters|rate-limits)(?:/|
 const APP_DIRECTORY = new RegExp(`^${APPS_PATH}/[^/]+/(?:maps|queues)(?:/[^/]+)?$`);
 /**
  * All that drains a queue: its folders, claims, and the moves of items, whose tags have the time of
- * the put. A move frees as much as it takes. See common/queues/layout.ts.
+ * the put. A move frees as much as it takes. See objects/queues/layout.ts.
  */
 const QUEUE_DRAIN = new RegExp(
   `^${APPS_PATH}/[^/]+/queues/[^/]+/(?:[^/]+$|(?:taken|runs|slots|workers|done)/|.*\\.p\\d)`,

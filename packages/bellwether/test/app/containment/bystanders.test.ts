@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { roleRecordPath } from '../../../src/zookeeper/crons/job-figures.ts';
+import { roleRecordPath } from '../../../src/objects/jobs/job-figures.ts';
 import { deploy, SLOW } from './deployment.ts';
 
 describe('a job that ends its process', { timeout: 120_000 }, () => {

@@ -8,7 +8,7 @@ import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, onTestFinished } from 'vitest';
 import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
 import { startTestServer } from '../../../src/testing.ts';
-import { roleFigures, roleRecordPath } from '../../../src/zookeeper/crons/job-figures.ts';
+import { roleFigures, roleRecordPath } from '../../../src/objects/jobs/job-figures.ts';
 
 const PROGRAM = fileURLToPath(new URL('bad-jobs.mjs', import.meta.url));
 export const SLOW = { timeout: 40_000 };

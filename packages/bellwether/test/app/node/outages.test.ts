@@ -7,7 +7,7 @@ import {
   nodeCronCoordinator,
   rateLimitStore,
 } from '../../../src/app/index.ts';
-import { ABANDONED_CALLS_MAX } from '../../../src/app/limits.ts';
+import { ABANDONED_CALLS_MAX } from '../../../src/objects/limits.ts';
 import { startTestApp, startTestServer } from '../../../src/testing.ts';
 
 const FAST = { failFast: true };

@@ -1,6 +1,6 @@
 import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { WORK_METRICS_LIMITS } from '../../../src/app/limits.ts';
+import { WORK_METRICS_LIMITS } from '../../../src/objects/limits.ts';
 import { connectToCluster, joinCluster } from '../../../src/index.ts';
 import { startTestApp } from '../../../src/testing.ts';
 import { prometheus, titleOf } from '../../interop/requirements.ts';

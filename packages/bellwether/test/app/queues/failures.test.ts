@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { App, QueueRun } from '../../../src/app/index.ts';
-import { timedName } from '../../../src/common/queues/layout.ts';
+import { timedName } from '../../../src/objects/queues/layout.ts';
 import { useDataReplicas } from '../data-replicas.ts';
 import { errorsOf, untilAborted } from '../replicas.ts';
 import { itemsOf, numbers, PATIENT, untilEmpty, untilStatus } from './support.ts';

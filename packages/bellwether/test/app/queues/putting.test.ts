@@ -1,6 +1,6 @@
 import { PriorityQueue } from '@bellwether/client/recipes';
 import { describe, expect, it } from 'vitest';
-import { doneName } from '../../../src/common/queues/layout.ts';
+import { doneName } from '../../../src/objects/queues/layout.ts';
 import { useDataReplicas } from '../data-replicas.ts';
 import { loseReply } from '../replicas.ts';
 import { drain, itemsOf, numbers, PATIENT, untilEmpty, untilStatus } from './support.ts';

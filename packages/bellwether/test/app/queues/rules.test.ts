@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { OrderedNames } from '../../../src/app/queues/ordered-names.ts';
-import { Picker } from '../../../src/app/queues/picker.ts';
-import { QueueIndex } from '../../../src/app/queues/queue-index.ts';
+import { OrderedNames } from '../../../src/objects/queues/ordered-names.ts';
+import { Picker } from '../../../src/objects/queues/picker.ts';
+import { QueueIndex } from '../../../src/objects/queues/queue-index.ts';
 import {
   decodeFailed,
   entryName,
@@ -11,7 +11,7 @@ import {
   rankOfEntry,
   timedName,
   timeOf,
-} from '../../../src/common/queues/layout.ts';
+} from '../../../src/objects/queues/layout.ts';
 import { reserveShareOf } from '../../../src/zookeeper/requests/reserve-shares.ts';
 import { numbers } from './support.ts';
 

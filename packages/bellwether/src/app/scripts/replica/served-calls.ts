@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { realTime } from '@bellwether/basics';
 import { type CallHandler, type IncomingCall, isClusterError } from '@bellwether/cluster/internal';
-import { messageOf } from '../../json.ts';
+import { messageOf } from '../../../objects/json.ts';
 import { FrameReader } from '../frame-reader.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { bodyCodec, type Failure, FRAME, type FrameHeader, writeFrame } from '../protocol.ts';

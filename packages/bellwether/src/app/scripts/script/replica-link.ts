@@ -6,8 +6,8 @@ import {
   isClusterError,
   withTimeout,
 } from '@bellwether/cluster/internal';
-import { rethrowPaced } from '../../refusals.ts';
-import { settlesWithin } from '../../within.ts';
+import { rethrowPaced } from '../../../objects/refusals.ts';
+import { settlesWithin } from '../../../objects/within.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { bodyCodec, FRAME, type Service, writeFrame } from '../protocol.ts';
 import type { Accepted, Replicas } from './replicas.ts';

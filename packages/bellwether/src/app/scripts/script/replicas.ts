@@ -16,7 +16,7 @@ import {
   SecureSockets,
 } from '@bellwether/cluster/internal';
 import { assert } from '../../../common/assert.ts';
-import { settlesWithin } from '../../within.ts';
+import { settlesWithin } from '../../../objects/within.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { type Refusal, SCRIPT_VERSION, type Service, type Welcome } from '../protocol.ts';
 

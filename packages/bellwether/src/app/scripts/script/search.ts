@@ -1,7 +1,7 @@
 /* Finds a replica that serves a script, or explains why there is none. */
 import { clearTimer, onceAborted, realTime, setTimer, sleep } from '@bellwether/basics';
 import { addressText, ClusterError } from '@bellwether/cluster/internal';
-import { settlesWithin } from '../../within.ts';
+import { settlesWithin } from '../../../objects/within.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import type { Service } from '../protocol.ts';
 import type { Accepted, Refused, Replicas } from './replicas.ts';

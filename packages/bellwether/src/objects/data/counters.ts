@@ -1,0 +1,253 @@
+/*
+ * A counter is the sum of the names of the children of `<root>/counters/<name>`. An addition
+ * creates the sequential child `<amount>_<sequence>`, and lists the children in the same round
+ * trip: the sum up to its own child is its result. So additions never conflict. Older children are
+ * regularly replaced by one child `=<sum>`, in a transaction. The child `reset_<sequence>` cancels
+ * all that precede it.
+ */
+import { kindOf, NO_OPTIONS } from '@bellwether/basics';
+import { type Client, isClientError, type Transaction } from '@bellwether/client';
+import { isTransient } from '@bellwether/client/internal';
+import { ClusterError } from '@bellwether/cluster';
+import { unknownData } from '../app-format.ts';
+import type { AppContext } from '../context.ts';
+import { objectPath } from '../object-path.ts';
+import type { AppCallOptions } from '../outages.ts';
+import { settlesWithin } from '../within.ts';
+import { call, inAnySession, listChildren, nextTurn } from './calls.ts';
+import { DATA_LIMITS } from './limits.ts';
+
+/** An integer that all replicas share. It starts at 0, and is exact within ±2^53. */
+export interface SharedCounter {
+  /**
+   * Adds an integer, which may be negative, and resolves with the value right after it. It takes
+   * one round trip however many replicas add. If the error is `indeterminate`, it may have counted.
+   *
+   * @param amount default: 1
+   */
+  add(amount?: number, options?: AppCallOptions): Promise<number>;
+  /** Reads linearizably: the result includes every addition that any replica has seen succeed. */
+  read(options?: AppCallOptions): Promise<number>;
+  /** Sets the counter to 0, atomically, and frees its storage. */
+  reset(options?: AppCallOptions): Promise<void>;
+}
+
+/** A child of a counter's znode. */
+interface Term {
+  readonly name: string;
+  /** An integer in decimal, or `reset`. */
+  readonly amount: string;
+  /** -1 for the sum of older additions. */
+  readonly sequence: number;
+}
+
+/** The additions of one event loop turn, which share a child. */
+interface Turn {
+  total: bigint;
+  /** Resolves with the counter's value before the turn. */
+  readonly before: Promise<bigint>;
+}
+
+const TERM = /^(?:=-?\d+|(?:-?\d+|reset)_\d{10})$/;
+const SEQUENCE_DIGITS = 10;
+
+/** All counters of an application. It keeps nothing for a counter that is not in use. */
+export class Counters {
+  readonly #context: AppContext;
+  readonly #client: Client;
+  readonly #sequenceMax: number;
+  readonly #turns = new Map<string, Turn>();
+  readonly #unfinished = new Set<Promise<unknown>>();
+  /** Counters whose znode is being replaced. Additions wait, so that the replacement can win. */
+  readonly #renewals = new Map<string, Promise<void>>();
+  #turnEnd: Promise<void> | undefined;
+
+  constructor(context: AppContext, sequenceMax: number = DATA_LIMITS.sequenceMax) {
+    this.#context = context;
+    this.#client = context.client;
+    this.#sequenceMax = sequenceMax;
+    context.onClose(async () => {
+      await settlesWithin(Promise.allSettled(this.#unfinished), DATA_LIMITS.closeMsMax);
+    });
+  }
+
+  /** Throws BAD_OPTIONS for an invalid name. */
+  get(name: string): SharedCounter {
+    const path = objectPath(this.#context, 'counter', name);
+    const source = `counter ${JSON.stringify(name)}`;
+    return {
+      add: async (amount = 1, options = NO_OPTIONS) => {
+        checkAmount(amount);
+        return call(this.#context, source, 'write', options, () => this.#add(path, BigInt(amount)));
+      },
+      read: async (options = NO_OPTIONS) =>
+        Number(
+          sumOf(await call(this.#context, source, 'read', options, () => this.#readTerms(path))),
+        ),
+      reset: async (options = NO_OPTIONS) =>
+        call(this.#context, source, 'write', options, () => this.#reset(path)),
+    };
+  }
+
+  async #add(path: string, amount: bigint): Promise<number> {
+    const turn = this.#turns.get(path) ?? this.#startTurn(path);
+    const offset = (turn.total += amount);
+    return Number((await turn.before) + offset);
+  }
+
+  #startTurn(path: string): Turn {
+    const send = async (): Promise<bigint> => {
+      await (this.#turnEnd ??= nextTurn().then(() => (this.#turnEnd = undefined)));
+      if (this.#renewals.has(path)) await this.#renewals.get(path);
+      this.#turns.delete(path);
+      return inAnySession(() => this.#append(path, turn.total));
+    };
+    const turn = { total: 0n, before: send() };
+    this.#turns.set(path, turn);
+    this.#unfinished.add(turn.before);
+    const forget = (): boolean => this.#unfinished.delete(turn.before);
+    turn.before.then(forget, forget);
+    return turn;
+  }
+
+  /** Returns the value before the addition. */
+  async #append(path: string, amount: bigint | 'reset'): Promise<bigint> {
+    const [created, listed] = await Promise.allSettled([
+      this.#client.create(`${path}/${amount}_`, '', { sequential: true }),
+      this.#client.getChildren(path),
+    ]);
+    if (created.status === 'rejected') {
+      if (!isClientError(created.reason, 'noNode')) throw created.reason;
+      await this.#client.ensurePath(path);
+      return this.#append(path, amount);
+    }
+    // After a reconnect the list is read late. It may then be that of a replaced znode.
+    const isUsable =
+      listed.status === 'fulfilled' && listed.value.stat.czxid < created.value.stat.czxid;
+    const terms = isUsable ? parseTerms(listed.value.children) : [];
+    const ownName = created.value.path.slice(path.length + 1);
+    const own = terms.findLastIndex(({ name }) => name === ownName);
+    if (own === -1) {
+      const message = `the counter ${path} was changed, but its new value could not be read`;
+      const cause: unknown = listed.status === 'rejected' ? listed.reason : undefined;
+      throw new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true, cause });
+    }
+    if (isUsable && terms.length < listed.value.children.length) {
+      this.#report(path, unknownData(path, 'delete the children that the counter did not create'));
+    }
+    this.#maintain(path, terms, terms[own]!.sequence);
+    return sumOf(terms.slice(0, own));
+  }
+
+  #maintain(path: string, terms: readonly Term[], sequence: number): void {
+    const { additionsKept } = DATA_LIMITS;
+    const report = (error: unknown): void => this.#report(path, error);
+    if (sequence >= this.#sequenceMax) {
+      if (this.#renewals.has(path)) return;
+      const renewal = this.#renew(path).catch(report);
+      this.#renewals.set(
+        path,
+        renewal.finally(() => this.#renewals.delete(path)),
+      );
+    } else if (sequence % additionsKept === 0 && terms.length > additionsKept + 1) {
+      // The newest stay apart, because their writers may not have read the list yet.
+      const old = terms.slice(0, -additionsKept).slice(0, DATA_LIMITS.termsAtOnceMax);
+      this.#fold(path, old).catch(report);
+    }
+  }
+
+  /** Replaces terms by their sum. */
+  async #fold(path: string, terms: readonly Term[]): Promise<void> {
+    await this.#deleting(path, terms)
+      .create(`${path}/=${sumOf(terms)}`, '')
+      .commit();
+  }
+
+  /**
+   * Replaces the counter's znode, which restarts its sequence numbers. Each replica that adds
+   * comes here and stops adding, so an attempt soon succeeds.
+   */
+  async #renew(path: string): Promise<void> {
+    for (let attempt = 1; attempt <= DATA_LIMITS.renewalAttemptsMax; attempt++) {
+      const terms = await this.#readTerms(path);
+      if ((terms.at(-1)?.sequence ?? 0) < this.#sequenceMax) return;
+      const transaction = this.#deleting(path, terms).delete(path).create(path, '');
+      await transaction
+        .create(`${path}/=${sumOf(terms)}`, '')
+        .commit()
+        .catch((error: unknown) => {
+          if (!isConflict(error)) throw error;
+        });
+    }
+  }
+
+  async #reset(path: string): Promise<void> {
+    await inAnySession(() => this.#append(path, 'reset'));
+    // The znode stays if another replica has added meanwhile.
+    const free = async (): Promise<void> => {
+      const terms = await this.#readTerms(path);
+      if (terms.at(-1)?.amount === 'reset') await this.#deleting(path, terms).delete(path).commit();
+    };
+    await free().catch((error: unknown) => this.#report(path, error));
+  }
+
+  /** Maintenance that fails by a conflict or a lost connection is repeated by later additions. */
+  #report(path: string, error: unknown): void {
+    if (isConflict(error) || isTransient(error) || isClientError(error, 'closed')) return;
+    this.#context.reportError(error, `counter ${path}`);
+  }
+
+  #deleting(path: string, terms: readonly Term[]): Transaction {
+    const transaction = this.#client.multi();
+    for (const { name } of terms) transaction.delete(`${path}/${name}`);
+    return transaction;
+  }
+
+  async #readTerms(path: string): Promise<readonly Term[]> {
+    const [, names] = await inAnySession(() =>
+      Promise.all([this.#client.sync(path), listChildren(this.#client, path)]),
+    );
+    const unknown = names.find((name) => !TERM.test(name));
+    if (unknown !== undefined) throw unknownData(`${path}/${unknown}`, 'delete that znode');
+    return parseTerms(names);
+  }
+}
+
+function checkAmount(amount: unknown): void {
+  if (Number.isSafeInteger(amount)) return;
+  const found = typeof amount === 'number' ? amount : kindOf(amount);
+  throw new ClusterError('BAD_OPTIONS', `a counter adds integers within ±2^53, not ${found}`);
+}
+
+/** Returns the terms, oldest first. */
+function parseTerms(names: readonly string[]): readonly Term[] {
+  const terms: Term[] = [];
+  for (const name of names) {
+    if (!TERM.test(name)) continue;
+    if (name.startsWith('=')) terms.push({ name, amount: name.slice(1), sequence: -1 });
+    else
+      terms.push({ name, amount: name.slice(0, -SEQUENCE_DIGITS - 1), sequence: sequenceOf(name) });
+  }
+  return terms.toSorted((one, other) => one.sequence - other.sequence);
+}
+
+/** Several times faster than `Number`, which is slow for leading zeros. */
+function sequenceOf(name: string): number {
+  let sequence = 0;
+  for (let at = name.length - SEQUENCE_DIGITS; at < name.length; at++)
+    sequence = sequence * 10 + name.charCodeAt(at) - 0x30;
+  return sequence;
+}
+
+function sumOf(terms: readonly Term[]): bigint {
+  let sum = 0n;
+  for (const { amount } of terms) {
+    if (amount === 'reset') sum = 0n;
+    else sum += amount === '1' ? 1n : BigInt(amount);
+  }
+  return sum;
+}
+
+function isConflict(error: unknown): boolean {
+  return isClientError(error, 'noNode', 'nodeExists', 'notEmpty');
+}

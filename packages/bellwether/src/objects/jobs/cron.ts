@@ -1,0 +1,294 @@
+import { NO_OPTIONS, withDefaults } from '@bellwether/basics';
+import type { KnownOptions } from '@bellwether/basics';
+import { type Client, isClientError } from '@bellwether/client';
+import { retry, withDeadline } from '@bellwether/client/internal';
+import { ClusterError } from '@bellwether/cluster';
+import { cronControlPath, pauseCron, resumeCron, runCronNow } from './cron-control.ts';
+import { cronFigures, type CronTotals, roleFigures, roleRecordPath } from './job-figures.ts';
+import { checkFunction, checkOptions } from '../arguments.ts';
+import type { ReplicaIdentity } from '../context.ts';
+import { CRON_CLEAN_UP_MS } from '../limits.ts';
+import type { AppCallOptions } from '../outages.ts';
+import { rethrowPaced } from '../refusals.ts';
+import type { CronFunction } from './cron-run.ts';
+import { CronScheduler } from './cron-scheduler.ts';
+import type { CronOutcome, CronRules, StoredRun } from './cron-state.ts';
+import { decodeCronState } from './cron-store.ts';
+import type { ReadActivity } from './role-record.ts';
+import type { Role } from './role.ts';
+import type { Roles } from './roles.ts';
+import { Schedule } from './schedule.ts';
+import { SINGLETON_DEFAULTS } from './singleton.ts';
+
+/** The options of `app.cron`. */
+export interface CronOptions {
+  /**
+   * An IANA name, such as `Europe/Berlin`. A fixed time of day runs once on the days when the
+   * clocks change. Default: `UTC`, so that all replicas agree.
+   */
+  readonly timeZone?: string | undefined;
+  /**
+   * For ticks that are due while a run is in progress. `skip` drops them. `wait` runs the latest of
+   * them afterwards. `allow` starts them at once, up to 32 runs at a time. Default: `skip`.
+   */
+  readonly overlap?: 'skip' | 'wait' | 'allow' | undefined;
+  /**
+   * Ticks that are late by less than this, as after a hand-over or a short outage, are all run, in
+   * order. At least 1,000. Default: 60,000.
+   */
+  readonly catchUpMs?: number | undefined;
+  /**
+   * For ticks that are later than `catchUpMs`. `skip` drops them. `runOnce` runs the latest of
+   * them, unless a newer tick is due anyway. Default: `skip`.
+   */
+  readonly missed?: 'skip' | 'runOnce' | undefined;
+  /**
+   * For a run whose replica dies or loses its session. `skip` only records that. `rerun` starts the
+   * tick again, up to three times in all; the function must then be idempotent. Default: `skip`.
+   */
+  readonly interrupted?: 'skip' | 'rerun' | undefined;
+  /**
+   * A run that takes longer has failed, and its signal aborts. Two seconds later the job continues,
+   * even if the function has not returned. Default: no limit.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Time that `stop` and `app.close` wait for a run before its signal aborts. Default: the
+   * application's `drainTimeoutMs`.
+   */
+  readonly stopTimeoutMs?: number | undefined;
+}
+const OPTIONS: KnownOptions<CronOptions> = {
+  timeZone: 'text',
+  overlap: ['skip', 'wait', 'allow'],
+  catchUpMs: 'positive',
+  missed: ['skip', 'runOnce'],
+  interrupted: ['skip', 'rerun'],
+  timeoutMs: 'positive',
+  stopTimeoutMs: 'positive',
+};
+const DEFAULTS: Omit<CronRules, 'schedule'> & { timeZone: string; timeoutMs: number } = {
+  timeZone: 'UTC',
+  overlap: 'skip',
+  catchUpMs: 60_000,
+  missed: 'skip',
+  interrupted: 'skip',
+  timeoutMs: Infinity,
+};
+/** Timers are always a little late, so a lower value would drop ordinary ticks. */
+const CATCH_UP_MS_MIN = 1_000;
+
+/** One run of a cron job. Times are those on which the replicas' clocks agreed. */
+export interface CronRun {
+  readonly scheduledAt: Date;
+  readonly startedAt: Date;
+  /** Undefined while it is running, and if it was interrupted. */
+  readonly finishedAt: Date | undefined;
+  readonly outcome: CronOutcome;
+  /** The message of the error, if it failed. */
+  readonly error: string | undefined;
+  readonly attempt: number;
+  readonly replica: ReplicaIdentity;
+}
+
+/** The state of a cron job in the cluster. */
+export interface CronStatus {
+  /** The schedule in force. During a deploy it may differ from this replica's. */
+  readonly expression: string;
+  readonly timeZone: string;
+  /** The replica that will run the next tick, as far as this replica knows. */
+  readonly runsOn: ReplicaIdentity | undefined;
+  /** The run that started last. */
+  readonly lastRun: CronRun | undefined;
+  /** The next tick that is not claimed. It is in the past while that tick waits for its turn. */
+  readonly nextRunAt: Date;
+  /** How late that tick is, once it has waited for 30 s. Otherwise 0. */
+  readonly overdueMs: number;
+  readonly isPaused: boolean;
+  /** True while the job waits because it may have crashed a replica. */
+  readonly isHeldBack: boolean;
+  readonly totals: CronTotals;
+  readonly lastSuccessAt: Date | undefined;
+  /** The latest run that failed or was interrupted, with the name of its replica. */
+  readonly lastFailure:
+    { readonly at: Date; readonly message: string; readonly replica: string } | undefined;
+}
+
+/** The arguments of `app.cron`. */
+export interface CronDeclaration {
+  readonly name: string;
+  readonly expression: string;
+  readonly work: CronFunction;
+  readonly options: CronOptions;
+}
+
+/** A scheduled function whose ticks are each claimed by at most one replica, from `app.cron`. */
+export class CronJob {
+  readonly name: string;
+  readonly #roles: Roles;
+  readonly #role: Role;
+  readonly #schedule: Schedule;
+  readonly #wallMs: () => number;
+
+  /** @internal Use `app.cron`. */
+  constructor(roles: Roles, declaration: CronDeclaration, wallMs = roles.context.wallMs) {
+    const { name, expression, work, options } = declaration;
+    const source = `cron "${name}"`;
+    checkFunction(work, source);
+    checkOptions(options, OPTIONS, source);
+    const defaults = { ...DEFAULTS, stopTimeoutMs: roles.context.drainTimeoutMs };
+    const { timeZone, timeoutMs, stopTimeoutMs, ...rules } = withDefaults(defaults, options);
+    if (rules.catchUpMs < CATCH_UP_MS_MIN) {
+      const problem = `catchUpMs is ${rules.catchUpMs}: it must be at least ${CATCH_UP_MS_MIN}`;
+      throw new ClusterError('BAD_OPTIONS', `${source}: ${problem}`);
+    }
+    const schedule = new Schedule(expression, timeZone, source);
+    const job = {
+      source,
+      rules: { ...rules, schedule },
+      work,
+      timeoutMs,
+      stopTimeoutMs,
+      declaredMs: wallMs(),
+      declaredInSession: roles.context.client.sessionNumber,
+      wallMs,
+    };
+    let scheduler: CronScheduler | undefined;
+    this.name = name;
+    this.#roles = roles;
+    this.#schedule = schedule;
+    this.#wallMs = wallMs;
+    this.#role = roles.add({
+      ...SINGLETON_DEFAULTS,
+      name,
+      stopTimeoutMs: stopTimeoutMs + CRON_CLEAN_UP_MS,
+      work: (hold, stopping) => {
+        scheduler = new CronScheduler(roles.context, job, hold);
+        return scheduler.run(stopping);
+      },
+      isBusy: () => scheduler?.isIdle === false,
+      readActivity: (signal) => this.#readActivity(signal),
+    });
+  }
+
+  /** Reads the job's state from the cluster. Every replica gets the same answer. */
+  async status(options: AppCallOptions = NO_OPTIONS): Promise<CronStatus> {
+    const { client, outages } = this.#roles.context;
+    const { path, source } = this.#role;
+    const paths = [path, cronControlPath(path), roleRecordPath(path)];
+    const read = (signal: AbortSignal) =>
+      retry(client, () => readAll(client, paths, signal), signal);
+    const [data, control, record] = await outages
+      .cancelling(source, 'read', options, (given) => withDeadline(client.runtime, given, read))
+      .catch(rethrowPaced);
+    const state = data && decodeCronState(path, data);
+    const {
+      overdueMs,
+      isPaused,
+      totals,
+      lastSuccessMs,
+      lastFailure: failure,
+    } = cronFigures(data, control, this.#wallMs());
+    const { expression, timeZone } = state ?? this.#schedule;
+    const nextMs = state?.owed[0]?.scheduledMs ?? state?.nextMs;
+    return {
+      expression,
+      timeZone,
+      runsOn: this.#role.holder,
+      lastRun: state?.lastRun && toCronRun(state.lastRun),
+      nextRunAt: new Date(nextMs ?? this.#schedule.after(this.#wallMs())),
+      overdueMs,
+      isPaused,
+      isHeldBack: roleFigures(record).heldSinceMs !== undefined,
+      totals,
+      lastSuccessAt: lastSuccessMs === undefined ? undefined : new Date(lastSuccessMs),
+      lastFailure: failure && {
+        at: new Date(failure.atMs),
+        message: failure.message,
+        replica: failure.replica,
+      },
+    };
+  }
+
+  /**
+   * Requests a run, even during a pause, and resolves when the request is stored. The run starts as
+   * soon as `overlap` leaves room for it. Requests that wait together result in one run.
+   */
+  runNow(options?: AppCallOptions): Promise<void> {
+    return this.#control(runCronNow, options);
+  }
+
+  /**
+   * Drops all ticks until `resume`, on every replica. A run in progress continues. The pause
+   * outlasts deploys. While a release without this method schedules the job, it ignores pauses and
+   * requested runs, and counts nothing.
+   */
+  pause(options?: AppCallOptions): Promise<void> {
+    return this.#control(pauseCron, options);
+  }
+
+  /** Continues with the next tick. */
+  resume(options?: AppCallOptions): Promise<void> {
+    return this.#control(resumeCron, options);
+  }
+
+  /** Stops scheduling on this replica for good, and waits for its runs. Other replicas continue. */
+  stop(): Promise<void> {
+    return this.#roles.stop(this.#role);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #control(change: typeof pauseCron, options: AppCallOptions = NO_OPTIONS): Promise<void> {
+    const { client, outages } = this.#roles.context;
+    const { path, source } = this.#role;
+    return outages
+      .cancelling(source, 'write', options, (given) => change(client, path, given))
+      .catch(rethrowPaced);
+  }
+
+  async #readActivity(signal: AbortSignal): ReturnType<ReadActivity> {
+    const { client } = this.#roles.context;
+    const { path } = this.#role;
+    const { data, stat } = await retry(client, () => client.getData(path, { signal }), signal);
+    const { running = [], lastRun } = decodeCronState(path, data) ?? {};
+    if (running.length > 0) return { activity: 'inRun', aliveMs: stat.mtime };
+    // A death is noticed within about one session timeout.
+    const sinceMs = this.#wallMs() - 3 * client.sessionTimeoutMs;
+    const activity = (lastRun?.finishedMs ?? -Infinity) > sinceMs ? 'active' : 'idle';
+    return { activity, aliveMs: stat.mtime };
+  }
+}
+
+/** The current data of each znode, or undefined if it does not exist. */
+async function readAll(
+  client: Client,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<(Buffer | undefined)[]> {
+  const read = async (path: string): Promise<Buffer | undefined> => {
+    try {
+      return (await client.getData(path, { signal })).data;
+    } catch (error) {
+      if (isClientError(error, 'noNode')) return undefined;
+      throw error;
+    }
+  };
+  await client.sync('/', { signal });
+  return Promise.all(paths.map(read));
+}
+
+function toCronRun(run: StoredRun): CronRun {
+  const { scheduledMs, startedMs, finishedMs, outcome, error, attempt, replica } = run;
+  return {
+    scheduledAt: new Date(scheduledMs),
+    startedAt: new Date(startedMs),
+    finishedAt: finishedMs === undefined ? undefined : new Date(finishedMs),
+    outcome,
+    error,
+    attempt,
+    replica,
+  };
+}

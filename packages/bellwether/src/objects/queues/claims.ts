@@ -1,0 +1,233 @@
+import { ClientError, type DataAndStat, isClientError } from '@bellwether/client';
+import { isTransient, pause, retry } from '@bellwether/client/internal';
+import { priorityOfRank } from './layout.ts';
+import { QUEUE_LIMITS } from './limits.ts';
+import { type Change, isConflict, type Outcome, type Step } from './queue-store.ts';
+import { EPHEMERAL } from './steps.ts';
+import { Claim, type Ending, type Recorded } from './claim.ts';
+import { type Fate, fateOf, itemOf, retireKey } from './fates.ts';
+import type { RetryPolicy } from './options.ts';
+import type { QueueWatch } from './queue-watch.ts';
+import type { QueueScope } from './scope.ts';
+import type { Seat } from './seat.ts';
+import type { Tally } from './tally.ts';
+
+/** An entry to claim. */
+export interface Candidate {
+  readonly name: string;
+  readonly slot?: string | undefined;
+  /** Creates the entry, if the item is still in another folder. */
+  readonly arrival?: readonly Step[];
+  /** Called when the claim has ended, or has not come about. */
+  readonly onOver?: () => void;
+}
+
+/** The data of a run: what the process that finds it after a crash needs to know. */
+export interface RunRecord {
+  readonly replica: string;
+  readonly attempts: number | undefined;
+}
+
+/** An ending that the cluster has yet to record. */
+interface PendingEnd extends Change {
+  readonly claim: Claim;
+  settle(recorded: Recorded): void;
+}
+
+export interface ClaimsParts {
+  readonly scope: QueueScope;
+  readonly tally: Tally;
+  readonly watch: QueueWatch;
+  /** Asks for a call of `flush`. */
+  readonly wake: () => void;
+}
+
+/** Writes the claims of one process, and their ends. */
+export class Claims {
+  /** By entry name, until their end is recorded. */
+  readonly held = new Map<string, Claim>();
+  /** The entries and slots that are held or asked for. */
+  readonly reserved = new Set<string>();
+  readonly #parts: ClaimsParts;
+  readonly #ends: PendingEnd[] = [];
+  #refusalReportedMs = -Infinity;
+
+  constructor(parts: ClaimsParts) {
+    this.#parts = parts;
+    parts.scope.context.crashGate.signs?.watchErrors();
+  }
+
+  /** Claims all of the entries, or none if another consumer was faster with one. */
+  async claim(seat: Seat, policy: RetryPolicy, candidates: readonly Candidate[]): Promise<Claim[]> {
+    const { store } = this.#parts.scope;
+    for (const { name, slot = name } of candidates) this.reserved.add(name).add(slot);
+    try {
+      const [marker, ...entries] = await this.#request(seat, policy, candidates);
+      if (marker?.data.toString() !== seat.name) return [];
+      return candidates.flatMap((candidate, at) => {
+        const { name, slot } = candidate;
+        const claim = new Claim({
+          item: itemOf(name, entries[at] ?? marker),
+          seat,
+          slot,
+          policy,
+          fencingToken: marker.stat.czxid,
+          path: store.pathOf(`taken/${name}`),
+          record: (own, ending) => this.#end(own, this.#judge(ending), candidate),
+        });
+        this.held.set(name, claim);
+        if (entries[at] === undefined) void claim.end('unused');
+        return claim.ended ? [] : [claim];
+      });
+    } finally {
+      for (const candidate of candidates) if (!this.held.has(candidate.name)) this.#free(candidate);
+    }
+  }
+
+  /** Sends the ends since the last call. Later claims follow them in the log. */
+  flush(): void {
+    if (this.#ends.length > 0) void this.#send(this.#ends.splice(0));
+  }
+
+  async #send(ends: readonly PendingEnd[]): Promise<void> {
+    const outcomes = await this.#parts.scope.store.apply(ends);
+    for (const [at, end] of ends.entries()) {
+      if (outcomes[at] === undefined) end.settle('yes');
+      else void this.#repeat(end, outcomes[at]).then((recorded) => end.settle(recorded));
+    }
+  }
+
+  /** Returns the first marker, which tells whether the claim took effect, and then the entries. */
+  async #request(
+    seat: Seat,
+    { attempts }: RetryPolicy,
+    candidates: readonly Candidate[],
+  ): Promise<(DataAndStat | undefined)[]> {
+    const { store, context } = this.#parts.scope;
+    const run: RunRecord = {
+      replica: context.replica.name,
+      attempts: attempts && Math.min(attempts, Number.MAX_SAFE_INTEGER),
+    };
+    const [owner, data] = [Buffer.from(seat.name), Buffer.from(JSON.stringify(run))];
+    const steps: Step[] = [{ op: 'check', path: `workers/${seat.name}` }];
+    for (const { name, slot, arrival } of candidates) {
+      steps.push({ op: 'create', path: `taken/${name}`, data: owner, options: EPHEMERAL });
+      steps.push(...(arrival ?? [{ op: 'check', path: `entries/${name}` }]));
+      steps.push({ op: 'create', path: `runs/${name}`, data });
+      if (slot) steps.push({ op: 'create', path: `slots/${slot}`, options: EPHEMERAL });
+    }
+    const paths = [`taken/${candidates[0]!.name}`, ...candidates.map((it) => `entries/${it.name}`)];
+    const [outcome, znodes] = await Promise.all([
+      store.commit(steps),
+      store.read(paths).catch(() => undefined),
+    ]);
+    if (outcome === undefined && znodes !== undefined) return znodes;
+    if (isConflict(outcome)) return [];
+    if (outcome !== undefined && !isIndeterminate(outcome)) throw outcome;
+    return retry(store.client, () => store.readLatest(paths));
+  }
+
+  #free({ name, slot = name, onOver }: Candidate): void {
+    this.held.delete(name);
+    this.reserved.delete(name);
+    this.reserved.delete(slot);
+    onOver?.();
+    this.#parts.wake();
+  }
+
+  #judge(ending: Ending): Ending {
+    const { crashGate, wallMs } = this.#parts.scope.context;
+    if (typeof ending === 'string' || crashGate.signs?.isClosingAfterError !== true) return ending;
+    const error = new Error('its process closed after an uncaught error', { cause: ending.error });
+    return { ...ending, reason: 'crashed', error, startedMs: Math.round(wallMs()) };
+  }
+
+  #end(claim: Claim, ending: Ending, candidate: Candidate): Promise<Recorded> {
+    const { scope, watch, wake } = this.#parts;
+    const { item, policy, seat } = claim.parts;
+    const last = priorityOfRank(watch.index?.waiting.lastRank ?? 0);
+    const fate = typeof ending === 'string' ? undefined : fateOf(scope, item, ending, policy, last);
+    const entry = { op: 'delete', path: `entries/${item.name}`, isOptional: !fate } as const;
+    const move = fate ? [fate.step] : retireKey(scope, item.facts.key);
+    // In this order, no watcher sees a run without its marker, or an item in no folder.
+    const steps: Step[] = [
+      { op: 'delete', path: `runs/${item.name}`, isOptional: true },
+      ...(ending === 'unused' ? [] : [...move, entry]),
+      ...ephemeralsOf(claim).map(
+        (path, at) => ({ op: 'delete', path, isOptional: at > 0 }) as const,
+      ),
+    ];
+    // In a later session, the marker may be another consumer's.
+    const veto = (): Outcome =>
+      this.#isOver(seat) ? new ClientError('sessionExpired') : undefined;
+    return new Promise((resolve) => {
+      const settle = (recorded: Recorded): void => {
+        this.#free(candidate);
+        if (recorded === 'yes') this.#count(claim, ending, fate);
+        resolve(recorded);
+      };
+      this.#ends.push({ claim, steps, veto, settle });
+      wake();
+    });
+  }
+
+  #count(claim: Claim, ending: Ending, fate: Fate | undefined): void {
+    const { tally } = this.#parts;
+    if (ending === 'done') tally.onDone();
+    if (fate === undefined || typeof ending === 'string') return;
+    tally.onFailed(fate);
+    // The caller of `take` or `use` has the error already.
+    if (fate.isFinal || claim.parts.policy.attempts !== undefined) tally.report(fate, ending.error);
+  }
+
+  #isOver({ sessionNumber }: Seat): boolean {
+    const { client } = this.#parts.scope.store;
+    return client.sessionNumber !== sessionNumber || client.state === 'closed';
+  }
+
+  /** Sends an end again for as long as the marker is ours, which keeps the item from others. */
+  async #repeat(end: PendingEnd, first: Error): Promise<Recorded> {
+    const { store } = this.#parts.scope;
+    const { seat } = end.claim.parts;
+    const paths = ephemeralsOf(end.claim);
+    let [isInDoubt, isVoid] = [false, false];
+    for (let outcome: Outcome = first; outcome !== undefined;) {
+      isInDoubt ||= isIndeterminate(outcome);
+      isVoid ||= isConflict(outcome);
+      if (this.#isOver(seat) || isClientError(outcome, 'closed'))
+        return isInDoubt ? 'unknown' : 'no';
+      if (!isConflict(outcome)) await this.#pauseAfter(outcome);
+      try {
+        const znodes = await store.readLatest(paths);
+        const ours = paths.filter((_, at) => znodes[at] && store.client.owns(znodes[at].stat));
+        if (this.#isOver(seat)) continue;
+        if (ours.length === 0) return isInDoubt && !isVoid ? 'yes' : 'no';
+        // Another client has deleted some of the znodes, so only the rest is cleared away.
+        isVoid ||= ours[0] !== paths[0];
+        const steps = isVoid ? ours.map((path) => ({ op: 'delete', path }) as const) : end.steps;
+        [outcome] = await store.apply([{ ...end, steps }]);
+      } catch (error) {
+        outcome = error as Error;
+      }
+    }
+    return isVoid ? 'no' : 'yes';
+  }
+
+  #pauseAfter(error: Error): Promise<void> {
+    const { context, source } = this.#parts.scope;
+    if (isTransient(error)) return pause(context.client);
+    const nowMs = context.client.runtime.nowMs();
+    if (nowMs - this.#refusalReportedMs >= QUEUE_LIMITS.failurePauseMs) {
+      this.#refusalReportedMs = nowMs;
+      context.reportError(error, source);
+    }
+    return pause(context.client, undefined, QUEUE_LIMITS.failurePauseMs);
+  }
+}
+
+const isIndeterminate = (error: Error): boolean => isClientError(error) && error.indeterminate;
+
+/** The marker first. */
+function ephemeralsOf({ parts: { item, slot } }: Claim): string[] {
+  return slot === undefined ? [`taken/${item.name}`] : [`taken/${item.name}`, `slots/${slot}`];
+}

@@ -1,0 +1,210 @@
+import { onceAborted, realTime } from '@bellwether/basics';
+import { ClientError, isClientError } from '@bellwether/client';
+import { ClusterError } from '@bellwether/cluster';
+import { ITEM_FOLDERS, PRIORITY_DEFAULT, timedName } from './layout.ts';
+import { QUEUE_LIMITS } from './limits.ts';
+import type { Change, Outcome, Step } from './queue-store.ts';
+import { append, keyPath } from './steps.ts';
+import { inAnySession, missedSession } from '../data/calls.ts';
+import { messageOf } from '../json.ts';
+import type { QueueItemOptions } from './options.ts';
+import type { QueueScope } from './scope.ts';
+
+/** This close to `itemsMax`, the queue is counted before every write. */
+const NEAR_ITEMS = 10_000;
+/** Further away, a process may fill this share of the room, for this long, without counting. */
+const ALLOWANCE_SHARE = 1 / 16;
+const ALLOWANCE_MS = 2_000;
+
+export interface EncodedItem {
+  readonly data: Buffer;
+  readonly options: QueueItemOptions;
+}
+
+/** One call of `put` or `putMany`. */
+interface Put {
+  readonly items: readonly EncodedItem[];
+  readonly changes: readonly Change[];
+  /** Only the first call has an effect. A number counts the added items. */
+  settle(result: number | Error): void;
+}
+
+/** Adds items in the order of the calls. Those that arrive during one write share the next. */
+export class Producer {
+  readonly #scope: QueueScope;
+  readonly #queued = new Set<Put>();
+  #pendingItems = 0;
+  #delayedItems = 0;
+  #allowance = { items: 0, untilMs: 0, itemsMax: 0 };
+  /** The session in which the folders were last seen. A restore may remove them. */
+  #openedIn: number | undefined;
+  #isWriting = false;
+  #latest: Promise<unknown> = Promise.resolve();
+
+  constructor(scope: QueueScope) {
+    this.#scope = scope;
+  }
+
+  /** Settles with the latest put. */
+  get latest(): Promise<unknown> {
+    return this.#latest;
+  }
+
+  /** Resolves with the number of items that were not duplicates. */
+  put(items: readonly EncodedItem[], signal?: AbortSignal): Promise<number> {
+    if (this.#pendingItems + items.length > QUEUE_LIMITS.pendingPutsMax) {
+      const message = `${this.#scope.source} has ${this.#pendingItems} unfinished puts: await some`;
+      return Promise.reject(new ClientError('tooMany', { message }));
+    }
+    const result = new Promise<number>((resolve, reject) => {
+      this.#enqueue(items, signal, (it) => (typeof it === 'number' ? resolve(it) : reject(it)));
+    });
+    this.#latest = result;
+    if (!this.#isWriting) realTime.nextTick(() => void this.#writeAll());
+    this.#isWriting = true;
+    return result;
+  }
+
+  #enqueue(
+    items: readonly EncodedItem[],
+    signal: AbortSignal | undefined,
+    end: Put['settle'],
+  ): void {
+    let [isSent, isSettled] = [false, false];
+    let abandoned: Error | undefined;
+    const veto = (): Outcome => {
+      isSent = true;
+      return abandoned;
+    };
+    const settle: Put['settle'] = (result) => {
+      if (isSettled) return;
+      isSettled = true;
+      this.#pendingItems -= items.length;
+      this.#queued.delete(put);
+      stopListening?.();
+      end(result);
+    };
+    const onAborted = (): void =>
+      settle((abandoned = new ClientError('aborted', { indeterminate: isSent })));
+    const put = { items, settle, changes: items.map((it) => ({ steps: this.#stepsOf(it), veto })) };
+    const stopListening = signal && onceAborted(signal, onAborted);
+    this.#pendingItems += items.length;
+    this.#queued.add(put);
+  }
+
+  #stepsOf({ data, options }: EncodedItem): Step[] {
+    const { priority = PRIORITY_DEFAULT, delayMs = 0, key, attempts: attemptsMax } = options;
+    const { replica, wallMs } = this.#scope.context;
+    const facts = { priority, key, attemptsMax };
+    const withKey = (step: Step, hint?: Buffer): Step[] =>
+      key === undefined ? [step] : [step, { op: 'create', path: keyPath(key), data: hint }];
+    if (delayMs <= 0) return withKey(append(facts, data));
+    // Items that are due together keep the order of their ids.
+    const id = `${replica.id.slice(0, 12)}-${(this.#delayedItems++).toString(36).padStart(6, '0')}`;
+    const name = timedName(wallMs() + delayMs, { ...facts, id, waitMs: Math.ceil(delayMs) });
+    return withKey({ op: 'create', path: `delayed/${name}`, data }, Buffer.from(name));
+  }
+
+  async #writeAll(): Promise<void> {
+    while (this.#queued.size > 0) {
+      const puts = this.#nextBatch();
+      try {
+        await this.#write(await inAnySession(() => this.#admit(puts)));
+      } catch (error) {
+        // The others would wait as long again, for the same result.
+        for (const put of [...puts, ...this.#queued]) put.settle(this.#unsent(error as Error));
+      }
+      // Callers that put again at once join the next batch.
+      await new Promise<void>((resolve) => realTime.nextTick(resolve));
+    }
+    this.#isWriting = false;
+  }
+
+  /** The error of another request, as that of a put which was not sent. */
+  #unsent(cause: Error): Error {
+    if (!isClientError(cause) || !cause.retryable) return cause;
+    const message = `${this.#scope.source}: nothing was put, because the cluster did not answer`;
+    return new ClientError(cause.code, { message, cause, path: this.#scope.store.path });
+  }
+
+  #nextBatch(): Put[] {
+    const puts: Put[] = [];
+    let count = 0;
+    for (const put of this.#queued) {
+      count += put.items.length;
+      if (puts.length > 0 && count > QUEUE_LIMITS.batchItemsMax) break;
+      puts.push(put);
+      this.#queued.delete(put);
+    }
+    return puts;
+  }
+
+  /** Rejects the puts for which the queue has no room, and returns the others. */
+  async #admit(puts: readonly Put[]): Promise<readonly Put[]> {
+    const { store, settings } = this.#scope;
+    const { sessionNumber } = store.client;
+    if (this.#openedIn !== sessionNumber) await store.open();
+    this.#openedIn = sessionNumber;
+    const { itemsMax } = settings;
+    const count = puts.reduce((sum, { items }) => sum + items.length, 0);
+    const allowance = this.#allowance;
+    allowance.items -= count;
+    const isCurrent = allowance.itemsMax === itemsMax && realTime.nowMs() < allowance.untilMs;
+    if (isCurrent && allowance.items >= 0) return puts;
+    const left = itemsMax - (await store.count(ITEM_FOLDERS)) - count;
+    const items = (left - NEAR_ITEMS) * ALLOWANCE_SHARE;
+    this.#allowance = { items, untilMs: realTime.nowMs() + ALLOWANCE_MS, itemsMax };
+    return left >= 0 ? puts : this.#admitSome(puts);
+  }
+
+  async #admitSome(puts: readonly Put[]): Promise<readonly Put[]> {
+    const { store, settings, source } = this.#scope;
+    const countNew = async ({ items }: Put): Promise<number> => {
+      const keys = items.flatMap(({ options: { key } }) =>
+        key === undefined ? [] : [keyPath(key)],
+      );
+      return items.length - (await store.read(keys)).filter(Boolean).length;
+    };
+    await store.sync();
+    const needs = await Promise.all(puts.map(countNew));
+    let size = await store.count(ITEM_FOLDERS);
+    return puts.filter((put, at) => {
+      const needed = needs[at]!;
+      if (needed === 0 || size + needed <= settings.itemsMax) {
+        size += needed;
+        return true;
+      }
+      const message =
+        `${source} has no room for ${needed} more: it holds ${size} items, and itemsMax is ` +
+        `${settings.itemsMax}. Add workers, retry or remove its failed items, or raise itemsMax`;
+      put.settle(new ClusterError('QUEUE_FULL', message));
+      return false;
+    });
+  }
+
+  async #write(puts: readonly Put[]): Promise<void> {
+    const { store } = this.#scope;
+    const changes = puts.flatMap((put) => put.changes);
+    let outcomes = await store.apply(changes);
+    const hadNoEffect = (it: Outcome): boolean => isClientError(it, 'noNode') || missedSession(it);
+    if (outcomes.length > 0 && outcomes.every(hadNoEffect)) {
+      await store.open();
+      outcomes = await store.apply(changes);
+    }
+    let at = 0;
+    for (const put of puts)
+      put.settle(this.#resultOf(outcomes.slice(at, (at += put.items.length))));
+    const last = outcomes.at(-1);
+    if (isClientError(last, 'operationTimeout')) throw last;
+  }
+
+  #resultOf(outcomes: readonly Outcome[]): number | Error {
+    const added = outcomes.filter((it) => it === undefined).length;
+    const errors = outcomes.filter((it) => it !== undefined && !isClientError(it, 'nodeExists'));
+    const cause = errors.find((it) => isClientError(it) && it.indeterminate) ?? errors[0];
+    if (cause === undefined || added === 0) return cause ?? added;
+    const message = `${this.#scope.source}: added ${added} of ${outcomes.length} items: ${messageOf(cause)}`;
+    const code = isClientError(cause) ? cause.code : 'unknown';
+    return new ClientError(code, { message, cause, indeterminate: true });
+  }
+}

@@ -1,0 +1,69 @@
+import { PAUSED, plainEntryName, rankOfEntry, timeOf } from './layout.ts';
+import { Delays } from './delays.ts';
+import { OrderedNames } from './ordered-names.ts';
+
+/** `''` stands for the queue's own children. */
+export const INDEXED_FOLDERS = [
+  '',
+  'taken',
+  'runs',
+  'workers',
+  'slots',
+  'entries',
+  'delayed',
+  'suspects',
+  'failed',
+  'done',
+] as const;
+
+/** The names of a queue's znodes, arranged so that no step of a consumer depends on their number. */
+export class QueueIndex {
+  /** The entries without a marker or a run, and the other entries. */
+  readonly waiting = new OrderedNames(rankOfEntry, plainEntryName);
+  readonly started = new Set<string>();
+  readonly taken = new Set<string>();
+  readonly runs = new Set<string>();
+  /** The runs without a marker, whose sessions have ended. */
+  readonly crashed = new Set<string>();
+  readonly workers = new Set<string>();
+  readonly slots = new Set<string>();
+  readonly delayed = new Delays();
+  readonly suspects = new OrderedNames(timeOf);
+  readonly failed = new OrderedNames(timeOf);
+  readonly done = new OrderedNames(timeOf);
+  isPaused = false;
+
+  /** Repeating a change has no effect. */
+  update(folder: string, name: string, change: 'add' | 'delete'): void {
+    switch (folder) {
+      case 'entries':
+        return void (this.#isMarked(name) ? this.started : this.waiting)[change](name);
+      case 'taken':
+      case 'runs':
+        return this.#updateMark(this[folder], name, change);
+      case 'workers':
+      case 'slots':
+      case 'delayed':
+      case 'suspects':
+      case 'failed':
+      case 'done':
+        return void this[folder][change](name);
+      default:
+        if (folder === '' && name === PAUSED) this.isPaused = change === 'add';
+    }
+  }
+
+  #isMarked(name: string): boolean {
+    return this.taken.has(name) || this.runs.has(name);
+  }
+
+  #updateMark(marks: Set<string>, name: string, change: 'add' | 'delete'): void {
+    const wasMarked = this.#isMarked(name);
+    marks[change](name);
+    if (this.runs.has(name) && !this.taken.has(name)) this.crashed.add(name);
+    else this.crashed.delete(name);
+    if (wasMarked === this.#isMarked(name)) return;
+    const [from, to] = wasMarked ? [this.started, this.waiting] : [this.waiting, this.started];
+    if (from.delete(name)) to.add(name);
+  }
+}

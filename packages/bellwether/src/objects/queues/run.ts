@@ -1,0 +1,129 @@
+import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
+import { ClusterError } from '@bellwether/cluster';
+import { QUEUE_LIMITS } from './limits.ts';
+import type { Claim } from './claim.ts';
+import type { Failure } from './fates.ts';
+import type { WorkSettings } from './options.ts';
+
+/**
+ * A function that throws often leaves a second rejection behind, which ends the process. Its item
+ * is held for this long, so that this counts as a crash.
+ */
+const AFTERMATH_MS = 50;
+
+/** What a worker's function receives for each run of an item. */
+export interface QueueRun<T = unknown> {
+  readonly value: T;
+  /**
+   * Identifies the item in its queue, and is the same in all its runs. A later item may get it
+   * again.
+   */
+  readonly id: string;
+  readonly key: string | undefined;
+  /** 1 for the first run. */
+  readonly attempt: number;
+  /** True if a failure of this run uses up the item's attempts. */
+  readonly isLastAttempt: boolean;
+  /** Aborts at the timeout, at the end of the drain time, and before the session may expire. */
+  readonly signal: AbortSignal;
+  /** Higher than that of every earlier run of this item. */
+  readonly fencingToken: number;
+  /** True if no other worker can have the item at this moment. It reads the clock. */
+  readonly isHeld: () => boolean;
+}
+
+/** The item is done if this returns before its signal aborts. The result is not stored. */
+export type QueueFunction<T = unknown> = (run: QueueRun<T>) => unknown;
+
+/** One call of a worker's function, which ends its claim exactly once. */
+export class Run {
+  /** Resolves when the cluster has recorded the end, or the session is over. */
+  readonly recorded: Promise<unknown>;
+  readonly #claim: Claim;
+  readonly #settings: WorkSettings;
+  readonly #onOver: () => void;
+  #onRecorded: (recorded: Promise<unknown>) => void = () => undefined;
+  #timer: Timer;
+  #interruption: Failure | undefined;
+  #isOver = false;
+
+  /** @param onOver called when the function has returned or was given up */
+  constructor(claim: Claim, settings: WorkSettings, onOver: () => void) {
+    const { timeoutMs } = settings;
+    this.recorded = new Promise((resolve) => (this.#onRecorded = resolve));
+    this.#claim = claim;
+    this.#settings = settings;
+    this.#onOver = onOver;
+    this.#timer = setTimer(() => {
+      const message = `it did not finish within timeoutMs, ${timeoutMs} ms`;
+      this.interrupt('timeout', new ClusterError('TIMED_OUT', message));
+    }, timeoutMs);
+    claim.onLoss = (error) => this.interrupt('lost', error);
+  }
+
+  async perform(work: QueueFunction<never>): Promise<void> {
+    const claim = this.#claim;
+    // A function that hears of the loss may return early. One that only blocked the event loop has
+    // done its work, and the item's marker decides whether that still counts.
+    const isHeld = (): boolean => {
+      if (claim.isHeld) return true;
+      claim.lose('the session may have expired');
+      return false;
+    };
+    try {
+      await work(contextOf(claim, this.#settings, isHeld));
+    } catch (error) {
+      return this.#end(this.#interruption ?? this.#failureOf(error));
+    }
+
+    this.#end(this.#interruption ?? 'done');
+  }
+
+  /** Aborts the signal, and gives the function some time to return. */
+  interrupt(reason: Failure['reason'], error: Error): void {
+    if (this.#isOver || this.#interruption !== undefined) return;
+    const failure = { reason, error };
+    this.#interruption = failure;
+    clearTimer(this.#timer);
+    this.#timer = setTimer(() => this.#end(failure), QUEUE_LIMITS.cleanUpMs);
+    this.#claim.abort(error);
+  }
+
+  #failureOf(error: unknown): Failure {
+    const { retryIf } = this.#settings;
+    try {
+      return { reason: 'error', error, isPermanent: retryIf !== undefined && !retryIf(error) };
+    } catch {
+      // The function's own error is the one to keep.
+      return { reason: 'error', error };
+    }
+  }
+
+  #end(ending: Failure | 'done'): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    clearTimer(this.#timer);
+    const record = (): void => this.#onRecorded(this.#claim.end(ending));
+    if (ending === 'done') record();
+    else setTimer(record, AFTERMATH_MS);
+    this.#onOver();
+  }
+}
+
+function contextOf(claim: Claim, settings: WorkSettings, isHeld: () => boolean): QueueRun<never> {
+  const { item, fencingToken } = claim.parts;
+  const { id, key, attempts = 0, attemptsMax = settings.attempts } = item.facts;
+  return {
+    value: JSON.parse(item.data.toString()) as never,
+    id,
+    key,
+    attempt: attempts + 1,
+    isLastAttempt: attempts + 1 >= attemptsMax,
+    fencingToken,
+    isHeld,
+    // A signal costs more than the rest of a run.
+    get signal() {
+      return claim.signal;
+    },
+  };
+}
