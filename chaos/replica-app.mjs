@@ -48,7 +48,7 @@ function block(ms) {
   }
 }
 
-/** A singleton that dies without a sign takes two replicas before it is held back. */
+/** A singleton that is killed takes two replicas before it is held back. */
 function crash(kind) {
   record({ kind: 'crashing' });
   if (kind === 'singleton' || Math.random() < 0.5) process.exit(1);

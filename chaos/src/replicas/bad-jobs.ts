@@ -8,6 +8,8 @@ import { until, untilRedundant } from './waits.ts';
 /* Work that harms each replica that runs it. The cluster must keep its majority and its state. */
 
 const ATTEMPTS = 2;
+/** The first two silent deaths of an item use up no attempt. */
+const EXCUSED_DEATHS = 2;
 
 /** Throws if a replica crashed before another had replaced the previous victim. */
 function describeCrashes({ events }: Deployment, sinceMs: number): string {
@@ -37,7 +39,8 @@ function badItem(name: string, behaviour: Item['behaviour']): Step {
       await random.pick(deployment.routed).call('POST', '/items', item);
       await untilEnded(deployment, [id]);
       const { length } = deployment.events.find('run', sinceMs).filter((it) => it.item.id === id);
-      if (length > ATTEMPTS) throw new Error(`${id} ran ${length} times`);
+      const runsMax = ATTEMPTS + (behaviour === 'crashes' ? EXCUSED_DEATHS : 0);
+      if (length > runsMax) throw new Error(`${id} ran ${length} times`);
       return describeCrashes(deployment, sinceMs);
     },
   };

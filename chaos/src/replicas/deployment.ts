@@ -20,7 +20,8 @@ import { SHARED_NAME, type Site } from './site.ts';
 
 const WATCH_MS = 50;
 const BAD_ITEM_REPORT = /^queue .*(a bad item|did not finish within timeoutMs)/;
-const CRASH_REPORT = /is held back|^queue .*its process on \S+ died/;
+const CRASH_REPORT =
+  /is held back|^queue .*(?:its process on \S+ died|was interrupted and does not count)/;
 const DAY_MS = 86_400_000;
 /** Fills up within half an hour. */
 const ENDURED_HISTORY = { bytesMax: 128 * 2 ** 20 };

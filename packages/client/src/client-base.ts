@@ -229,9 +229,19 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     return this.close();
   }
 
-  /** @internal Sends the requests made so far, from a listener of the process's `exit`. */
-  flushBeforeExit(): void {
-    this.session.flushBeforeExit();
+  /** @internal Sends the requests made so far and ends the session, while the process exits. */
+  closeBeforeExit(): void {
+    this.session.closeBeforeExit();
+  }
+
+  /** @internal For a new client with a longer timeout: it keeps in touch as often as `other`. */
+  follow(other: this): void {
+    this.session.follow(other.session);
+  }
+
+  /** @internal The session timeout, or that of the client which this one follows. */
+  get paceMs(): number {
+    return this.session.paceMs;
   }
 
   /** Turns a synchronous throw, such as for bad arguments, into a rejection. */

@@ -9,7 +9,7 @@ export { checkOptions } from './arguments.ts';
 export { QueueItem } from './recipes/queue-item.ts';
 export { Hold } from './recipes/support/hold.ts';
 export { LazySignal } from './recipes/support/lazy-signal.ts';
-export { canHold, prepareHold } from './recipes/support/lease.ts';
+export { canHold, leasePeriodOf, prepareHold } from './recipes/support/lease.ts';
 export { waitFor, waitForChange } from './recipes/support/wait.ts';
 export { Alarm } from './recipes/support/alarm.ts';
 export { decodeInstance } from './recipes/service-instance.ts';

@@ -79,4 +79,6 @@ export interface Runtime {
   readonly hasOneServer?: boolean;
   /** Set if the servers end a session early when its lease expires. A hold lasts for one period. */
   readonly lease?: Lease;
+  /** True while the session exists, and only a server on this very thread could end it. */
+  isSessionAssured?(): boolean;
 }

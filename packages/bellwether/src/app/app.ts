@@ -50,6 +50,7 @@ import { openLock, openSemaphore, type AppLock } from '../objects/locks/lock.ts'
 import { AppMembers } from '../objects/members.ts';
 import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
 import { checkName } from '../objects/object-path.ts';
+import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
 import { warnOfMemoryOnly } from './memory-only.ts';
 import type { AppQueueOptions } from '../objects/queues/options.ts';
 import type { AppQueue } from '../objects/queues/queue.ts';
@@ -68,12 +69,11 @@ export interface AppEvents {
   close: [];
 }
 
-export interface OpenAppOptions {
+export interface OpenAppOptions extends PatienceOptions {
   readonly name: string;
   readonly metadata?: unknown;
   readonly dashboard?: DashboardOptions | undefined;
   readonly drainTimeoutMs?: number | undefined;
-  readonly restartTimeoutMs?: number | undefined;
   readonly failFast?: boolean | undefined;
   /** True if queues would have no disk, and the program has not accepted that. */
   readonly warnsOfQueues?: boolean | undefined;
@@ -162,18 +162,14 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');
     this.#crons = new Roles(context, 'cron');
-    context.onClose(() => context.crashGate.signs?.close());
     watchFormat(context, (refusal) => {
       context.reportError(refusal, 'cluster');
       this.close().catch((cause: unknown) => context.reportError(cause, 'close'));
     });
     keepSessionMargin(
       context,
-      () =>
-        this.#singletons.isAnyHeld ||
-        this.#crons.isAnyHeld ||
-        this.#queues.isAnyConsuming ||
-        !this.#activity.isIdle,
+      () => this.#singletons.isAnyHeld || !this.#activity.isIdle,
+      () => this.#crons.isAnyHeld || this.#queues.isAnyConsuming,
     );
   }
 
@@ -335,7 +331,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   async #close(): Promise<void> {
     this.#options.onClosing?.();
     const { drainTimeoutMs, crashGate } = this.#context;
-    crashGate.signs?.onClosing();
+    crashGate.onClosing();
     const deadlineMs = realTime.nowMs() + drainTimeoutMs;
     const hasDisk = this.#backend.groups !== undefined && !this.replica.isScript;
     const untilOthersDrained =
@@ -351,7 +347,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     }
     await this.#context.close();
     await untilOthersDrained?.();
-    await this.#backend.close();
+    await Promise.all([this.#context.patience.close(), this.#backend.close()]);
     notify(this.#options.log, this, 'close', []);
   }
 }
@@ -396,10 +392,13 @@ export async function openApp<Metadata = unknown>(
     }
     const members = await AppMembers.join<Metadata>(local, metadata);
     const clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
-    const timed = { ...local, wallMs: clock.wallMs };
+    const patienceMs = patienceMsOf(options, client.sessionTimeoutMs);
+    const patience = new Patience(local, () =>
+      patienceMs > 0 ? backend.connectPatiently?.(patienceMs) : undefined,
+    );
+    const timed = { ...local, patience, wallMs: clock.wallMs };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
-    members.on('leave', (member) => crashGate.onLeft(member));
     const context = { ...timed, crashGate, drainTimeoutMs: options.drainTimeoutMs ?? DRAIN_MS };
     const maps = await openMaps(context);
     signal?.throwIfAborted();

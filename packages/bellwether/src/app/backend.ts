@@ -2,8 +2,7 @@ import type { Given, KeyMaterial } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import type { StoredZnode } from '@bellwether/coordination';
 import type { LocalTreeOf, ReplicaIdentity } from '../objects/context.ts';
-import type { PeerHistory } from '../objects/crashes/crash-gate.ts';
-import type { CrashSigns } from './process/crash-signs.ts';
+import type { CrashBackend } from '../objects/crashes/crash-gate.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
 import type { GroupHost } from './groups/group-host.ts';
 
@@ -23,7 +22,7 @@ export interface BackupFiles {
 }
 
 /** Connects an application to its cluster: an embedded server, or external servers. */
-export interface Backend {
+export interface Backend extends CrashBackend {
   readonly client: Client;
   readonly localTree?: LocalTreeOf | undefined;
   readonly replica: ReplicaIdentity;
@@ -35,17 +34,8 @@ export interface Backend {
   readonly problem: string | undefined;
   /** An error after which this replica never serves again, so that its process should restart. */
   readonly failure?: Error | undefined;
-  /** The further failures of voters that an embedded cluster survives. */
-  readonly failuresTolerated?: number | undefined;
   /** True while an embedded node knows that it cannot reach a majority. */
   readonly hasNoMajority?: boolean;
-  /** True while a voter of an embedded cluster is not connected. */
-  readonly isVoterMissing?: boolean;
-  /** The fewest replicas that tolerate a failure. Default: 3. */
-  readonly redundantSize?: number;
-  readonly peerHistory?: PeerHistory;
-  /** Absent in a simulation, which has no process of its own. */
-  readonly signs?: CrashSigns | undefined;
   /** The metrics and the dashboard of the embedded server, while one runs. */
   readonly routes?: ServerRoutes | undefined;
   /** Its backups, likewise. */
@@ -56,6 +46,8 @@ export interface Backend {
   onError: ((error: Error, source?: string) => void) | undefined;
   /** Absent with external servers. @throws ClusterError BAD_OPTIONS */
   renewCertificates?(material: Given<KeyMaterial>): void;
+  /** Opens the session for jobs, unless `client` has to serve for them too. See `Patience`. */
+  connectPatiently?(timeoutMs: number): Client | undefined;
   /** Closes the client, then leaves the cluster. */
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import { Client, type Servers } from '@bellwether/client';
 import type { Backend } from './backend.ts';
 import type { ReplicaIdentity } from '../objects/context.ts';
-import { CrashSigns } from './process/crash-signs.ts';
+import { HOST_PROCESS } from './process/host-process.ts';
 import type { AppSettings } from './options.ts';
 
 /** Connects to Bellwether or ZooKeeper servers. @throws ClientError as `Client.connect` */
@@ -14,7 +14,9 @@ export async function connectToServers(
   return {
     client,
     replica,
-    signs: new CrashSigns(client),
+    process: HOST_PROCESS,
+    connectPatiently: (timeoutMs) =>
+      new Client(servers, { ...options, sessionTimeoutMs: timeoutMs }),
     hasServers: true,
     get problem() {
       return client.state === 'connected' ? undefined : `the client is ${client.state}`;

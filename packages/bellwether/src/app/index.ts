@@ -30,6 +30,7 @@ export type {
   SingletonContext,
   SingletonFunction,
   SingletonOptions,
+  SingletonStatus,
 } from '../objects/jobs/singleton.ts';
 export type { SharedCounter } from '../objects/data/counters.ts';
 export type { RateLimit, RateLimitOptions, RateLimitResult } from '../objects/data/rate-limits.ts';

@@ -69,12 +69,19 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    */
   readonly leaseMs?: number | undefined;
   /**
+   * Cron runs, queue items and holds with `patient: true` move this long after their process went
+   * silent, unless it is known to have ended. They outlast a blocked event loop or a network outage
+   * of two thirds of it. With no more than `sessionTimeoutMs`, they move as singletons do. Up to
+   * 60,000. Default: 30,000 or twice `sessionTimeoutMs`, but at most `restartTimeoutMs`.
+   */
+  readonly patienceMs?: number | undefined;
+  /**
    * The time that queue items, cron runs and held locks get to finish when the application closes.
    * Keep it below the time after which your platform kills the process. Default: 10,000.
    */
   readonly drainTimeoutMs?: number | undefined;
   /**
-   * Work that may have crashed its process waits until a replica has taken that one's place, or for
+   * Work that is blamed for a crash waits until a replica has taken the dead one's place, or for
    * this long. Keep it above the time that a restart takes. Default: 60,000.
    */
   readonly restartTimeoutMs?: number | undefined;
@@ -118,6 +125,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   client: true,
   sessionTimeoutMs: 'positive',
   leaseMs: 'positive',
+  patienceMs: 'positive',
   drainTimeoutMs: 'positive',
   restartTimeoutMs: 'positive',
   failFast: 'flag',
@@ -195,6 +203,9 @@ function problemsIn(settings: AppSettings): readonly string[] {
   const { timeoutMsMin, timeoutMsMax } = SESSION_DEFAULT;
   if (sessionTimeoutMs < timeoutMsMin || sessionTimeoutMs > timeoutMsMax) {
     problems.push(`sessionTimeoutMs: must be from ${timeoutMsMin} to ${timeoutMsMax}`);
+  }
+  if ((settings.patienceMs ?? 0) > timeoutMsMax) {
+    problems.push(`patienceMs: must be at most ${timeoutMsMax}`);
   }
   if (client !== undefined && (typeof client !== 'object' || client === null)) {
     problems.push('client: must be an object');

@@ -2,6 +2,7 @@ import type { Client } from '@bellwether/client';
 import type { Coordinator } from '@bellwether/coordination';
 import type { CrashGate } from './crashes/crash-gate.ts';
 import { type OutageOptions, Outages } from './outages.ts';
+import type { Patience } from './patience.ts';
 
 /** Identifies one running replica. A restarted process is a new replica. */
 export interface ReplicaIdentity {
@@ -53,6 +54,7 @@ export interface JobContext extends AppContext {
   /** The time that running work gets when the application closes. */
   readonly drainTimeoutMs: number;
   readonly crashGate: CrashGate;
+  readonly patience: Patience;
 }
 
 export type ContextOptions = Omit<AppContext, 'onClose' | 'wallMs' | 'outages'> & OutageOptions;

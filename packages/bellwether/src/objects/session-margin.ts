@@ -1,5 +1,5 @@
 import { realTime } from '@bellwether/basics';
-import type { AppContext } from './context.ts';
+import type { JobContext } from './context.ts';
 
 /**
  * Interval between requests, as a share of the session timeout. Three of them just exceed the
@@ -23,8 +23,13 @@ const untilNextMs = (intervalMs: number): number =>
  * those for that margin. Reads supply them at no cost to the other replicas. The margin, less one
  * interval and the notice that holders get (a twelfth), is the time for which the loop may block.
  */
-export function keepSessionMargin(context: AppContext, isHolding: () => boolean): void {
-  const { client, root } = context;
+export function keepSessionMargin(
+  context: JobContext,
+  hasLocks: () => boolean,
+  hasJobs: () => boolean,
+): void {
+  const { client, root, patience } = context;
+  const isHolding = (): boolean => hasLocks() || (patience.opened === undefined && hasJobs());
   let timer: NodeJS.Timeout | undefined;
   let isConfirming = false;
   const onConfirmed = (): void => void (isConfirming = false);
@@ -40,10 +45,13 @@ export function keepSessionMargin(context: AppContext, isHolding: () => boolean)
   let dueMs = Infinity;
   const onTime = (): void => {
     const lateMs = Math.round(realTime.nowMs() - dueMs);
-    if (lateMs > client.sessionTimeoutMs * BLOCKED_SHARE_MAX) {
+    if (
+      lateMs > client.sessionTimeoutMs * BLOCKED_SHARE_MAX &&
+      !client.runtime.isSessionAssured?.()
+    ) {
       context.warn?.(
         `the event loop was blocked or the process paused for ${lateMs} ms, which can end its ` +
-          'locks and jobs: move long computations to a worker thread, or raise sessionTimeoutMs',
+          'singletons and locks: give them `patient: true`, or move long computations to a worker thread',
       );
     }
     if (client.state === 'connected') send();

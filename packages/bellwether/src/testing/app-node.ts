@@ -126,6 +126,7 @@ function platformOf(plan: NodePlan, onConsensus: (created: ConsensusClient) => v
   });
   return {
     ...REAL_PLATFORM,
+    process: undefined,
     createNode: (options) => REAL_PLATFORM.createNode({ ...options, adapt }),
     createConsensus(options, onEvent) {
       const created = REAL_PLATFORM.createConsensus({ ...options, partitionTable }, onEvent);

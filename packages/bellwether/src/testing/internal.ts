@@ -15,6 +15,7 @@ export { realTime } from '@bellwether/basics';
 export { openApp, type App } from '../app/app.ts';
 export { EmbeddedBackend } from '../app/embedded/embedded-backend.ts';
 export type { Platform, ReplicaNode } from '../app/embedded/platform.ts';
+export type { HostProcess, ProcessEnd, Work } from '../objects/crashes/host-process.ts';
 export { loggerFor } from '../app/log.ts';
 
 export type { MapEntryRow, MapRow, MapsPage } from '../app/handler/map-questions.ts';

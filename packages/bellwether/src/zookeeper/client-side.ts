@@ -302,6 +302,8 @@ export class ClientSide implements ConnectionEvents {
     const { connections, contact, log, isOnlyServer = false } = this.#parts;
     const lostMs = contact.lostForMs(0);
     if (lostMs < SERVER_LIMITS.contactLostMsMin) return;
+    // A leader has not heard from itself only because the program blocked its event loop.
+    if (isOnlyServer && this.#parts.sessionManager.isLeader) return;
     const outOfTouch = connections.all().filter((connection) => {
       const { state, isReadOnly, sessionTimeoutMs } = connection;
       if (state === 'handshake') return lostMs >= NODE_LIMITS.isolatedAfterMs;

@@ -1,40 +1,122 @@
-import type { Client } from '@bellwether/client';
 import { describe, expect, it } from 'vitest';
-import { CrashGate } from '../../src/objects/crashes/crash-gate.ts';
-import { afterDeath, decodeRoleRecord } from '../../src/objects/jobs/role-record.ts';
+import {
+  isTrustedAgain,
+  judge,
+  reasonOf,
+  type Situation,
+  whyWait,
+} from '../../src/objects/crashes/decision.ts';
+import { causeFor, type ExitNote } from '../../src/objects/crashes/exit-notes.ts';
 import { cronFigures } from '../../src/objects/jobs/job-figures.ts';
+import { decodeRoleRecord } from '../../src/objects/jobs/role-record.ts';
+import { patienceMsOf } from '../../src/objects/patience.ts';
 
 const RECORD_FORMAT_1 =
   '{"format":1,"starts":3,"failures":0,"crashes":1,' +
   '"holder":{"replica":{"id":"7f","name":"web-1"},"startedMs":9000},' +
   '"suspicion":{"startedMs":1000,"noticedMs":2000,"count":1,"trialMs":5000}}';
 const CONTROL_FORMAT_1 = '{"format":1,"isPaused":true,"isRequested":true,"requests":4}';
+const NOTE_FORMAT_1 =
+  '{"format":1,"what":"exit code 1","isStop":false,"culprit":"/apps/a/crons/bad","lastJoinMs":7}';
 
-describe("a holder's death", () => {
-  const stored = decodeRoleRecord(Buffer.from(RECORD_FORMAT_1));
+const stored = decodeRoleRecord(Buffer.from(RECORD_FORMAT_1)).suspicion!;
 
-  it.each([
-    ['without evidence', undefined, {}, 'active', 0],
-    ['with a sign', undefined, { sign: 'exit' }, 'active', 1],
-    ['during a run', undefined, {}, 'inRun', 1],
-    ['between distant runs', undefined, { sign: 'exit' }, 'idle', 0],
-    ['after that of its predecessor', 0, {}, 'active', 1],
-    ['beside a suspect', 0, { sign: 'exit', isBesideSuspect: true }, 'inRun', 0],
-    ['as a suspect', 1, {}, 'active', 2],
-  ] as const)('is judged %s', (_, count, more, activity, expected) => {
-    const suspicion = count === undefined ? undefined : { ...stored.suspicion!, count };
-    const death = {
-      holder: { ...stored.holder!, ...more },
-      activity,
-      aliveMs: 9_000,
-      noticedMs: 10_000,
-    };
-    const next = afterDeath({ ...stored, suspicion }, death, 60_000);
-    expect([next.suspicion?.count ?? 0, next.heldSinceMs]).toEqual([
-      expected,
-      expected > 0 ? 10_000 : undefined,
-    ]);
+it('a note tells each piece of work what ended its process', () => {
+  const note = JSON.parse(NOTE_FORMAT_1) as ExitNote;
+  const notes = [
+    note,
+    { ...note, culprit: undefined },
+    { ...note, culprit: undefined, isStop: true },
+    undefined,
+  ];
+  expect(notes.map((it) => causeFor('/apps/a/crons/bad', it))).toEqual([
+    'own',
+    'outside',
+    'other',
+    'unknown',
+  ]);
+  expect(causeFor('/apps/a/crons/good', note)).toBe('other');
+});
+
+it.each([
+  ['own', undefined, 1, true, true],
+  ['own', 1, 2, true, true],
+  ['other', undefined, undefined, false, false],
+  ['other', 2, 2, false, false],
+  ['outside', undefined, 0, false, false],
+  ['outside', 0, 1, true, false],
+  ['outside', 5, 6, true, false],
+  ['unknown', undefined, 0, false, false],
+  ['unknown', 0, 1, true, false],
+  ['unknown', 1, 2, true, true],
+] as const)(
+  'a death by %s takes the count from %s to %s; blamed: %s, an attempt: %s',
+  (cause, count, ...expected) => {
+    const death = { cause, startedMs: 9_000, aliveMs: 9_500, noticedMs: 10_000 };
+    const { suspicion, isBlamed, isProven } = judge(
+      count === undefined ? undefined : { ...stored, count },
+      death,
+      60_000,
+    );
+    expect([suspicion?.count, isBlamed, isProven]).toEqual(expected);
+  },
+);
+
+it.each([
+  ['has outlived the replacement', 0, 500, 1_001, true],
+  ['has only just started', 0, 100, 1_001, false],
+  ['has seen no replacement', 0, 4_000, 1_000, false],
+  ['was blamed, and is on trial', 1, 4_999, 1_001, false],
+  ['has passed its trial', 1, 5_000, 0, true],
+])('work that %s', (_, count, ranMs, lastJoinMs, isTrusted) => {
+  expect(isTrustedAgain({ ...stored, count }, ranMs, lastJoinMs)).toBe(isTrusted);
+});
+
+describe('blamed work', () => {
+  const calm = {
+    nowMs: 10_000,
+    restartTimeoutMs: 60_000,
+    lastJoinMs: 0,
+    hasSpare: false,
+    weakness: undefined,
+  };
+  const replaced = { lastJoinMs: 1_500 };
+
+  it.each<[number, Partial<Situation>, string?, number?]>([
+    [1, {}, 'replacement', 62_000],
+    [2, {}, 'replacement', 302_000],
+    [9, {}, 'replacement', 1_502_000],
+    [1, replaced],
+    [1, { hasSpare: true }],
+    [2, { hasSpare: true }, 'replacement', 302_000],
+    [1, { ...replaced, weakness: 'voterJoining' }, 'majority', 62_000],
+    [1, { nowMs: 62_000, weakness: 'voterMissing' }],
+    [2, { nowMs: 1e9, weakness: 'voterMissing' }, 'majority', Infinity],
+    [1, { ...replaced, nowMs: 2_500 }, 'backoff', 3_000],
+    [9, replaced, 'backoff', 32_000],
+  ])('after %i crashes and with %o, waits for: %s', (count, change, because, untilMs) => {
+    expect(whyWait({ ...stored, count }, { ...calm, ...change })).toEqual(
+      because && { because, untilMs },
+    );
   });
+
+  it('says why it waits', () => {
+    expect(reasonOf('it crashed', stored, whyWait(stored, calm)!)).toBe(
+      'it crashed (crashes in a row: 1). It starts when that process has been replaced, or at ' +
+        '1970-01-01T00:01:02.000Z: see restartTimeoutMs',
+    );
+    expect(reasonOf('', stored, { because: 'majority', untilMs: Infinity })).toMatch(/majority$/);
+  });
+});
+
+it.each([
+  [{}, 5_000, 30_000],
+  [{}, 40_000, 60_000],
+  [{ restartTimeoutMs: 8_000 }, 5_000, 8_000],
+  [{ restartTimeoutMs: 8_000, patienceMs: 20_000 }, 5_000, 20_000],
+  [{ patienceMs: 5_000 }, 5_000, 0],
+])('with %o and a session timeout of %i, the patience is %i', (options, timeoutMs, patienceMs) => {
+  expect(patienceMsOf(options, timeoutMs)).toBe(patienceMs);
 });
 
 it.each(['x', '[]', '{"format":1,"holder":7,"suspicion":{},"starts":"1"}'])(
@@ -51,60 +133,5 @@ it('a paused job is not overdue', () => {
     overdueMs: 0,
     isPaused: true,
     isRequested: true,
-  });
-});
-
-describe('the gate', () => {
-  const MISSING = { failuresTolerated: 0, isVoterMissing: true };
-  const removed = (ageMs: number) => ({
-    failuresTolerated: 0,
-    peerHistory: { lossAgesMs: [ageMs] },
-  });
-
-  it.each([
-    ['waits for a replacement', {}, 0, 1, 3_000, false],
-    ['opens for one', {}, 2_500, 1, 3_000, true],
-    ['ignores a replica that has not replaced the voter', MISSING, 1_500, 1, 3_000, false],
-    [
-      'ignores a join before the death of a voter that is removed',
-      removed(1_200),
-      1_500,
-      1,
-      3_000,
-      false,
-    ],
-    ['counts a join between that death and its notice', removed(1_800), 1_500, 1, 3_000, true],
-    ['waits five times as long after two crashes', removed(299_000), 0, 2, 301_000, false],
-    ['does not wait for ever for a removed voter', removed(300_000), 0, 2, 302_000, true],
-    ['gives up waiting after one crash', MISSING, 0, 1, 62_000, true],
-    ['never risks the majority after two', MISSING, 0, 2, 1e9, false],
-  ])('%s', (_, backend, joinedMs, count, nowMs, expected) => {
-    const client = { on: () => undefined, sessionTimeoutMs: 5_000 } as unknown as Client;
-    const gate = new CrashGate({
-      context: { client, replica: {}, wallMs: () => nowMs },
-      members: { list: () => [{ joinedAt: new Date(joinedMs), isSelf: true }] },
-      backend,
-      restartTimeoutMs: 60_000,
-    });
-    expect(gate.admits({ startedMs: 1_000, noticedMs: 2_000, count })).toBe(expected);
-  });
-
-  const [OLD, NEW] = [0, 95_000].map((ms) => ({ joinedAt: new Date(ms), isSelf: false }));
-  it.each([
-    ['awaits no replacement for the extra replica of a rollout', 3, [NEW], true],
-    ['awaits one if a replacement has died', 4, [OLD, NEW], false],
-    ['awaits one if an old replica has died next', 3, [NEW, OLD], false],
-    ['awaits one if two replicas are left', 2, [NEW], false],
-    ['awaits none if two with a witness are left', 2, [NEW], true, 2],
-  ])('%s', (_, length, left, expected, redundantSize = 3) => {
-    const client = { on: () => undefined, sessionTimeoutMs: 5_000 } as unknown as Client;
-    const gate = new CrashGate({
-      context: { client, replica: {}, wallMs: () => 100_000 },
-      members: { list: () => Array.from({ length }, () => OLD!) },
-      backend: { redundantSize },
-      restartTimeoutMs: 60_000,
-    });
-    for (const member of left) gate.onLeft(member!);
-    expect(gate.admits({ startedMs: 96_000, noticedMs: 100_000, count: 1 })).toBe(expected);
   });
 });

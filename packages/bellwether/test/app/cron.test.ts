@@ -3,7 +3,6 @@ import { describe, expect, it, vi } from 'vitest';
 import { nodeCronCoordinator } from '../../src/objects/adapters/node-cron.ts';
 import type { App } from '../../src/app/app.ts';
 import { openContext } from '../../src/objects/context.ts';
-import { CrashGate } from '../../src/objects/crashes/crash-gate.ts';
 import type { CronContext, CronFunction } from '../../src/objects/jobs/cron-run.ts';
 import { CronJob, type CronOptions } from '../../src/objects/jobs/cron.ts';
 import { Roles } from '../../src/objects/jobs/roles.ts';
@@ -28,13 +27,7 @@ function declareAt(app: App, nowMs: number, work: CronFunction, given: CronOptio
     reportError: (e) => errors.push(e),
     warn: (text) => warnings.push(text),
   });
-  const crashGate = new CrashGate({
-    context,
-    members: app.members,
-    backend: {},
-    restartTimeoutMs: 60_000,
-  });
-  const roles = new Roles({ ...context, crashGate, drainTimeoutMs: 10_000 }, 'cron');
+  const roles = new Roles({ ...app.context, ...context }, 'cron');
   const options = { catchUpMs: Infinity, ...given };
   let timeMs = 0;
   const job = new CronJob(
@@ -177,6 +170,34 @@ describe('a cron job', () => {
     await expect.poll(() => next.warnings.join()).toContain('01:00:00.000Z was interrupted');
     await expect.poll(async () => (await next.job.status()).totals.interrupted).toBe(1);
     await next.close();
+  });
+
+  it('repeats a tick after any number of stops, with interrupted: rerun', async () => {
+    const options = { interrupted: 'rerun', stopTimeoutMs: 1 } as const;
+    for (const attempt of [1, 2, 3, 4, 5]) {
+      const app = await replicas.join('a');
+      const started = gate<CronContext>();
+      const job = app.cron(
+        'job',
+        '@yearly',
+        (run) => (started.open(run), untilAborted(run.signal)),
+        options,
+      );
+      if (attempt === 1) await job.runNow();
+      expect(await started.opened).toMatchObject({ attempt });
+      await app.close();
+    }
+  });
+
+  it('records a run that reaches its end after a lost session', async () => {
+    const app = await replicas.join('a');
+    const job = app.cron('job', '@yearly', () => replicas.server.expireSession(app.client), {
+      interrupted: 'rerun',
+    });
+    await job.runNow().catch(() => undefined);
+    await expect
+      .poll(() => job.status(), { timeout: 20_000 })
+      .toMatchObject({ totals: { succeeded: 1, interrupted: 0 } });
   });
 
   it('continues after a run that times out and ignores its signal', async () => {

@@ -12,6 +12,7 @@ const POSTPONEMENT = 1.1;
 /** The parts of a session that the confirmer uses. */
 export interface Watched {
   readonly timeoutMs: number;
+  readonly paceMs: number;
   readonly state: string;
   submit(request: SessionRequest): void;
   /** Drops the connection and continues with another server, if there is one. */
@@ -41,7 +42,7 @@ export class SessionConfirmer {
   confirm(): Promise<void> {
     // With one server, the periodic ones detect nothing, so a caller at their pace replaces them.
     if (this.#keepers > 0 && this.#runtime.hasOneServer) {
-      this.#schedule(this.#session.timeoutMs * CONFIRM_INTERVAL_SHARE * POSTPONEMENT);
+      this.#schedule(this.#session.paceMs * CONFIRM_INTERVAL_SHARE * POSTPONEMENT);
     }
     return this.#submit();
   }
@@ -76,13 +77,13 @@ export class SessionConfirmer {
     this.#timer.clear();
   }
 
-  #schedule(delayMs = this.#session.timeoutMs * CONFIRM_INTERVAL_SHARE): void {
+  #schedule(delayMs = this.#session.paceMs * CONFIRM_INTERVAL_SHARE): void {
     this.#timer.set((lateMs) => this.#onTime(lateMs), delayMs);
   }
 
   #onTime(lateMs: number): void {
     const waitedMs = this.#askedMs === undefined ? 0 : this.#runtime.nowMs() - this.#askedMs;
-    const limitMs = this.#session.timeoutMs * CONFIRM_TIMEOUT_SHARE;
+    const limitMs = this.#session.paceMs * CONFIRM_TIMEOUT_SHARE;
     if (this.#session.state !== 'connected' || waitedMs === 0) {
       this.#confirmSoon();
       return this.#schedule();

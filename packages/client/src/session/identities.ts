@@ -32,6 +32,10 @@ export class Identities {
     this.#known = infos.map(identityOf);
   }
 
+  get all(): AuthInfo[] {
+    return this.#known.map(({ info }) => info);
+  }
+
   /** Resolves when all credentials have been accepted. */
   async accepted(): Promise<void> {
     for (const { accepted } of this.#known) await accepted;

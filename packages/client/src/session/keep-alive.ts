@@ -20,6 +20,7 @@ export class KeepAlive {
   #timeoutMs = 0;
   readonly #timer: Timer;
   #pingSentMs: number | undefined;
+  #resumedMs = -Infinity;
 
   /** @param onAnswered called when a ping is answered */
   constructor(runtime: Runtime, onAnswered: (target: HostPort, roundTripMs: number) => void) {
@@ -63,7 +64,9 @@ export class KeepAlive {
     const connection = this.#connection;
     if (connection === undefined) return;
     const nowMs = this.#runtime.nowMs();
-    const silenceMs = nowMs - connection.lastHeardMs;
+    // The only server is in this process, and was stalled with it.
+    if (lateMs > STALL_MS && this.#runtime.hasOneServer) this.#resumedMs = nowMs;
+    const silenceMs = nowMs - Math.max(connection.lastHeardMs, this.#resumedMs);
     const deadMs = this.#timeoutMs * DEAD_AFTER;
     if (silenceMs >= deadMs) {
       // This process was stalled, so the reply may be waiting unread.

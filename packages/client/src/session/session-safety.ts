@@ -25,6 +25,7 @@ export class SessionSafety {
   /** 0 if the session has never been safe. */
   #untilMs = 0;
   #timeoutMs = 0;
+  #paceMs = 0;
   /** Send time of this connection's handshake, which the server checks with the leader. */
   #openedMs = 0;
   /** A sample of send times on this connection, oldest first. */
@@ -42,12 +43,22 @@ export class SessionSafety {
     return this.#untilMs === 0 ? 0 : this.#untilMs - this.#missed.totalMs();
   }
 
-  /** Records that a session was created or resumed on a new connection. */
-  onOpened(sentMs: number, timeoutMs: number, session: 'new' | 'resumed'): void {
+  /**
+   * Records that a session was created or resumed on a new connection.
+   *
+   * @param paceMs a shorter timeout that the servers grant too, which bounds the delay of reports
+   */
+  onOpened(
+    sentMs: number,
+    timeoutMs: number,
+    session: 'new' | 'resumed',
+    paceMs = timeoutMs,
+  ): void {
     const missedMs = this.#missed.totalMs();
     // The machine may have been suspended since the handshake was sent.
     const isDoubtful = sentMs < this.#missed.noticedMs;
     this.#timeoutMs = timeoutMs;
+    this.#paceMs = paceMs;
     this.#openedMs = isDoubtful ? Number.NEGATIVE_INFINITY : sentMs + missedMs;
     this.#sentMs = [];
     this.#judgedMs = 0;
@@ -58,7 +69,7 @@ export class SessionSafety {
   onSent(nowMs: number): void {
     const timeMs = nowMs + this.#missed.totalMs();
     const last = this.#sentMs.at(-1) ?? this.#openedMs;
-    if (timeMs - last < this.#timeoutMs * SAMPLE_INTERVAL_SHARE) return;
+    if (timeMs - last < this.#paceMs * SAMPLE_INTERVAL_SHARE) return;
     this.#sentMs.push(timeMs);
     if (this.#sentMs[0]! < timeMs - 2 * this.#timeoutMs) this.#sentMs.shift();
   }
@@ -66,10 +77,10 @@ export class SessionSafety {
   /** Records that the write sent at `sentMs` was committed by a quorum. */
   onWriteAnswered(sentMs: number): void {
     if (sentMs < this.#judgedMs) return;
-    this.#judgedMs = sentMs + this.#timeoutMs * SAMPLE_INTERVAL_SHARE;
+    this.#judgedMs = sentMs + this.#paceMs * SAMPLE_INTERVAL_SHARE;
     const missedMs = this.#missed.totalMs();
     if (sentMs < this.#missed.noticedMs) return;
-    const reportMs = Math.max(this.#timeoutMs * REPORT_SHARE, this.#reportMsMin());
+    const reportMs = Math.max(this.#paceMs * REPORT_SHARE, this.#reportMsMin());
     const reportedMs = sentMs + missedMs - reportMs;
     const knownMs = this.#sentMs.findLast((each) => each <= reportedMs) ?? this.#openedMs;
     this.#untilMs = Math.max(this.#untilMs, knownMs + this.#timeoutMs);

@@ -3,6 +3,7 @@ import {
   ErrorCode,
   MOVE_XID,
   MoveRequest,
+  OpCode,
   readReplyHeader,
   readWatcherEvent,
   SpecialXid,
@@ -82,6 +83,8 @@ export class Session {
   /** Kept across sessions, so that reads never go back in time. */
   readonly #zxids = new SeenZxids();
   #connection: Connection | undefined;
+  #isExiting = false;
+  #paceMsMax = Infinity;
 
   constructor(options: SessionOptions, watches: WatchRegistry, handlers: SessionHandlers) {
     const { runtime, hosts } = options;
@@ -139,7 +142,22 @@ export class Session {
 
   /** Monotonic time before which no server can have expired the session. */
   get safeUntilMs(): number {
-    return this.state === 'closed' ? 0 : this.#safety.untilMs;
+    if (this.state === 'closed' || this.#isExiting) return 0;
+    const { runtime } = this.#options;
+    const assuredMs = runtime.isSessionAssured?.() ? runtime.nowMs() + this.paceMs : 0;
+    return Math.max(this.#safety.untilMs, assuredMs);
+  }
+
+  /** The timeout of which pings, confirmations and margins are shares. */
+  get paceMs(): number {
+    return Math.min(this.timeoutMs, this.#paceMsMax);
+  }
+
+  /** Takes the pace and the added credentials of another session with the same servers. */
+  follow(other: Session): void {
+    this.#paceMsMax = other.timeoutMs;
+    const added = other.#identities.all.slice(this.#identities.all.length);
+    for (const info of added) this.addAuth(info).catch(() => undefined);
   }
 
   submit(request: SessionRequest): void {
@@ -148,7 +166,9 @@ export class Session {
     else if (!request.isSettled) this.queue.submit(request);
   }
 
-  flushBeforeExit(): void {
+  closeBeforeExit(): void {
+    this.#isExiting = true;
+    this.#connection?.output.send(0, OpCode.closeSession);
     this.#connection?.output.flushBeforeExit();
   }
 
@@ -192,7 +212,7 @@ export class Session {
   #dial(target: HostPort): void {
     if (this.#connection !== undefined) violated('one connection at a time');
     const { runtime, replyBytesMax, sessionTimeoutMs, readOnly } = this.#options;
-    const shareMs = sessionTimeoutMs / this.#hosts.targets.length;
+    const shareMs = Math.min(sessionTimeoutMs, this.#paceMsMax) / this.#hosts.targets.length;
     const attemptMs = Math.min(Math.max(shareMs, ATTEMPT_MS_MIN), ATTEMPT_MS_MAX);
     const { key } = this;
     const lastZxidSeen = this.#zxids.newest;
@@ -232,10 +252,15 @@ export class Session {
     // A read-only server invents a session that no other server knows.
     if (!response.readOnly) {
       const isNew = this.key === NO_SESSION;
-      this.#safety.onOpened(connectedMs, response.timeoutMs, isNew ? 'new' : 'resumed');
+      this.#safety.onOpened(
+        connectedMs,
+        response.timeoutMs,
+        isNew ? 'new' : 'resumed',
+        this.paceMs,
+      );
       this.key = response.key;
     }
-    this.#keepAlive.start(connection, response.timeoutMs);
+    this.#keepAlive.start(connection, this.paceMs);
     const { sasl } = this.#options;
     const open = (): void => this.#open(connection, response);
     if (sasl === undefined) open();
@@ -253,7 +278,7 @@ export class Session {
     const onFound = (): void => connection.close(new Error('a server with a quorum was found'));
     if (readOnly) this.#search.start(onFound);
     this.#silence.onOpen();
-    this.#move.start(connection, this.timeoutMs);
+    this.#move.start(connection, this.paceMs);
     // During a move the state has stayed `connected`.
     if (readOnly || this.state !== 'connected') this.#setState(readOnly ? 'readOnly' : 'connected');
     this.confirmer.onConnected();

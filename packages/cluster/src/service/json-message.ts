@@ -5,6 +5,7 @@ export const JSON_KINDS = {
   backupRecord: -70,
   replicaNotice: -150,
   clockReport: -160,
+  /** Reserved: replicas of 0.4.0 send it. */
   crashSign: -170,
 } as const;
 

@@ -14,13 +14,6 @@ import type { ClaimRequest, WitnessView } from './witness/witness.ts';
  * or the simulator's event queue, and arrive in the order in which they were posted.
  */
 
-/** Service messages that the consensus sends to all peers when the service stops and resumes. */
-export interface BlockNotices {
-  readonly afterMs: number;
-  readonly blocked: Uint8Array;
-  readonly recovered: Uint8Array;
-}
-
 /** Asks the consensus to renew a lease with the voters. Each period is one token of a SharedHold. */
 export interface LeaseRequest {
   readonly memory: SharedArrayBuffer;
@@ -82,7 +75,6 @@ export type ServiceRequest =
       readonly reason: string;
       readonly storedIndex?: LogIndex | undefined;
     }
-  | { readonly type: 'notifyOfBlocks'; readonly notices: BlockNotices }
   | { readonly type: 'renewLease'; readonly request: LeaseRequest }
   | { readonly type: 'witness'; readonly view: WitnessView }
   /** A suspended node leads no group. */

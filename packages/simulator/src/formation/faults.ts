@@ -93,6 +93,10 @@ export function drawFault({ random, settings }: Deployment): ReplicaFault {
   return settings.hasWrongClocks && random.chance(0.4) ? clockJump : random.pick(FAULTS);
 }
 
+/** A fault after which the process continues. */
+export const drawSilence = ({ random }: Deployment): ReplicaFault =>
+  random.pick(FAULTS.filter(({ isFatal }) => isFatal !== true));
+
 /** The leader in half of the cases, because it matters most. */
 export function pickVictim({ pods, leader, random }: Deployment): Pod {
   return leader !== undefined && random.chance(0.5) ? leader : random.pick(pods);

@@ -21,6 +21,8 @@ export interface DeploymentSettings extends Omit<FormationSettings, 'address'> {
   readonly hasQueues?: boolean;
   /** Of `joinCluster`. Default: 5 s. */
   readonly sessionTimeoutMs?: number;
+  /** Of `joinCluster`. Default: 30 s. */
+  readonly patienceMs?: number;
 }
 
 export function drawSettings(random: RandomSource, replicas: number): DeploymentSettings {
@@ -50,7 +52,15 @@ export function drawWitnessSettings(random: RandomSource, replicas: number): Dep
   const settings = drawSettings(random, replicas);
   const minCopies = replicas > 1 && random.chance(0.12) ? 2 : undefined;
   const hasQueues = random.chance(0.15);
-  return { ...settings, hasWitness: true, recoverAfterMs: undefined, minCopies, hasQueues };
+  const patienceMs = random.pick([5_000, 30_000]);
+  return {
+    ...settings,
+    hasWitness: true,
+    recoverAfterMs: undefined,
+    minCopies,
+    hasQueues,
+    patienceMs,
+  };
 }
 
 export const PLAIN_PODS: Partial<DeploymentSettings> = {
@@ -64,4 +74,5 @@ export const PLAIN_PODS: Partial<DeploymentSettings> = {
   dnsLagMsMax: 500,
   hasWrongClocks: true,
   hasQueues: false,
+  patienceMs: 5_000,
 };

@@ -254,7 +254,11 @@ export const BAD_JOB_STEPS = BAD_JOBS.map((name): Step => ({
   name,
   isPossible: (it) =>
     it.workload.runBadJob !== undefined &&
-    it.tolerates(it.voters.slice(0, name === 'crashing-singleton' ? 2 : 1)),
+    // A long silence would split such a cluster.
+    !(
+      name === 'silent-holder' && [it, ...it.pods].some(({ settings }) => settings?.recoverAfterMs)
+    ) &&
+    it.tolerates(it.voters.slice(0, 1)),
   *run(deployment) {
     // A replica that has just joined must not pass for the replacement of the job's victim.
     if (deployment.random.chance(0.5)) {

@@ -12,8 +12,10 @@ export const BAD_JOBS = [
   'blocking-item',
   'crashing-singleton',
   'crashing-cron',
+  'crashing-route',
+  'silent-holder',
 ] as const;
-/** Work that harms each replica that runs it. */
+/** Work that harms each replica that runs it, or healthy work whose replicas come to harm. */
 export type BadJob = (typeof BAD_JOBS)[number];
 
 /** The code that one replica runs. */

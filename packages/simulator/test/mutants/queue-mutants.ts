@@ -9,7 +9,13 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     name: 'aborted-run-is-done',
     what: 'a function that returns after its signal has aborted completes its item',
     ...ON_REPLICAS,
-    patches: [patch(`${QUEUES}/run.ts`, "this.#interruption ?? 'done'", "'done'")],
+    patches: [
+      patch(
+        `${QUEUES}/run.ts`,
+        'const interruption = this.#interruption',
+        'const interruption = undefined',
+      ),
+    ],
     seedsMax: 40,
   },
   {
@@ -25,7 +31,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     name: 'one-attempt-too-many',
     what: 'an item runs again after its last attempt',
     ...ON_REPLICAS,
-    patches: [patch(`${QUEUES}/fates.ts`, 'attempts >= limit', 'attempts > limit')],
+    patches: [patch(`${QUEUES}/fates.ts`, 'used >= limit', 'used > limit')],
     seedsMax: 20,
   },
   {
@@ -39,7 +45,29 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     name: 'crashed-item-runs-at-once',
     what: 'an item that has killed one replica goes straight to the next',
     ...ON_REPLICAS,
-    patches: [patch(`${QUEUES}/fates.ts`, 'noticedMs: nowMs', 'noticedMs: 0')],
+    patches: [patch(`${QUEUES}/fates.ts`, 'verdict?.isBlamed === true', 'false')],
     seedsMax: 100,
+  },
+  {
+    name: 'bystander-is-blamed',
+    what: 'an item is blamed for the errors of requests',
+    ...ON_REPLICAS,
+    patches: [
+      patch('bellwether/src/objects/crashes/exit-notes.ts', 'note.culprit === workPath', 'true'),
+    ],
+    seedsMax: 100,
+  },
+  {
+    name: 'running-cron-is-evicted',
+    what: 'a cron job is taken from a silent replica during a run',
+    ...ON_REPLICAS,
+    patches: [
+      patch(
+        'bellwether/src/objects/jobs/cron-store.ts',
+        '?.running.length)',
+        '?.running.length === -1)',
+      ),
+    ],
+    seedsMax: 300,
   },
 ];

@@ -1,5 +1,6 @@
 import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, isClientError, type Transport, type TransportHandlers } from '@bellwether/client';
+import type { Lease } from '@bellwether/client/internal';
 import {
   allVoters,
   diskOutageOf,
@@ -15,18 +16,18 @@ import { NODE_LIMITS } from '../../node/limits.ts';
 import { connectInProcess, innerRuntime } from '../../zookeeper/dashboard/inner-client.ts';
 import type { Backend, BackupFiles } from '../backend.ts';
 import type { LocalTreeOf, ReplicaIdentity } from '../../objects/context.ts';
-import type { PeerHistory } from '../../objects/crashes/crash-gate.ts';
-import { CrashSigns } from '../process/crash-signs.ts';
+import type { HostProcess } from '../../objects/crashes/host-process.ts';
 import { AppGroups } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
+import { patienceMsOf } from '../../objects/patience.ts';
 import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { MajorityWatch } from './majority-watch.ts';
-import { PeerSigns } from './peer-signs.ts';
+import { PatientSession } from './patient-session.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
 import { SessionLease } from './session-lease.ts';
 
@@ -46,7 +47,7 @@ export class EmbeddedBackend implements Backend {
   readonly #leaseMs: number;
   readonly #lease: SessionLease;
   readonly #scripts: ScriptGate;
-  readonly #peerSigns: PeerSigns | undefined;
+  #patient: PatientSession | undefined;
   readonly #majority = new MajorityWatch();
   #client: Client | undefined;
   /** Replaced when the cluster restarts from its survivors. */
@@ -57,8 +58,8 @@ export class EmbeddedBackend implements Backend {
   #admitted: EmbeddedServer | undefined;
   /** True if the next server must not start from the state of `#server`. */
   #isDiscarded = false;
-  /** The session that is about to be closed because its tokens are too low. */
-  #outdated: number | undefined;
+  /** The sessions that are about to be closed because their tokens are too low. */
+  readonly #outdated = new Map<Client, number>();
 
   private constructor(
     settings: AppSettings,
@@ -75,7 +76,6 @@ export class EmbeddedBackend implements Backend {
       dataDir === undefined
         ? undefined
         : new AppGroups(log, (error, source) => this.#report(error, source));
-    this.#peerSigns = platform === REAL_PLATFORM ? new PeerSigns(replica.id) : undefined;
     this.#leaseMs = settings.leaseMs ?? LEASE_MS;
     this.#lease = new SessionLease(this.#leaseMs, platform.processNowMs);
     this.#scripts = new ScriptGate(
@@ -98,6 +98,7 @@ export class EmbeddedBackend implements Backend {
       recoverAfterMs,
       holdMs: {
         connected: sessionTimeoutMs,
+        patient: patienceMsOf(settings, sessionTimeoutMs),
         get cutOff() {
           return cutOffMs();
         },
@@ -174,12 +175,24 @@ export class EmbeddedBackend implements Backend {
     return stamp !== undefined && problem === undefined ? 2 : 3;
   }
 
-  get peerHistory(): PeerHistory {
-    return this.#majority.historyAt(realTime.nowMs());
+  get process(): HostProcess | undefined {
+    return this.#platform.process;
   }
 
-  get signs(): CrashSigns | undefined {
-    return this.#peerSigns && new CrashSigns(this.client, this.#peerSigns);
+  signOff({ sessionId }: Client, path: string, data: string): void {
+    this.#server?.signOff(Number(sessionId), path, data);
+  }
+
+  connectPatiently(timeoutMs: number): Client | undefined {
+    // The only process never loses its session, and its successor should not wait for a longer one.
+    if (this.#settings.discovery === undefined) return undefined;
+    this.#patient = new PatientSession({
+      appName: this.#settings.name,
+      firstSessionId: Number(this.client.sessionId),
+      server: () => this.#server!,
+      connect: (lease) => this.#newClient(timeoutMs, lease),
+    });
+    return this.#patient.client;
   }
 
   get routes(): ServerRoutes | undefined {
@@ -236,17 +249,30 @@ export class EmbeddedBackend implements Backend {
     }
   }
 
-  #connect(): Client {
-    const client = new Client('localhost', {
+  #newClient(sessionTimeoutMs: number, lease: Lease): Client {
+    const client: Client = new Client('localhost', {
       ...this.#settings.client,
-      sessionTimeoutMs: this.#settings.sessionTimeoutMs,
+      sessionTimeoutMs,
       tickMs: NODE_LIMITS.tickMs,
       runtime: {
         ...innerRuntime((handlers) => this.#dial(handlers)),
-        lease: this.#lease,
+        lease,
         uuid: this.#platform.uuid,
+        isSessionAssured: () => this.#isAssured(client),
       },
     });
+    return client;
+  }
+
+  /** Nobody can take over from the only member, unless a witness lets another cluster start. */
+  #isAssured(client: Client): boolean {
+    if (this.#server?.consensus.isAlone !== true) return false;
+    if (this.#server.consensus.status.witness && this.#settings.dataDir === undefined) return false;
+    return this.#server.replica.service.coordinator.sessions.has(Number(client.sessionId));
+  }
+
+  #connect(): Client {
+    const client = this.#newClient(this.#settings.sessionTimeoutMs, this.#lease);
     // A session outlasts its server if this replica moves to another directory.
     const keepLease = (): void => this.#lease.keep(client, this.#server!.consensus);
     return client.on('connected', keepLease).on('reconnected', keepLease);
@@ -281,7 +307,6 @@ export class EmbeddedBackend implements Backend {
     });
     this.#server = server;
     await server.start();
-    this.#peerSigns?.attach(server);
     if (setup.start === 'founds') await server.seed(predecessor, tokenFloor);
     await server.listen();
     this.#isAccepting = true;
@@ -295,7 +320,7 @@ export class EmbeddedBackend implements Backend {
   #managed(server: EmbeddedServer): RunningNode {
     const onStatus = (): void => {
       this.#majority.onStatus(server.consensus.status, realTime.nowMs());
-      this.#replaceOutdatedSession(server);
+      this.#replaceOutdatedSessions(server);
       this.#scripts.server?.dropOutdated(server);
     };
     return managedNodeOf(server.consensus, {
@@ -307,8 +332,10 @@ export class EmbeddedBackend implements Backend {
       setSuspended: (isSuspended) => {
         // If the cluster resumes, it raises its tokens, and so replaces the session.
         if (isSuspended) this.#lease.fail();
+        if (isSuspended) this.#patient?.endHolds();
         server.consensus.setSuspended(isSuspended);
       },
+      endPatientHolds: () => this.#patient?.endHolds(),
       saveState: (onDone) => {
         const { coordinator } = server.replica.service;
         this.#platform
@@ -328,6 +355,7 @@ export class EmbeddedBackend implements Backend {
   async #stopServer(): Promise<void> {
     this.#isAccepting = false;
     this.#lease.end();
+    this.#patient?.endHolds();
     await this.#server?.stop();
   }
 
@@ -337,14 +365,17 @@ export class EmbeddedBackend implements Backend {
   }
 
   /** After a split, a fenced resource may refuse the tokens of this replica's holds for good. */
-  #replaceOutdatedSession({ tokens, replica }: EmbeddedServer): void {
-    if (this.#client?.state !== 'connected') return;
-    const sessionId = Number(this.#client.sessionId);
-    if (sessionId === this.#outdated || !tokens.isOutdated(sessionId)) return;
-    this.#outdated = sessionId;
-    this.#lease.end();
-    const close = (): void => void replica.service.inspection.closeSession(sessionId);
-    realTime.setTimeout(close, this.#leaseMs).unref();
+  #replaceOutdatedSessions(server: EmbeddedServer): void {
+    for (const client of [this.#client, this.#patient?.client]) {
+      if (client?.state !== 'connected') continue;
+      const sessionId = Number(client.sessionId);
+      if (!server.tokens.isOutdated(sessionId)) continue;
+      if (client === this.#client) this.#lease.end();
+      else this.#patient!.endHolds(sessionId);
+      if (sessionId === this.#outdated.get(client)) continue;
+      this.#outdated.set(client, sessionId);
+      realTime.setTimeout(() => server.closeSession(sessionId), this.#leaseMs).unref();
+    }
   }
 
   #dial(handlers: TransportHandlers): Transport {

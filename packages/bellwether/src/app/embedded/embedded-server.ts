@@ -9,8 +9,8 @@ import {
   replicaTlsOf,
   secretsOf,
 } from '@bellwether/cluster/internal';
-import { lastZxid } from '@bellwether/coordination';
-import { JuteWriter } from '@bellwether/protocol';
+import { encodeRequestCommand, lastZxid, NO_IDENTITIES } from '@bellwether/coordination';
+import { JuteWriter, OpCode, OPEN_ACL, writeCreateRequest } from '@bellwether/protocol';
 import type { Term } from '@bellwether/raft';
 import type { LogEvent } from '../../common/log/log-events.ts';
 import type { Logger } from '../../common/log/logger.ts';
@@ -89,11 +89,15 @@ export class EmbeddedServer {
   readonly routes: ServerRoutes;
   readonly backups: ReturnType<typeof backupFilesOf>;
   readonly tokens: TokenFloor;
+  /** The host and port at which its peers reach it. */
+  readonly address: string;
   readonly #clientPort: number | undefined;
   #schedule: BackupSchedule | undefined;
 
   constructor(options: EmbeddedServerOptions) {
     const { settings, groups } = options;
+    const { host, port } = options.setup.peers[0]!;
+    this.address = `${host}:${port}`;
     this.#clientPort = settings.clientPort;
     this.node = assemble(options, { backups: () => this.#schedule?.status });
     this.consensus = this.node.consensus;
@@ -142,6 +146,21 @@ export class EmbeddedServer {
     const { commands, zxid } = firstStateOf(source, tokenFloor);
     for (const command of commands) this.consensus.propose(command);
     await until(() => lastZxid(coordinator) >= zxid);
+  }
+
+  closeSession(sessionId: number): void {
+    this.replica.service.inspection.closeSession(sessionId);
+  }
+
+  /** Creates a znode and then ends the session. A client's requests would need the event loop. */
+  signOff(sessionId: number, path: string, data: string): void {
+    const [body, command] = [new JuteWriter(), new JuteWriter()];
+    const { nodeId } = this.consensus;
+    writeCreateRequest(body, { path, data: Buffer.from(data), acls: OPEN_ACL, flags: 0 });
+    encodeRequestCommand(command, sessionId, nodeId, OpCode.create, NO_IDENTITIES, body.view());
+    this.consensus.propose(command.view());
+    this.closeSession(sessionId);
+    this.consensus.flushBeforeExit();
   }
 
   /** Ends a session without waiting for its timeout. The entry is void in any other term. */

@@ -10,6 +10,8 @@ import {
 } from '@bellwether/cluster/internal';
 import { type ProcessLimits, processLimits } from '../../node/resources/budgets.ts';
 import type { System } from '../../node/system.ts';
+import type { HostProcess } from '../../objects/crashes/host-process.ts';
+import { HOST_PROCESS } from '../process/host-process.ts';
 import { saveAbandonedState } from './abandoned-state.ts';
 
 export type ReplicaNode = Pick<
@@ -26,6 +28,8 @@ export interface Platform {
   readonly processNowMs: () => number;
   /** Without it, the replica has no quotas. */
   readonly processLimits?: () => ProcessLimits;
+  /** Absent if several replicas share a test's process. */
+  readonly process?: HostProcess | undefined;
   readonly saveState: typeof saveAbandonedState;
   /** Names the znodes of the replica's locks. */
   readonly uuid: () => string;
@@ -36,6 +40,7 @@ export const REAL_PLATFORM: Platform = {
   createConsensus: nodeConsensus,
   processNowMs,
   processLimits,
+  process: HOST_PROCESS,
   saveState: saveAbandonedState,
   uuid: () => randomUUID(),
 };

@@ -2,7 +2,7 @@
  * Calls `onError` for each uncaught error or unhandled rejection, before the program's own listeners,
  * and without changing whether it ends the process. Returns the function that stops this.
  */
-export function monitorUncaughtErrors(onError: () => void): () => void {
+export function monitorUncaughtErrors(onError: (error: unknown) => void): () => void {
   if (monitors.add(onError).size === 1) {
     process.on('uncaughtExceptionMonitor', notify);
     (process as NodeJS.EventEmitter)
@@ -24,8 +24,10 @@ const REJECTION = 'unhandledRejection';
 /** Identifies the listeners of all copies of this package. */
 const MARK = Symbol.for('bellwether.errorMonitor');
 
-const monitors = new Set<() => void>();
-const notify = Object.assign(() => monitors.forEach((monitor) => monitor()), { [MARK]: true });
+const monitors = new Set<(error: unknown) => void>();
+const notify = Object.assign((error: unknown) => monitors.forEach((monitor) => monitor(error)), {
+  [MARK]: true,
+});
 
 const hasOwnListener = (): boolean => process.listeners(REJECTION).some((it) => !(MARK in it));
 

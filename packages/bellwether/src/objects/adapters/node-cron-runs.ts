@@ -7,6 +7,8 @@ import { PersistentEphemeral } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { encodeName } from '../app-znodes.ts';
 import type { JobContext, ReplicaIdentity } from '../context.ts';
+import { judge, reasonOf, type Suspicion } from '../crashes/decision.ts';
+import { causeFor, evidenceOf } from '../crashes/exit-notes.ts';
 
 /** The part of a claim that names its process. */
 export interface Runner {
@@ -15,6 +17,7 @@ export interface Runner {
   readonly presence: string;
   readonly startedMs: number;
   readonly isDone?: true;
+  readonly suspicion?: Suspicion | undefined;
 }
 
 /** The runs of one coordinator, and its judgement of those of others. */
@@ -32,50 +35,48 @@ export class NodeCronRuns {
 
   /** Resolves with the `Runner` for a claim of this process. */
   async runner(): Promise<Runner> {
-    const { replica, wallMs } = this.#context;
-    await (this.#presence ??= this.#announce()).ready;
+    const { client, replica, wallMs, crashGate } = this.#context;
+    this.#presence ??= new PersistentEphemeral(client, this.#pathOf(this.#name), '');
+    await Promise.all([this.#presence.ready, crashGate.prepare()]);
     return { replica, presence: this.#name, startedMs: wallMs() };
   }
 
-  /** True if this process may claim the tick after the one that `previous` ran. */
-  async mayFollow(
-    task: string,
+  /** What the claim after that of `previous` inherits. Undefined if this process may not make it. */
+  async follow(
+    task: { readonly name: string; readonly path: string },
     previous: Runner | undefined,
     signal: AbortSignal,
-  ): Promise<boolean> {
+  ): Promise<Pick<Runner, 'suspicion'> | undefined> {
     const { client, replica, crashGate, wallMs } = this.#context;
-    if (previous === undefined || previous.replica.id === replica.id) return true;
+    if (previous === undefined || previous.replica.id === replica.id) return {};
     const { startedMs, isDone = false } = previous;
-    const ageMs = Math.abs(wallMs() - startedMs);
-    if (ageMs >= crashGate.restartTimeoutMs) return true;
-    if (crashGate.signs?.heardFrom(previous.replica.id)?.sign !== 'exit') {
-      if (isDone) return true;
-      // It may have died unnoticed. If it is alive, it claims this tick itself.
-      const isPresent = (await client.exists(this.#pathOf(previous.presence), { signal })) !== null;
-      if (isPresent) return ageMs > 2 * client.sessionTimeoutMs;
-    }
-    const isAdmitted = crashGate.admits({ startedMs, noticedMs: startedMs, count: 1 });
-    if (isAdmitted) this.#reported.delete(task);
-    else this.#report(task, previous);
-    return isAdmitted;
+    const [presence, note] = await Promise.all([
+      client.exists(this.#pathOf(previous.presence), { signal }),
+      crashGate.noteFrom(client, previous.replica.id),
+    ]);
+    const cause = causeFor(task.path, note);
+    if (isDone && cause !== 'own') return {};
+    // It may have died unnoticed. If it is alive, it claims this tick itself.
+    if (presence !== null && note === undefined)
+      return Math.abs(wallMs() - startedMs) > 2 * client.sessionTimeoutMs ? {} : undefined;
+    const aliveMs = note?.atMs ?? startedMs;
+    // Nothing is stored while ticks are skipped, so a clock that was set back would prolong that.
+    if (aliveMs - wallMs() >= crashGate.restartTimeoutMs) return {};
+    const death = { cause, startedMs, aliveMs, noticedMs: aliveMs };
+    const { suspicion, isBlamed } = judge(previous.suspicion, death, crashGate.restartTimeoutMs);
+    const wait = isBlamed ? crashGate.whyWait(suspicion!) : undefined;
+    if (wait === undefined) return { suspicion };
+    const evidence = evidenceOf(previous.replica.name, cause, note, isBlamed);
+    this.#report(task.name, startedMs, reasonOf(evidence, suspicion!, wait));
+    return undefined;
   }
 
-  #report(task: string, { replica, startedMs }: Runner): void {
+  #report(task: string, startedMs: number, reason: string): void {
     if (this.#reported.get(task) === startedMs) return;
     this.#reported.set(task, startedMs);
     const source = `node-cron task "${task}"`;
-    const message =
-      `${source} is held back, because it may have crashed the replica "${replica.name}". Its ` +
-      'ticks are skipped until that replica has been replaced: see restartTimeoutMs';
+    const message = `${source} is held back and skips its ticks, because ${reason}`;
     this.#context.reportError(new ClusterError('HELD_BACK', message), source);
-  }
-
-  #announce(): PersistentEphemeral {
-    const { client, crashGate } = this.#context;
-    const presence = new PersistentEphemeral(client, this.#pathOf(this.#name), '');
-    const stopReporting = crashGate.signs?.reportExit();
-    this.#context.onClose(() => stopReporting?.());
-    return presence;
   }
 
   #pathOf(presence: string): string {

@@ -52,9 +52,7 @@ const KEY = /^(.+):(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/s;
  * A claim never expires, so no clock can repeat a tick. node-cron follows the local clock, so a
  * replica whose clock is wrong leaves the ticks to the others. It skips a tick whose claim fails.
  *
- * After a crash during a run, the task skips its ticks until the replica is replaced, for at most
- * `restartTimeoutMs` from the run's start. With `servers` or in a script, a crash after the
- * function has returned is not detected.
+ * A task that is blamed for a crash skips its ticks while it is held back.
  */
 export function nodeCronCoordinator(
   app: Pick<AppContext, 'client' | 'root'>,
@@ -104,17 +102,15 @@ class Coordinator {
       callOptionsOf(this.#options),
     );
     if (refusal !== undefined) return rethrowLater(refusal);
-    const id = client.runtime.uuid();
+    const [id, path] = [client.runtime.uuid(), this.#pathOf(name)];
+    // node-cron awaits this call, and then runs the task.
+    context?.crashGate.continueAs({ path, isRunning: true });
     const timeoutMs = Math.min(leaseMs ?? Infinity, this.#options.timeoutMs ?? CLAIM_TIMEOUT_MS);
     const isOurs = await withDeadline(client.runtime, { timeoutMs }, async (signal) => {
       const ours = { scheduledMs, id, runner: await this.#runs?.runner() };
-      const mayFollow = async (previous: Runner | undefined): Promise<boolean> =>
-        this.#runs?.mayFollow(name, previous, signal) ?? true;
-      return retry(
-        client,
-        () => claim(client, this.#pathOf(name), ours, { nowMs, signal, mayFollow }),
-        signal,
-      );
+      const follow: ClaimOptions['follow'] = async (previous) =>
+        this.#runs?.follow({ name, path }, previous, signal) ?? {};
+      return retry(client, () => claim(client, path, ours, { nowMs, signal, follow }), signal);
     });
     if (isOurs) this.#running.set(name, { id, count: (this.#running.get(name)?.count ?? 0) + 1 });
     return isOurs;
@@ -160,7 +156,7 @@ function parseKey(key: string): { readonly name: string; readonly scheduledMs: n
 interface ClaimOptions {
   readonly nowMs: number;
   readonly signal: AbortSignal;
-  readonly mayFollow: (previous: Runner | undefined) => Promise<boolean>;
+  readonly follow: (previous: Runner | undefined) => ReturnType<NodeCronRuns['follow']>;
 }
 
 /** Safe to repeat: a write that was applied is recognized by its id. */
@@ -168,7 +164,7 @@ async function claim(
   client: Client,
   path: string,
   ours: Claim,
-  { nowMs, signal, mayFollow }: ClaimOptions,
+  { nowMs, signal, follow }: ClaimOptions,
 ): Promise<boolean> {
   for (;;) {
     try {
@@ -183,8 +179,15 @@ async function claim(
       const isNow = (timeMs: number): boolean => Math.abs(timeMs - nowMs) <= CRON_AHEAD_MS_MAX;
       const isStale = tickMs < scheduledMs && (!isNow(tickMs) || isNow(scheduledMs));
       if (isStale || spanAt(spent, tickMs) !== undefined) return false;
-      if (isNow(tickMs) && !(await mayFollow(stored.runner))) return false;
-      const next: Claims = { ...ours, scheduledMs, spent: mergeSpans(...spent, [tickMs, tickMs]) };
+      const inherited = isNow(tickMs) ? await follow(stored.runner) : {};
+      if (inherited === undefined) return false;
+      const runner = ours.runner && { ...ours.runner, ...inherited };
+      const next: Claims = {
+        ...ours,
+        runner,
+        scheduledMs,
+        spent: mergeSpans(...spent, [tickMs, tickMs]),
+      };
       await client.setData(path, JSON.stringify(next), { version: stat.version, signal });
       return true;
     } catch (error) {

@@ -1,118 +1,143 @@
 import type { Client } from '@bellwether/client';
-import type { CrashSigns } from './signs.ts';
-import { RunningRoles } from '../jobs/running-roles.ts';
+import { retry } from '@bellwether/client/internal';
+import type { AppContext } from '../context.ts';
+import type { Patience } from '../patience.ts';
+import { type Suspicion, type Wait, whyWait } from './decision.ts';
+import { type ExitNote, notePath, prepareNotes, readNote, type StoredNote } from './exit-notes.ts';
+import type { HostProcess, ProcessEnd, ProcessWatch, Work } from './host-process.ts';
+import { Probation } from './probation.ts';
 
-/** Time for which only a new replica may repeat the work, so that the survivors stay undisturbed. */
-const NEWCOMER_FIRST_MS = 3_000;
-/** Each further crash of the same work multiplies the longest wait by this, twice at most. */
-const PATIENCE_FACTOR = 5;
-
-/** Work whose process died, or lost its session, while it ran. */
-export interface Crash {
-  readonly startedMs: number;
-  readonly noticedMs: number;
-  /** Crashes of this work in a row, including this one. */
-  readonly count: number;
-}
-
-/** What an embedded node remembers, since the membership soon forgets a dead voter. */
-export interface PeerHistory {
-  /** The times since its latest connections to peers closed. */
-  readonly lossAgesMs: readonly number[];
+/** What the cluster and the process contribute. */
+export interface CrashBackend {
+  /** The further failures of voters that an embedded cluster survives. */
+  readonly failuresTolerated?: number | undefined;
+  /** True while a voter of an embedded cluster is not connected. */
+  readonly isVoterMissing?: boolean;
+  /** The fewest replicas that tolerate a failure. Default: 3. */
+  readonly redundantSize?: number;
+  /** Absent if the replica has no process of its own. */
+  readonly process?: HostProcess | undefined;
+  /** Creates a znode and then ends the session, without the event loop. Default: by the client. */
+  signOff?(client: Client, path: string, data: string): void;
 }
 
 export interface CrashGateParts {
-  readonly context: {
-    readonly client: Client;
-    readonly replica: { readonly isScript?: true };
-    readonly wallMs: () => number;
-  };
-  readonly members: { list(): readonly { readonly joinedAt: Date; readonly isSelf: boolean }[] };
-  readonly backend: {
-    readonly failuresTolerated?: number | undefined;
-    readonly isVoterMissing?: boolean;
-    readonly redundantSize?: number;
-    readonly peerHistory?: PeerHistory;
-    readonly signs?: CrashSigns | undefined;
-  };
+  readonly context: AppContext & { readonly patience: Patience };
+  readonly members: { list(): readonly { readonly joinedAt: Date }[] };
+  readonly backend: CrashBackend;
   readonly restartTimeoutMs: number;
 }
 
-/**
- * Holds back work that may have killed its process until a replica has taken that one's place. Such
- * work then takes replicas down no faster than they return.
- */
+/** The processes that can run some work. */
+export interface Runners {
+  readonly count: number;
+  /** When the newest has joined, if that is known. They may be scripts, which are not members. */
+  readonly lastJoinMs?: number | undefined;
+}
+
+/** Gathers the evidence for the rules of decision.ts, and leaves that of this process's end. */
 export class CrashGate {
   readonly restartTimeoutMs: number;
-  readonly signs: CrashSigns | undefined;
-  readonly roles: RunningRoles;
+  /** For singletons and cron jobs. Queues have their own, so that a long item keeps none waiting. */
+  readonly probation = new Probation();
   readonly #parts: CrashGateParts;
   /** The start of a script's session, which the members do not list. */
   #scriptJoinedMs: number;
-  /** The most replicas that were older than `restartTimeoutMs` together. */
-  #establishedMax = 0;
-  /** Set if the latest replica to leave was in addition to those, as in a failed rollout. */
-  #surplusLeftMs = -Infinity;
+  #watch: ProcessWatch | undefined;
+  #prepared: { readonly sessionNumber: number; readonly done: Promise<void> } | undefined;
+  #ownNote: StoredNote | undefined;
 
   constructor(parts: CrashGateParts) {
     const { client, wallMs } = parts.context;
     this.restartTimeoutMs = parts.restartTimeoutMs;
-    this.signs = parts.backend.signs;
-    this.roles = new RunningRoles(this.signs);
     this.#parts = parts;
     this.#scriptJoinedMs = wallMs();
     client.on('lost', () => (this.#scriptJoinedMs = wallMs()));
+    client.on('state', (state) => state === 'closed' && this.#watch?.close());
   }
 
-  /** Call it when the members no longer list the replica. */
-  onLeft(member: { readonly joinedAt: Date }): void {
-    const nowMs = this.#parts.context.wallMs();
-    const isEstablished = ({ joinedAt }: typeof member): boolean =>
-      nowMs - joinedAt.getTime() >= this.restartTimeoutMs;
-    const count = this.#parts.members.list().filter(isEstablished).length;
-    this.#establishedMax = Math.max(this.#establishedMax, count + Number(isEstablished(member)));
-    this.#surplusLeftMs =
-      count >= Math.max(this.#establishedMax, this.#redundantSize) ? nowMs : -Infinity;
-  }
-
-  get #redundantSize(): number {
-    return this.#parts.backend.redundantSize ?? 3;
-  }
-
-  /** The time for which a replacement is awaited. */
-  patienceMs({ count }: Crash): number {
-    return this.restartTimeoutMs * PATIENCE_FACTOR ** Math.min(Math.max(count - 1, 0), 2);
+  /** Set if the application closes after an uncaught error, which counts as a crash. */
+  get ownNote(): StoredNote | undefined {
+    return this.#ownNote;
   }
 
   /**
-   * True if this process may run the work again. The answer changes with time, without an event.
-   *
-   * @param lastJoinMs for work that is already assigned to this process: when the newest process
-   *   that could run it has joined
+   * Await it before work starts, so that an exit can be reported. A program without jobs thus gets
+   * no process listeners. Never rejects, because work must run even without notes.
    */
-  admits(crash: Crash, lastJoinMs = -Infinity): boolean {
-    const { startedMs, noticedMs } = crash;
-    const { context, members, backend } = this.#parts;
-    const nowMs = context.wallMs();
-    const all = members.list();
-    const { failuresTolerated = 1, isVoterMissing = false, peerHistory } = backend;
-    const { lossAgesMs = [] } = peerHistory ?? {};
-    // A process can restart before its earlier session has expired.
-    const earliestMs = noticedMs - 2 * context.client.sessionTimeoutMs;
-    // Work that has crashed twice waits for a missing voter. One that was removed may never return.
-    const mustBeReplaced = crash.count > 1 && isVoterMissing && failuresTolerated < 1;
-    if (!mustBeReplaced && nowMs >= noticedMs + this.patienceMs(crash)) return true;
-    // A replica that joined shortly before the crash is not a replacement.
-    const lossesMs = lossAgesMs.map((ageMs) => nowMs - ageMs).filter((atMs) => atMs <= noticedMs);
-    const sinceMs = Math.max(startedMs, earliestMs, ...lossesMs);
-    if (context.replica.isScript && this.#scriptJoinedMs > sinceMs) return true;
-    if ((all.length >= this.#redundantSize || isVoterMissing) && failuresTolerated < 1)
-      return false;
-    if (lastJoinMs > sinceMs || this.#surplusLeftMs > Math.max(startedMs, earliestMs)) return true;
-    return all.some(({ joinedAt, isSelf }) => {
-      const joinedMs = joinedAt.getTime();
-      const isOurTurn = isSelf || nowMs >= Math.max(joinedMs, noticedMs) + NEWCOMER_FIRST_MS;
-      return joinedMs > sinceMs && isOurTurn;
+  async prepare(): Promise<void> {
+    const { client, root } = this.#parts.context;
+    const { state, sessionNumber } = client;
+    if (state === 'closed') return;
+    this.#watch ??= this.#parts.backend.process?.watch((end) => this.#onExit(end));
+    if (this.#prepared?.sessionNumber !== sessionNumber) {
+      const done = retry(client, () => prepareNotes(client, root)).catch(() => undefined);
+      this.#prepared = { sessionNumber, done };
+    }
+    await this.#prepared.done;
+  }
+
+  runAs<Result>(work: Work, run: () => Result): Result {
+    const { process } = this.#parts.backend;
+    return process === undefined ? run() : process.runAs(work, run);
+  }
+
+  continueAs(work: Work): void {
+    this.#parts.backend.process?.continueAs(work);
+  }
+
+  onClosing(): void {
+    const end = this.#watch?.recentError;
+    if (end !== undefined)
+      this.#ownNote = { ...this.#noteOf(end), atMs: this.#parts.context.wallMs() };
+  }
+
+  /** @param client the one that has seen the end of that replica's session */
+  noteFrom(client: Client, replicaId: string): Promise<StoredNote | undefined> {
+    return readNote(client, notePath(this.#parts.context.root, replicaId));
+  }
+
+  lastJoinMs(runners?: Runners): number {
+    const { context, members } = this.#parts;
+    return Math.max(
+      members.list().at(-1)?.joinedAt.getTime() ?? 0,
+      context.replica.isScript ? this.#scriptJoinedMs : 0,
+      runners?.lastJoinMs ?? 0,
+    );
+  }
+
+  /** Returns undefined if blamed work may start here. The answer changes without an event. */
+  whyWait(suspicion: Suspicion, runners?: Runners): Wait | undefined {
+    const { context, members, backend, restartTimeoutMs } = this.#parts;
+    const { failuresTolerated = 1, isVoterMissing = false, redundantSize = 3 } = backend;
+    const size = members.list().length;
+    const isWeak = failuresTolerated < 1 && (isVoterMissing || size >= redundantSize);
+    return whyWait(suspicion, {
+      nowMs: context.wallMs(),
+      restartTimeoutMs,
+      lastJoinMs: this.lastJoinMs(runners),
+      hasSpare: (runners?.count ?? 0) >= redundantSize,
+      weakness: isWeak ? (isVoterMissing ? 'voterMissing' : 'voterJoining') : undefined,
     });
+  }
+
+  #noteOf({ what, isOrderly, culprit: work }: ProcessEnd): ExitNote {
+    // A script may end at any moment. A job that ends a replica would end the next one too.
+    const culprit = isOrderly && this.#parts.context.replica.isScript ? undefined : work;
+    const isStop = isOrderly && culprit === undefined;
+    return { format: 1, what, isStop, culprit, lastJoinMs: this.lastJoinMs() };
+  }
+
+  /** Each session writes the note before it ends, because their requests are not ordered. */
+  #onExit(end: ProcessEnd): void {
+    const { backend, context } = this.#parts;
+    const path = notePath(context.root, context.replica.id);
+    const data = JSON.stringify(this.#ownNote ?? this.#noteOf(end));
+    for (const client of [context.client, context.patience.opened]) {
+      if (client?.state !== 'connected') continue;
+      if (backend.signOff === undefined) client.create(path, data).catch(() => undefined);
+      else backend.signOff(client, path, data);
+      client.closeBeforeExit();
+    }
   }
 }

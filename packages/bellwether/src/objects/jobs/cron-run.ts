@@ -1,6 +1,7 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
 import { isStop } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import { Heed } from '../heed.ts';
 import { messageOf } from '../json.ts';
 import { CRON_CLEAN_UP_MS, JOB_ERROR_LENGTH_MAX } from '../limits.ts';
 import { settlesWithin } from '../within.ts';
@@ -33,11 +34,16 @@ export interface RunOptions extends Omit<CronContext, 'signal'> {
   readonly onError: (error: unknown) => void;
 }
 
+export interface RunEnd extends Pick<StoredRun, 'outcome' | 'error'> {
+  /** True if it may have ended early because one of the `signals` aborted. */
+  readonly wasCut: boolean;
+}
+
 /** Calls `work` once. Resolves when it has returned, or has been abandoned after its timeout. */
 export async function performRun(
   work: CronFunction,
   { timeoutMs, signals, onError, ...given }: RunOptions,
-): Promise<Pick<StoredRun, 'outcome' | 'error'>> {
+): Promise<RunEnd> {
   // A signal per run, so that the listeners of past runs do not pile up on the hold's.
   const controller = new AbortController();
   const { signal } = controller;
@@ -58,11 +64,19 @@ export async function performRun(
     fail(timeout);
     controller.abort(timeout);
   }, timeoutMs);
-  const isHeld = (): boolean => !isAbandoned && given.isHeld();
-  const call = async (): Promise<unknown> => work({ ...given, signal, isHeld });
+  const heed = new Heed();
+  const context = {
+    ...given,
+    isHeld: () => heed.isHeld(!isAbandoned && given.isHeld()),
+    get signal() {
+      return heed.signal(signal);
+    },
+  };
+  const call = async (): Promise<unknown> => work(context);
   await settlesWithin(call().catch(fail), timeoutMs + CRON_CLEAN_UP_MS);
   isAbandoned = hasTimedOut;
   clearTimer(timer);
   for (const remove of removers) remove();
-  return error === undefined ? { outcome: 'succeeded' } : { outcome: 'failed', error };
+  if (error === undefined) return { outcome: 'succeeded', wasCut: heed.mayHaveQuit };
+  return { outcome: 'failed', error, wasCut: signals.some(({ aborted }) => aborted) };
 }

@@ -1,9 +1,12 @@
 import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
-import { Alarm } from '@bellwether/client/internal';
+import { parentOf } from '@bellwether/client';
+import { Alarm, retry } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { VersionedControl } from './cron-control.ts';
-import type { AppContext } from '../context.ts';
+import type { JobContext } from '../context.ts';
+import { EXCUSED_DEATHS_MAX } from '../crashes/decision.ts';
+import { causeFor } from '../crashes/exit-notes.ts';
 import { CLOCK_TOLERANCE_MS, CRON_SLEEP_MS_MAX } from '../limits.ts';
 import { CronReports } from './cron-reports.ts';
 import { type CronFunction, performRun } from './cron-run.ts';
@@ -12,6 +15,7 @@ import {
   countRun,
   dropDue,
   dropMissed,
+  excuse,
   finish,
   forfeit,
   hasRoom,
@@ -33,6 +37,9 @@ export interface CronDefinition {
   readonly declaredMs: number;
   readonly declaredInSession: number;
   readonly wallMs: () => number;
+  /** Runs whose end is not stored yet. This replica's next hold may still store it. */
+  readonly unrecorded: (StoredRun & { readonly finishedMs: number })[];
+  readonly watchPresence: () => () => boolean;
 }
 
 /** The speed of a job that is ahead of the clock, so that it keeps running and the clock catches up. */
@@ -40,14 +47,12 @@ const AHEAD_SPEED = 0.5;
 
 /** Claims and runs a job's ticks for as long as this replica holds the job's lock. */
 export class CronScheduler {
-  readonly #context: AppContext;
+  readonly #context: JobContext;
   readonly #job: CronDefinition;
   readonly #hold: Hold;
   readonly #store: CronStore;
   readonly #alarm = new Alarm();
   readonly #runs = new Set<Promise<void>>();
-  /** Runs whose end is not stored yet. */
-  readonly #finished: (StoredRun & { readonly finishedMs: number })[] = [];
   /** Aborts the runs, which then count as interrupted. */
   readonly #interrupt = new AbortController();
   readonly #reports: CronReports;
@@ -55,11 +60,11 @@ export class CronScheduler {
   /** Set when the current ticks were found spent: the cursor then, and the monotonic time. */
   #lead: { readonly cursorMs: number; readonly sinceMs: number } | undefined;
 
-  constructor(context: AppContext, job: CronDefinition, hold: Hold) {
+  constructor(context: JobContext, job: CronDefinition, hold: Hold) {
     this.#context = context;
     this.#job = job;
     this.#hold = hold;
-    this.#store = new CronStore(context.client, hold);
+    this.#store = new CronStore(context.patience.client, hold);
     this.#reports = new CronReports(context, job.source, job.rules.schedule);
   }
 
@@ -80,6 +85,7 @@ export class CronScheduler {
       while (!stopping.aborted || (state.running.length > 0 && !this.#interrupt.signal.aborted)) {
         state = await this.#step(state, stopping);
       }
+      if (state.running.length > 0) await this.#recordStop(state);
     } finally {
       await Promise.all(this.#runs);
       this.#alarm.close();
@@ -97,6 +103,56 @@ export class CronScheduler {
     const error = new ClusterError('TIMED_OUT', message);
     this.#context.reportError(error, source);
     this.#interrupt.abort(error);
+    this.#alarm.ring();
+  }
+
+  /** A stop is no attempt, and a run that still reaches its end is done. */
+  async #recordStop(state: CronState): Promise<void> {
+    const isCrash = this.#context.crashGate.ownNote?.culprit === parentOf(this.#hold.path);
+    const stopped = isCrash ? state : await this.#save(excuse(state));
+    await Promise.all(this.#runs);
+    if (this.#job.unrecorded.length > 0) await this.#saveEnds(stopped);
+  }
+
+  async #saveEnds(stored: CronState): Promise<CronState> {
+    const { length } = this.#job.unrecorded;
+    const state = this.#withEnds(stored);
+    if (state !== stored) await this.#save(state);
+    this.#job.unrecorded.splice(0, length);
+    return state;
+  }
+
+  /** Adds the ends of this replica's runs, unless a successor has declared them interrupted. */
+  #withEnds(stored: CronState): CronState {
+    const { rules, unrecorded } = this.#job;
+    const reason = 'a run was in progress: see the options `overlap` and `timeoutMs`';
+    let state = stored;
+    for (const run of unrecorded) {
+      const isSame = (it: StoredRun): boolean =>
+        it.scheduledMs === run.scheduledMs && it.attempt === run.attempt;
+      if (!state.running.some(isSame)) continue;
+      const next = countRun(finish(state, rules, run), run, run.finishedMs);
+      state = this.#reports.countSkipped(state, next, reason);
+    }
+    return state;
+  }
+
+  /** The stored state, with what is known of the runs that its last holder has left. */
+  async #inherit(): Promise<CronState | undefined> {
+    const {
+      crashGate,
+      patience: { client },
+    } = this.#context;
+    const found = await this.#store.read();
+    const state = found && this.#withEnds(found);
+    const run = state?.running[0];
+    if (run === undefined) return state;
+    const { path, signal } = this.#hold;
+    const note = await retry(client, () => crashGate.noteFrom(client, run.replica.id), signal);
+    const cause = causeFor(parentOf(path), note);
+    const isExcused =
+      cause === 'other' || (cause === 'outside' && run.attempt <= EXCUSED_DEATHS_MAX);
+    return isExcused ? excuse(state!) : state;
   }
 
   async #takeOver(): Promise<CronState> {
@@ -104,7 +160,7 @@ export class CronScheduler {
     const { client, root } = this.#context;
     // A hand-over takes at most about one session timeout.
     const sinceMs = Math.max(declaredMs, wallMs() - 2 * client.sessionTimeoutMs);
-    const stored = await this.#store.read();
+    const stored = await this.#inherit();
     let state = takeOver(stored, rules, sinceMs);
     // This process has outlived a cluster, and with it the record of the job's claims.
     if (stored === undefined && client.sessionNumber !== this.#job.declaredInSession) {
@@ -152,12 +208,8 @@ export class CronScheduler {
   /** Stores one change, or waits until there may be one. */
   async #step(state: CronState, stopping: AbortSignal): Promise<CronState> {
     const { rules } = this.#job;
-    const finished = this.#finished.shift();
-    if (finished !== undefined) {
-      const next = countRun(finish(state, rules, finished), finished, finished.finishedMs);
-      const reason = 'a run was in progress: see the options `overlap` and `timeoutMs`';
-      return this.#save(this.#reports.countSkipped(state, next, reason));
-    }
+    if (this.#job.unrecorded.length > 0) return this.#saveEnds(state);
+    this.#hold.signal.throwIfAborted();
     if (stopping.aborted) return this.#wait(state, Infinity);
     const basis = await this.#store.readControl(this.#alarm);
     if (stopping.aborted) return state;
@@ -218,15 +270,20 @@ export class CronScheduler {
 
   async #perform(run: StoredRun, fencingToken: number): Promise<void> {
     const { work, source, timeoutMs } = this.#job;
-    const end = await performRun(work, {
+    // Between runs, the lock of a replica that seems absent is taken away without a wait.
+    let isPresent = (): boolean => true;
+    const { wasCut, ...end } = await performRun(work, {
       scheduledAt: new Date(run.scheduledMs),
       attempt: run.attempt,
       fencingToken,
-      isHeld: () => this.#hold.isHeld,
+      isHeld: () => this.#hold.isHeld && isPresent(),
       timeoutMs,
       signals: [this.#hold.signal, this.#interrupt.signal],
       onError: (error) => this.#context.reportError(error, source),
     });
-    this.#finished.push({ ...run, ...end, finishedMs: this.#nowMs() });
+    isPresent = this.#job.watchPresence();
+    if (!this.#hold.isHeld) this.#hold.lose('the session may have expired');
+    if (wasCut && (this.#hold.signal.aborted || this.#interrupt.signal.aborted)) return;
+    this.#job.unrecorded.push({ ...run, ...end, finishedMs: this.#nowMs() });
   }
 }

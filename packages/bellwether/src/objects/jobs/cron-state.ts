@@ -12,6 +12,8 @@ export interface Tick {
   readonly scheduledMs: number;
   /** 1, unless an interrupted run is repeated. */
   readonly attempt: number;
+  /** The interruptions that do not count against its attempts. */
+  readonly excused?: number | undefined;
 }
 
 export interface StoredRun extends Tick {
@@ -68,8 +70,11 @@ export function takeOver(
     return advance({ ...empty, spent: [] }, rules, sinceMs);
   }
   const reruns = stored.running
-    .filter(({ attempt }) => rules.interrupted === 'rerun' && attempt < CRON_ATTEMPTS_MAX)
-    .map(({ scheduledMs, attempt }) => ({ scheduledMs, attempt: attempt + 1 }));
+    .filter(
+      ({ attempt, excused = 0 }) =>
+        rules.interrupted === 'rerun' && attempt - excused < CRON_ATTEMPTS_MAX,
+    )
+    .map(({ scheduledMs, attempt, excused }) => ({ scheduledMs, attempt: attempt + 1, excused }));
   const owed = [...reruns, ...stored.owed];
   let state: CronState = { ...stored, expression, timeZone, owed, running: [] };
   if (stored.lastRun?.outcome === 'running') {
@@ -78,6 +83,15 @@ export function takeOver(
   // A new schedule has missed nothing while the old one was being followed.
   const isSame = stored.expression === expression && stored.timeZone === timeZone;
   return advance(state, rules, isSame ? 0 : Math.min(sinceMs, stored.nextMs - 1));
+}
+
+/** Marks the runs in progress as interrupted through no fault of their own. */
+export function excuse(state: CronState): CronState {
+  const excused = (run: StoredRun): StoredRun => ({
+    ...run,
+    excused: Math.min((run.excused ?? 0) + 1, run.attempt),
+  });
+  return { ...state, running: state.running.map(excused) };
 }
 
 /** Gives up the ticks up to `untilMs`, because the record of their runs may have been lost. */

@@ -4,6 +4,7 @@ import type { Hold } from '@bellwether/client/recipes';
 import { decodeKnown } from '../app-format.ts';
 import { cronControlPath, readCronControl, type VersionedControl } from './cron-control.ts';
 import type { CronState } from './cron-state.ts';
+import type { Absentee } from './placement.ts';
 import { readRollback, type Rollback } from './rollback-mark.ts';
 import { withUnrecorded } from './spent-ticks.ts';
 
@@ -33,6 +34,26 @@ export function decodeCronState(path: string, data: Buffer): CronState | undefin
   const isRewound = rewoundMs !== undefined && stored.nextMs <= stored.cursorMs;
   const cursorMs = isRewound ? rewoundMs : stored.cursorMs;
   return { ...stored, cursorMs, spent: Array.isArray(stored.spent) ? stored.spent : [] };
+}
+
+/**
+ * Only a run needs patience, so a job between runs moves as fast as a singleton. The version makes
+ * this fail after a claim, and a later claim fails without the lock's znode.
+ */
+export function evictIfIdle(client: Client, { lockPath, candidatePath }: Absentee): Promise<void> {
+  const path = parentOf(lockPath);
+  return retry(client, async () => {
+    const { data, stat } = await client.getData(path);
+    if (decodeCronState(path, data)?.running.length) return;
+    await client
+      .multi()
+      .check(path, { version: stat.version })
+      // These two fail if the process is a candidate again.
+      .create(candidatePath)
+      .delete(candidatePath)
+      .delete(lockPath)
+      .commit();
+  });
 }
 
 /**

@@ -1,7 +1,6 @@
 import { NO_OPTIONS, withDefaults } from '@bellwether/basics';
 import type { KnownOptions } from '@bellwether/basics';
-import { type Client, isClientError } from '@bellwether/client';
-import { retry, withDeadline } from '@bellwether/client/internal';
+import { retry } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { cronControlPath, pauseCron, resumeCron, runCronNow } from './cron-control.ts';
 import { cronFigures, type CronTotals, roleFigures, roleRecordPath } from './job-figures.ts';
@@ -13,8 +12,7 @@ import { rethrowPaced } from '../refusals.ts';
 import type { CronFunction } from './cron-run.ts';
 import { CronScheduler } from './cron-scheduler.ts';
 import type { CronOutcome, CronRules, StoredRun } from './cron-state.ts';
-import { decodeCronState } from './cron-store.ts';
-import type { ReadActivity } from './role-record.ts';
+import { decodeCronState, evictIfIdle } from './cron-store.ts';
 import type { Role } from './role.ts';
 import type { Roles } from './roles.ts';
 import { Schedule } from './schedule.ts';
@@ -44,7 +42,8 @@ export interface CronOptions {
   readonly missed?: 'skip' | 'runOnce' | undefined;
   /**
    * For a run whose replica dies or loses its session. `skip` only records that. `rerun` starts the
-   * tick again, up to three times in all; the function must then be idempotent. Default: `skip`.
+   * tick again, up to three times in all, not counting stops and crashes that other code caused;
+   * the function must then be idempotent. Default: `skip`.
    */
   readonly interrupted?: 'skip' | 'rerun' | undefined;
   /**
@@ -105,8 +104,10 @@ export interface CronStatus {
   /** How late that tick is, once it has waited for 30 s. Otherwise 0. */
   readonly overdueMs: number;
   readonly isPaused: boolean;
-  /** True while the job waits because it may have crashed a replica. */
+  /** True while the job waits because it is blamed for a crash. */
   readonly isHeldBack: boolean;
+  /** The evidence, and what the job waits for. */
+  readonly heldBackReason: string | undefined;
   readonly totals: CronTotals;
   readonly lastSuccessAt: Date | undefined;
   /** The latest run that failed or was interrupted, with the name of its replica. */
@@ -152,6 +153,8 @@ export class CronJob {
       declaredMs: wallMs(),
       declaredInSession: roles.context.client.sessionNumber,
       wallMs,
+      unrecorded: [],
+      watchPresence: () => this.#role.watchPresence(),
     };
     let scheduler: CronScheduler | undefined;
     this.name = name;
@@ -167,20 +170,18 @@ export class CronJob {
         return scheduler.run(stopping);
       },
       isBusy: () => scheduler?.isIdle === false,
-      readActivity: (signal) => this.#readActivity(signal),
+      patient: true,
+      wasIdle: (signal) => this.#wasIdle(signal),
+      evict: (absentee) => evictIfIdle(roles.context.client, absentee),
     });
   }
 
   /** Reads the job's state from the cluster. Every replica gets the same answer. */
   async status(options: AppCallOptions = NO_OPTIONS): Promise<CronStatus> {
-    const { client, outages } = this.#roles.context;
-    const { path, source } = this.#role;
+    const { path } = this.#role;
     const paths = [path, cronControlPath(path), roleRecordPath(path)];
-    const read = (signal: AbortSignal) =>
-      retry(client, () => readAll(client, paths, signal), signal);
-    const [data, control, record] = await outages
-      .cancelling(source, 'read', options, (given) => withDeadline(client.runtime, given, read))
-      .catch(rethrowPaced);
+    const [data, control, record] = await this.#role.read(paths, options);
+    const { heldSinceMs, heldBackReason } = roleFigures(record);
     const state = data && decodeCronState(path, data);
     const {
       overdueMs,
@@ -199,7 +200,8 @@ export class CronJob {
       nextRunAt: new Date(nextMs ?? this.#schedule.after(this.#wallMs())),
       overdueMs,
       isPaused,
-      isHeldBack: roleFigures(record).heldSinceMs !== undefined,
+      isHeldBack: heldSinceMs !== undefined,
+      heldBackReason,
       totals,
       lastSuccessAt: lastSuccessMs === undefined ? undefined : new Date(lastSuccessMs),
       lastFailure: failure && {
@@ -249,35 +251,16 @@ export class CronJob {
       .catch(rethrowPaced);
   }
 
-  async #readActivity(signal: AbortSignal): ReturnType<ReadActivity> {
-    const { client } = this.#roles.context;
+  /** A run that has just ended may have left timers and promises behind. */
+  async #wasIdle(signal: AbortSignal): Promise<boolean> {
+    const { client } = this.#roles.context.patience;
     const { path } = this.#role;
-    const { data, stat } = await retry(client, () => client.getData(path, { signal }), signal);
+    const { data } = await retry(client, () => client.getData(path, { signal }), signal);
     const { running = [], lastRun } = decodeCronState(path, data) ?? {};
-    if (running.length > 0) return { activity: 'inRun', aliveMs: stat.mtime };
-    // A death is noticed within about one session timeout.
-    const sinceMs = this.#wallMs() - 3 * client.sessionTimeoutMs;
-    const activity = (lastRun?.finishedMs ?? -Infinity) > sinceMs ? 'active' : 'idle';
-    return { activity, aliveMs: stat.mtime };
+    // A death between runs is noticed within about one session timeout.
+    const sinceMs = this.#wallMs() - 3 * client.paceMs;
+    return running.length === 0 && (lastRun?.finishedMs ?? -Infinity) <= sinceMs;
   }
-}
-
-/** The current data of each znode, or undefined if it does not exist. */
-async function readAll(
-  client: Client,
-  paths: readonly string[],
-  signal: AbortSignal,
-): Promise<(Buffer | undefined)[]> {
-  const read = async (path: string): Promise<Buffer | undefined> => {
-    try {
-      return (await client.getData(path, { signal })).data;
-    } catch (error) {
-      if (isClientError(error, 'noNode')) return undefined;
-      throw error;
-    }
-  };
-  await client.sync('/', { signal });
-  return Promise.all(paths.map(read));
 }
 
 function toCronRun(run: StoredRun): CronRun {

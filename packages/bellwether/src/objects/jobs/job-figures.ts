@@ -41,11 +41,13 @@ export interface RoleFigures {
   readonly starts: number;
   /** Starts that ended with an error. */
   readonly failures: number;
-  /** Starts whose process died, unless other work was the likelier cause. */
+  /** Starts whose process died, unless it was stopped or other work was the cause. */
   readonly crashes: number;
   readonly lastFailure: JobFailure | undefined;
   /** Set while it is held back because it may have crashed a replica. */
   readonly heldSinceMs: number | undefined;
+  /** The evidence, and what it waits for. */
+  readonly heldBackReason: string | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -101,12 +103,15 @@ export function roleRecordPath(jobPath: string): string {
 
 /** Takes the data of the znode at `roleRecordPath`. */
 export function roleFigures(record: Buffer | undefined): RoleFigures {
-  const { starts, failures, crashes, lastFailure, heldSinceMs } = fieldsIn(decodeRecord(record));
+  const { starts, failures, crashes, lastFailure, heldSinceMs, heldBackReason } = fieldsIn(
+    decodeRecord(record),
+  );
   return {
     starts: countIn(starts),
     failures: countIn(failures),
     crashes: countIn(crashes),
     lastFailure: failureIn(lastFailure),
     heldSinceMs: timeIn(heldSinceMs),
+    heldBackReason: typeof heldBackReason === 'string' ? heldBackReason : undefined,
   };
 }

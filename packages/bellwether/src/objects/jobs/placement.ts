@@ -1,9 +1,10 @@
 import { realTime } from '@bellwether/basics';
 import { nameOf, parentOf, type DataAndStat } from '@bellwether/client';
-import { retry } from '@bellwether/client/internal';
+import { leasePeriodOf, retry } from '@bellwether/client/internal';
 import { PersistentEphemeral, TreeCache } from '@bellwether/client/recipes';
 import { decodeName, decodeRecord, encodeName } from '../app-znodes.ts';
 import type { AppContext, ReplicaIdentity } from '../context.ts';
+import type { Runners } from '../crashes/crash-gate.ts';
 import { planRoles, type RoleView } from './plan.ts';
 
 export type RoleKind = 'singleton' | 'cron';
@@ -11,6 +12,16 @@ export type RoleKind = 'singleton' | 'cron';
 /** The data of a candidate's znode. */
 interface Candidacy {
   readonly names: readonly string[];
+}
+
+interface Contender extends ReplicaIdentity {
+  readonly path: string;
+}
+
+/** A contender whose patient session has outlasted its process's first session. */
+export interface Absentee {
+  readonly lockPath: string;
+  readonly candidatePath: string;
 }
 
 /**
@@ -33,7 +44,7 @@ export class Placement {
   readonly #offered = new Set<string>();
   readonly #listeners = new Set<() => void>();
   #plan: ReadonlyMap<string, string> = new Map();
-  #contenders: ReadonlyMap<string, readonly ReplicaIdentity[]> = new Map();
+  #contenders: ReadonlyMap<string, readonly Contender[]> = new Map();
   #offers: ReadonlyMap<string, readonly string[]> = new Map();
   #isLoaded = false;
   #isPlanDue = false;
@@ -82,11 +93,14 @@ export class Placement {
   /** True if another replica should run the role, and is already waiting for its lock. */
   isRequested(name: string): boolean {
     const next = this.#contenders.get(name)?.[1];
+    // After an outage, a patient holder is not in the plan until it is a candidate again.
+    if (!this.candidatesOf(name).includes(this.#context.replica.id)) return false;
     return next !== undefined && next.id === this.#plan.get(name) && !this.isOurs(name);
   }
 
   holderOf(name: string): ReplicaIdentity | undefined {
-    return this.#contenders.get(name)?.[0];
+    const holder = this.#contenders.get(name)?.[0];
+    return holder && { id: holder.id, name: holder.name };
   }
 
   /** The ids of the processes that offer to run the role, newest first. */
@@ -94,10 +108,28 @@ export class Placement {
     return this.#offers.get(name) ?? [];
   }
 
-  /** When the newest of them became a candidate, by the cluster's clock. */
-  lastJoinMs(name: string): number | undefined {
-    const [id = ''] = this.candidatesOf(name);
-    return this.#candidates.nodes.get(this.#pathOf(id))?.stat.ctime;
+  runnersOf(name: string): Runners {
+    const ids = this.candidatesOf(name);
+    const newest = this.#candidates.nodes.get(this.#pathOf(ids[0] ?? ''));
+    return { count: ids.length, lastJoinMs: newest?.stat.ctime };
+  }
+
+  /** The znodes of a role's contenders whose processes are no longer candidates. */
+  absenteesOf(name: string): Absentee[] {
+    return (this.#contenders.get(name) ?? [])
+      .map(({ id, path }) => ({ lockPath: path, candidatePath: this.#pathOf(id) }))
+      .filter(({ candidatePath }) => !this.#candidates.nodes.has(candidatePath));
+  }
+
+  /** The returned function is true for as long as no replica can take this one for absent. */
+  watchPresence(): () => boolean {
+    const { client, replica } = this.#context;
+    const stat = this.#candidates.nodes.get(this.#pathOf(replica.id))?.stat;
+    const period = leasePeriodOf(client);
+    return () =>
+      stat !== undefined &&
+      client.owns(stat) &&
+      Math.min(period.leftMs(), client.sessionSafeUntilMs - client.runtime.nowMs()) > 0;
   }
 
   /** Asks the server, because the local copy may lag behind a lock. */
@@ -170,11 +202,11 @@ export class Placement {
     });
   }
 
-  #readContenders(): ReadonlyMap<string, readonly ReplicaIdentity[]> {
-    const contenders = new Map<string, ReplicaIdentity[]>();
+  #readContenders(): ReadonlyMap<string, readonly Contender[]> {
+    const contenders = new Map<string, Contender[]>();
     for (const [path, { data }] of ephemeralsOf(this.#roles)) {
       const { id = '', name = '' } = decodeRecord<ReplicaIdentity>(data) ?? {};
-      append(contenders, decodeName(nameOf(parentOf(path))), { id, name });
+      append(contenders, decodeName(nameOf(parentOf(path))), { id, name, path });
     }
     return contenders;
   }

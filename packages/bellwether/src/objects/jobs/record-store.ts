@@ -52,12 +52,6 @@ export class RecordStore {
     return (this.#writes = this.#writes.then(write).catch(this.#onError));
   }
 
-  /** Makes the request before it returns, and does not repeat it. */
-  updateBeforeExit(change: Partial<RoleRecord>): void {
-    this.#record = { ...this.#record, ...change };
-    this.#write().catch(this.#onError);
-  }
-
   async #write(): Promise<void> {
     const version = this.#version;
     if (version === undefined) return;

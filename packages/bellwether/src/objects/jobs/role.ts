@@ -1,14 +1,16 @@
 import { onceAborted, realTime } from '@bellwether/basics';
-import { Alarm, isStop, pause } from '@bellwether/client/internal';
+import { type Client, isClientError } from '@bellwether/client';
+import { Alarm, isStop, pause, retry, withDeadline } from '@bellwether/client/internal';
 import { Lock, type Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext, ReplicaIdentity } from '../context.ts';
 import { REBALANCE_DELAY_MS, RELEASE_MS_MAX } from '../limits.ts';
 import { objectPath } from '../object-path.ts';
+import type { AppCallOptions } from '../outages.ts';
+import { rethrowPaced } from '../refusals.ts';
 import { settlesWithin } from '../within.ts';
-import type { Placement, RoleKind } from './placement.ts';
-import type { ReadActivity } from './role-record.ts';
-import { Tenure } from './tenure.ts';
+import type { Absentee, Placement, RoleKind } from './placement.ts';
+import { Tenure, type TenureParts } from './tenure.ts';
 
 /**
  * What a singleton is doing on this replica.
@@ -17,7 +19,7 @@ import { Tenure } from './tenure.ts';
  * - `running`: it runs here.
  * - `stopping`: its signal has aborted, and its function has not returned yet.
  * - `backoff`: it has failed here, and this replica waits before it competes again. Or it is
- *   held back here, because it may have crashed its previous replica.
+ *   held back here, because it is blamed for a crash.
  * - `stopped`: `stop` or `app.close` has ended it on this replica.
  */
 export type RoleState = 'standby' | 'running' | 'stopping' | 'backoff' | 'stopped';
@@ -33,8 +35,11 @@ export interface RoleOptions {
   work(hold: Hold, stopping: AbortSignal): unknown;
   /** True while the role must not be moved only to even the load. */
   isBusy?(): boolean;
-  /** What the work was doing when its previous replica died. Default: `active`. */
-  readonly readActivity?: ReadActivity;
+  /** The lock belongs to the session for jobs. */
+  readonly patient: boolean;
+  readonly wasIdle?: TenureParts['wasIdle'];
+  /** Deletes a contender's znode if that harms no work. Called while this replica waits. */
+  evict?(absentee: Absentee): Promise<void>;
 }
 
 /** Work that one replica does at a time: the basis of singletons and of cron schedulers. */
@@ -47,13 +52,12 @@ export class Role {
   readonly #context: JobContext;
   readonly #placement: Placement;
   readonly #options: RoleOptions;
+  readonly #client: Client;
   readonly #lock: Lock;
   readonly #stop = new AbortController();
   #state: RoleState = 'standby';
   #hold: Hold | undefined;
   #tenure: Tenure | undefined;
-  /** Identifies the crash after which this replica has left the role to another. */
-  #passedMs: number | undefined;
   /** Resolves when the latest turn has released the lock. */
   #turn: Promise<unknown> = Promise.resolve();
   #stopped: Promise<void> | undefined;
@@ -65,12 +69,13 @@ export class Role {
     this.#context = context;
     this.#placement = placement;
     this.#options = options;
-    this.#lock = new Lock(context.client, this.path, { id: JSON.stringify({ id, name }) });
+    this.#client = options.patient ? context.patience.client : context.client;
+    this.#lock = new Lock(this.#client, this.path, { id: JSON.stringify({ id, name }) });
     this.ended = this.#run();
   }
 
   get state(): RoleState {
-    const isHeldBack = this.#state === 'standby' && this.#tenure?.heldSinceMs !== undefined;
+    const isHeldBack = this.#state === 'standby' && this.#tenure?.isHeldBack === true;
     return isHeldBack ? 'backoff' : this.#state;
   }
 
@@ -80,6 +85,23 @@ export class Role {
 
   get holder(): ReplicaIdentity | undefined {
     return this.#placement.holderOf(this.#options.name);
+  }
+
+  /** See `Placement.watchPresence`. */
+  watchPresence(): () => boolean {
+    return this.#placement.watchPresence();
+  }
+
+  /** The current data of each znode, or undefined if it does not exist. */
+  read(paths: readonly string[], options: AppCallOptions): Promise<(Buffer | undefined)[]> {
+    const { client, outages } = this.#context;
+    const read = (signal: AbortSignal) =>
+      retry(client, () => readAll(client, paths, signal), signal);
+    return outages
+      .cancelling(this.source, 'read', options, (given) =>
+        withDeadline(client.runtime, given, read),
+      )
+      .catch(rethrowPaced);
   }
 
   /** Resolves when another replica can take over. Never rejects. */
@@ -124,14 +146,15 @@ export class Role {
     if (hold === undefined) return { hasFailed: false, ranMs: 0 };
     const startedMs = realTime.nowMs();
     const stopping = new AbortController();
-    const { name, readActivity } = this.#options;
+    const { name, wasIdle } = this.#options;
     const tenure = new Tenure({
       context: this.#context,
       placement: this.#placement,
       source: this.source,
       hold,
       name,
-      readActivity,
+      wasIdle,
+      client: this.#client,
     });
     // Deferred, so that `#turn` is set even if the work calls `stop` at once.
     const working = Promise.resolve().then(() => this.#work(hold, tenure, stopping));
@@ -152,7 +175,7 @@ export class Role {
     ];
     try {
       while (!isOurs() && !cancel.signal.aborted) await alarm.wait(cancel.signal);
-      removers.push(this.#placement.onPlan(() => void (isOurs() || cancel.abort())));
+      removers.push(this.#placement.onPlan(() => (isOurs() ? this.#evict() : cancel.abort())));
       return await this.#lock.acquire({ signal: cancel.signal });
     } catch (error) {
       if (cancel.signal.aborted) return undefined;
@@ -162,22 +185,10 @@ export class Role {
     }
   }
 
-  /** Returns false if another replica should run it, so that two suspects can be told apart. */
-  async #begin(tenure: Tenure, signal: AbortSignal): Promise<boolean> {
-    try {
-      await tenure.untilAdmitted(signal);
-      const { heldSinceMs } = tenure;
-      const mayPass = heldSinceMs !== undefined && heldSinceMs !== this.#passedMs;
-      const hasOthers = this.#placement.candidatesOf(this.#options.name).length > 1;
-      if (mayPass && hasOthers && this.#context.crashGate.roles.hasSuspect) {
-        this.#passedMs = heldSinceMs;
-        return false;
-      }
-      await tenure.begin(signal);
-      return true;
-    } catch (error) {
-      signal.throwIfAborted();
-      throw error;
+  /** Our own request for the lock causes a new plan. A failure only costs the session's timeout. */
+  #evict(): void {
+    for (const absentee of this.#placement.absenteesOf(this.#options.name)) {
+      this.#options.evict?.(absentee).catch(() => undefined);
     }
   }
 
@@ -187,16 +198,16 @@ export class Role {
     stopping: AbortController,
   ): Promise<'returned' | 'failed'> {
     try {
-      if (!(await this.#begin(tenure, stopping.signal))) {
-        stopping.abort();
-        return 'failed';
-      }
+      await tenure.begin(stopping.signal).catch((error: unknown) => {
+        stopping.signal.throwIfAborted();
+        throw error;
+      });
       // A process that was frozen since it acquired the lock has not seen the signal yet.
       if (!hold.isHeld) hold.lose('the session may have expired');
       if (stopping.signal.aborted) return 'returned';
       this.#hold = hold;
       this.#state = 'running';
-      await this.#options.work(hold, stopping.signal);
+      await this.#context.crashGate.runAs(tenure, () => this.#options.work(hold, stopping.signal));
       return 'returned';
     } catch (error) {
       if (isStop(error, stopping.signal) || isStop(error, hold.signal)) return 'returned';
@@ -268,4 +279,21 @@ export class Role {
       cancel();
     };
   }
+}
+
+async function readAll(
+  client: Client,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<(Buffer | undefined)[]> {
+  const read = async (path: string): Promise<Buffer | undefined> => {
+    try {
+      return (await client.getData(path, { signal })).data;
+    } catch (error) {
+      if (isClientError(error, 'noNode')) return undefined;
+      throw error;
+    }
+  };
+  await client.sync('/', { signal });
+  return Promise.all(paths.map(read));
 }

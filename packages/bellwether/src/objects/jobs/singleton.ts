@@ -1,6 +1,8 @@
-import { withDefaults, type KnownOptions } from '@bellwether/basics';
+import { NO_OPTIONS, withDefaults, type KnownOptions } from '@bellwether/basics';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import type { ReplicaIdentity } from '../context.ts';
+import type { AppCallOptions } from '../outages.ts';
+import { roleFigures, roleRecordPath } from './job-figures.ts';
 import type { Role, RoleState } from './role.ts';
 import type { Roles } from './roles.ts';
 
@@ -35,17 +37,37 @@ export interface SingletonOptions {
    * error is reported, and another replica takes over. Default: 5,000.
    */
   readonly stopTimeoutMs?: number | undefined;
+  /**
+   * It outlasts 20 s of a blocked event loop or a network outage, like a cron run. In return, it
+   * moves up to `patienceMs` after its process was killed, instead of a second. Default: false.
+   */
+  readonly patient?: boolean | undefined;
 }
 const OPTIONS: KnownOptions<SingletonOptions> = {
   restartDelayMs: 'positive',
   restartDelayMaxMs: 'positive',
   stopTimeoutMs: 'positive',
+  patient: 'flag',
 };
 export const SINGLETON_DEFAULTS = {
   restartDelayMs: 250,
   restartDelayMaxMs: 30_000,
   stopTimeoutMs: 5_000,
+  patient: false,
 };
+
+/** The state of a singleton in the cluster. */
+export interface SingletonStatus {
+  /** The replica that runs it or holds it back, as far as this replica knows. */
+  readonly runsOn: ReplicaIdentity | undefined;
+  /** True while it waits because it is blamed for a crash. */
+  readonly isHeldBack: boolean;
+  /** The evidence, and what it waits for. */
+  readonly heldBackReason: string | undefined;
+  /** Its latest error or crash, with the name of its replica. */
+  readonly lastFailure:
+    { readonly at: Date; readonly message: string; readonly replica: string } | undefined;
+}
 
 /** A function that runs on one replica at a time, from `app.singleton`. */
 export class Singleton {
@@ -80,6 +102,22 @@ export class Singleton {
   /** True if this replica has it, and no other can have it at this moment. */
   isHeld(): boolean {
     return this.#role.isHeld;
+  }
+
+  /** Reads its state from the cluster. */
+  async status(options: AppCallOptions = NO_OPTIONS): Promise<SingletonStatus> {
+    const [record] = await this.#role.read([roleRecordPath(this.#role.path)], options);
+    const { heldSinceMs, heldBackReason, lastFailure: failure } = roleFigures(record);
+    return {
+      runsOn: this.runsOn,
+      isHeldBack: heldSinceMs !== undefined,
+      heldBackReason,
+      lastFailure: failure && {
+        at: new Date(failure.atMs),
+        message: failure.message,
+        replica: failure.replica,
+      },
+    };
   }
 
   /** Stops it on this replica for good. Resolves when another replica can take over. */

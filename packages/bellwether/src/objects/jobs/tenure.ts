@@ -1,95 +1,81 @@
 import { realTime } from '@bellwether/basics';
-import { parentOf, type Stat } from '@bellwether/client';
-import { pause, withDeadline } from '@bellwether/client/internal';
+import { type Client, parentOf, type Stat } from '@bellwether/client';
+import { pause, retry, withDeadline } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
-import { roleRecordPath } from './job-figures.ts';
 import type { JobContext } from '../context.ts';
+import { isTrustedAgain, judge, reasonOf, TRIAL_MS_MIN } from '../crashes/decision.ts';
+import { causeFor, evidenceOf, type StoredNote } from '../crashes/exit-notes.ts';
+import type { Work } from '../crashes/host-process.ts';
 import { messageOf } from '../json.ts';
 import { JOB_ERROR_LENGTH_MAX } from '../limits.ts';
+import { roleRecordPath } from './job-figures.ts';
 import type { Placement } from './placement.ts';
 import { RecordStore } from './record-store.ts';
-import { afterDeath, backoffMsAfter, type ReadActivity } from './role-record.ts';
 import { RESTORE_LEAP_MIN } from './rollback-mark.ts';
-import type { Conditions, RunningRole } from './running-roles.ts';
 
-/** The gate's answer changes without an event. */
-const GATE_CHECK_MS = 100;
-/** Work that dies within this time of its start has proved nothing. */
-const FIRST_MOMENTS_MS = 450;
+/** While work is suspected, the gate is asked this often. */
+const CHECK_MS = 100;
 
 export interface TenureParts {
   readonly context: JobContext;
+  /** The client of the hold. */
+  readonly client: Client;
   readonly placement: Placement;
   readonly hold: Hold;
   readonly name: string;
   readonly source: string;
-  readonly readActivity: ReadActivity | undefined;
+  /** True if the work was doing nothing when its process died. Default: false. */
+  readonly wasIdle: ((signal: AbortSignal) => Promise<boolean>) | undefined;
 }
 
 /** One hold of a role's lock: judges how the previous one ended, and leaves evidence for the next. */
-export class Tenure implements RunningRole {
+export class Tenure implements Work {
+  readonly path: string;
   readonly #parts: TenureParts;
   readonly #store: RecordStore;
-  /** By the monotonic clock. Undefined unless the work runs. */
-  #startedMs: number | undefined;
+  #isRunning = false;
 
   constructor(parts: TenureParts) {
-    const { context, hold, source } = parts;
+    const { context, client, hold, source } = parts;
     const onError = (error: unknown): void => context.reportError(error, source);
+    this.path = parentOf(hold.path);
     this.#parts = parts;
-    this.#store = new RecordStore(
-      context.client,
-      roleRecordPath(parentOf(hold.path)),
-      hold.path,
-      onError,
-    );
+    this.#store = new RecordStore(client, roleRecordPath(this.path), hold.path, onError);
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning;
   }
 
   get isSuspect(): boolean {
     return (this.#store.record.suspicion?.count ?? 0) > 0;
   }
 
-  get heldSinceMs(): number | undefined {
-    return this.#store.record.heldSinceMs;
+  get isHeldBack(): boolean {
+    return this.#store.record.heldSinceMs !== undefined;
   }
 
-  /** Resolves when the work may start. Rejects if the signal aborts. */
-  async untilAdmitted(signal: AbortSignal): Promise<void> {
-    const { context, placement, name, source } = this.#parts;
-    const { client, crashGate } = context;
-    await this.#judge(await this.#store.load(signal), signal);
-    const { suspicion, heldSinceMs, lastFailure } = this.#store.record;
-    if (suspicion === undefined || heldSinceMs === undefined) return;
-    // The wait must not grow if the clock has been set back.
-    const crash = { ...suspicion, noticedMs: Math.min(suspicion.noticedMs, context.wallMs()) };
-    const backoffMs = Math.min(backoffMsAfter(crash), crashGate.patienceMs(crash));
-    const isAdmitted = (): boolean =>
-      context.wallMs() >= crash.noticedMs + backoffMs &&
-      crashGate.admits(crash, placement.lastJoinMs(name));
-    if (isAdmitted()) return;
-    const message =
-      `${source} is held back, because ${lastFailure?.message} (crashes in a row: ${crash.count}). ` +
-      'It starts when that replica has been replaced: see restartTimeoutMs';
-    context.reportError(new ClusterError('HELD_BACK', message), source);
-    while (!isAdmitted()) {
-      await pause(client, signal, GATE_CHECK_MS);
-      signal.throwIfAborted();
-    }
-  }
-
-  /** Resolves when a successor would know that the work has started here. */
+  /** Resolves when the work may start, and a successor would know that it has. */
   async begin(signal: AbortSignal): Promise<void> {
-    const { client, replica, wallMs, crashGate } = this.#parts.context;
+    const { client, replica, wallMs, crashGate, patience } = this.#parts.context;
+    const untilDone = <T>(work: Promise<T>): Promise<T> =>
+      withDeadline(client.runtime, { signal }, () => work);
+    const [written] = await Promise.all([this.#store.load(signal), untilDone(crashGate.prepare())]);
+    if (written !== undefined) await this.#judgePredecessor(written, signal);
+    await this.#untilAdmitted(signal);
     signal.throwIfAborted();
-    this.#startedMs = realTime.nowMs();
+    this.#isRunning = true;
     const stored = this.#store.update({
       starts: this.#store.record.starts + 1,
       heldSinceMs: undefined,
+      heldBackReason: undefined,
       holder: { replica, startedMs: wallMs() },
     });
-    const writes = [stored, crashGate.roles.add(this)];
-    await withDeadline(client.runtime, { signal }, () => Promise.all(writes));
+    await untilDone(
+      Promise.all([stored, this.#parts.client === client || patience.catchUp(signal)]),
+    );
+    void this.#standTrial(signal);
   }
 
   onFailed(error: unknown): void {
@@ -101,62 +87,79 @@ export class Tenure implements RunningRole {
 
   /** Records that this process has outlived the work, or closes because of an uncaught error. */
   async end(): Promise<void> {
-    if (this.#startedMs === undefined) return;
-    this.#startedMs = undefined;
-    const { context, hold, readActivity } = this.#parts;
-    const { roles, signs, restartTimeoutMs } = context.crashGate;
-    roles.delete(this);
-    if (signs?.isClosingAfterError !== true) return this.#store.update({ holder: undefined });
-    const { activity = 'active' } =
-      (await readActivity?.(hold.signal).catch(() => undefined)) ?? {};
-    const { record } = this.#store;
-    const holder = { ...record.holder!, sign: 'exit' } as const;
-    const death = { holder, activity, aliveMs: context.wallMs(), noticedMs: context.wallMs() };
-    await this.#store.update(afterDeath(record, death, restartTimeoutMs));
+    if (!this.#isRunning) return;
+    this.#isRunning = false;
+    const { ownNote } = this.#parts.context.crashGate;
+    if (ownNote !== undefined) await this.#onDeath(ownNote, ownNote.atMs, this.#parts.hold.signal);
+    await this.#store.update({ holder: undefined });
   }
 
-  async check({ sign, hasSuspect }: Conditions): Promise<void> {
-    const { holder } = this.#store.record;
-    if (this.#hasPassedTrial()) void this.#store.update({ suspicion: undefined });
-    const isBesideSuspect = hasSuspect && !this.isSuspect;
-    if (holder!.sign === sign && (holder!.isBesideSuspect ?? false) === isBesideSuspect) return;
-    await this.#store.update({ holder: { ...holder!, sign, isBesideSuspect } });
+  async #judgePredecessor(written: Stat, signal: AbortSignal): Promise<void> {
+    const { context, client, placement, hold } = this.#parts;
+    const id = this.#store.record.holder?.replica.id;
+    // The holder in a restored backup has not crashed.
+    if (id === undefined || hold.fencingToken - written.mzxid >= RESTORE_LEAP_MIN) return;
+    const note = await retry(client, () => context.crashGate.noteFrom(client, id), signal);
+    if (note === undefined && (await placement.isAlive(id, signal))) return;
+    const aliveMs = Math.max(written.mtime, context.wallMs() - 2 * client.sessionTimeoutMs);
+    await this.#onDeath(note, note?.atMs ?? aliveMs, signal);
   }
 
-  onExit(code: number): void {
-    // A script may end at any moment.
-    if (code === 0 && this.#parts.context.replica.isScript) return;
-    this.#store.updateBeforeExit({ holder: { ...this.#store.record.holder!, sign: 'exit' } });
+  async #onDeath(
+    note: StoredNote | undefined,
+    aliveMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { context, wasIdle } = this.#parts;
+    const cause = causeFor(this.path, note);
+    if (cause === 'other') return;
+    if (cause !== 'own' && (await wasIdle?.(signal).catch(() => false))) return;
+    const { holder, suspicion: earlier, crashes } = this.#store.record;
+    const { replica, startedMs } = holder!;
+    const noticedMs = context.wallMs();
+    const death = { cause, startedMs, aliveMs, noticedMs };
+    const { suspicion, isBlamed } = judge(earlier, death, context.crashGate.restartTimeoutMs);
+    const message = evidenceOf(replica.name, cause, note, isBlamed);
+    void this.#store.update({
+      holder: undefined,
+      suspicion,
+      crashes: crashes + 1,
+      lastFailure: { atMs: noticedMs, message, replica: replica.name },
+      heldSinceMs: isBlamed ? noticedMs : undefined,
+    });
   }
 
-  #hasPassedTrial(): boolean {
+  async #untilAdmitted(signal: AbortSignal): Promise<void> {
+    const { context, placement, name, source } = this.#parts;
+    const { client, crashGate } = context;
+    const { suspicion: stored, lastFailure } = this.#store.record;
+    if (stored === undefined || !this.isHeldBack) return;
+    // The wait must not grow if the clock has been set back.
+    const suspicion = { ...stored, noticedMs: Math.min(stored.noticedMs, context.wallMs()) };
+    const startsAlone = suspicion.count > 1;
+    for (let published: string | undefined; ; await pause(client, signal, CHECK_MS)) {
+      signal.throwIfAborted();
+      const wait = crashGate.whyWait(suspicion, placement.runnersOf(name));
+      if (wait === undefined && (!startsAlone || crashGate.probation.isFree)) break;
+      const reason = wait && reasonOf(lastFailure?.message ?? 'it crashed', suspicion, wait);
+      if (reason === undefined || reason === published) continue;
+      const error = new ClusterError('HELD_BACK', `${source} is held back, because ${reason}`);
+      if (published === undefined) context.reportError(error, source);
+      void this.#store.update({ heldBackReason: (published = reason) });
+    }
+    if (startsAlone) crashGate.probation.begin(Math.min(suspicion.trialMs, TRIAL_MS_MIN));
+  }
+
+  async #standTrial(signal: AbortSignal): Promise<void> {
     const { context, placement, name } = this.#parts;
     const { suspicion } = this.#store.record;
-    if (suspicion === undefined) return false;
-    const ranMs = realTime.nowMs() - this.#startedMs!;
-    if (ranMs >= suspicion.trialMs) return true;
-    // Work that has outlived the replacement of its last replica is not faster than the restarts.
-    if (this.isSuspect || ranMs < FIRST_MOMENTS_MS) return false;
-    return context.crashGate.admits(suspicion, placement.lastJoinMs(name));
-  }
-
-  async #judge(written: Stat | undefined, signal: AbortSignal): Promise<void> {
-    const { context, placement, hold, readActivity } = this.#parts;
-    // The holder in a restored backup has not crashed.
-    if (written === undefined || hold.fencingToken - written.mzxid >= RESTORE_LEAP_MIN) return;
-    const { signs, restartTimeoutMs } = context.crashGate;
-    const { record } = this.#store;
-    const { holder } = record;
-    if (holder === undefined || (await placement.isAlive(holder.replica.id, signal))) return;
-    const { activity = 'active', aliveMs = 0 } = (await readActivity?.(signal)) ?? {};
-    const heard = signs?.heardFrom(holder.replica.id);
-    const noticedMs = context.wallMs();
-    const death = {
-      holder: { ...holder, sign: holder.sign ?? heard?.sign },
-      activity,
-      aliveMs: Math.max(written.mtime, aliveMs, Math.round(noticedMs - (heard?.ageMs ?? Infinity))),
-      noticedMs,
-    };
-    void this.#store.update(afterDeath(record, death, restartTimeoutMs));
+    if (suspicion === undefined) return;
+    const startedMs = realTime.nowMs();
+    while (!signal.aborted) {
+      const lastJoinMs = context.crashGate.lastJoinMs(placement.runnersOf(name));
+      if (isTrustedAgain(suspicion, realTime.nowMs() - startedMs, lastJoinMs))
+        return this.#store.update({ suspicion: undefined });
+      await pause(context.client, signal, CHECK_MS);
+    }
   }
 }

@@ -1,5 +1,6 @@
 import { ClientError } from '@bellwether/client';
 import { LazySignal } from '@bellwether/client/internal';
+import type { Work } from '../crashes/host-process.ts';
 import type { Failure, Item } from './fates.ts';
 import type { RetryPolicy } from './options.ts';
 import type { Seat } from './seat.ts';
@@ -18,20 +19,39 @@ export interface ClaimParts {
   readonly fencingToken: number;
   /** The path of the item's marker. */
   readonly path: string;
+  /** By the cluster's clock. */
+  readonly startedMs: number;
   readonly record: (claim: Claim, ending: Ending) => Promise<Recorded>;
+  /** Completes the item after the claim has ended. */
+  readonly recordLate: (item: Item) => Promise<Recorded>;
 }
 
 /** This process's hold on one item. */
-export class Claim {
+export class Claim implements Work {
   readonly parts: ClaimParts;
   /** Called once, when the cluster may give the item to another consumer soon. */
   onLoss: ((error: ClientError) => void) | undefined;
   readonly #stopping = new LazySignal();
   #isMarked = true;
   #ended: Promise<Recorded> | undefined;
+  #completed: Promise<Recorded> | undefined;
+  #isRunning = true;
 
   constructor(parts: ClaimParts) {
     this.parts = parts;
+  }
+
+  get path(): string {
+    return this.parts.path;
+  }
+
+  /** True until its end is recorded. */
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  onRecorded(): void {
+    this.#isRunning = false;
   }
 
   get signal(): AbortSignal {
@@ -68,6 +88,13 @@ export class Claim {
   end(ending: Ending): Promise<Recorded> {
     this.#ended ??= this.parts.record(this, ending);
     return this.#ended;
+  }
+
+  /** Finished work counts even after another ending, unless another consumer has the item. */
+  complete(): Promise<Recorded> {
+    this.#completed ??=
+      this.#ended?.then(() => this.parts.recordLate(this.parts.item)) ?? this.end('done');
+    return this.#completed;
   }
 
   lostError(why: string, details: { readonly indeterminate?: boolean } = {}): ClientError {

@@ -5,7 +5,9 @@ import { QUEUE_LIMITS } from './limits.ts';
 import { type Change, isConflict, type Outcome, type Step } from './queue-store.ts';
 import { EPHEMERAL } from './steps.ts';
 import { Claim, type Ending, type Recorded } from './claim.ts';
-import { type Fate, fateOf, itemOf, retireKey } from './fates.ts';
+import { failureByDeath } from './deaths.ts';
+import { type Fate, fateOf, type Item, itemOf, retireKey } from './fates.ts';
+import { LateEnds } from './late-ends.ts';
 import type { RetryPolicy } from './options.ts';
 import type { QueueWatch } from './queue-watch.ts';
 import type { QueueScope } from './scope.ts';
@@ -24,7 +26,9 @@ export interface Candidate {
 
 /** The data of a run: what the process that finds it after a crash needs to know. */
 export interface RunRecord {
+  /** The name and the id of its replica. */
   readonly replica: string;
+  readonly id: string;
   readonly attempts: number | undefined;
 }
 
@@ -48,13 +52,20 @@ export class Claims {
   readonly held = new Map<string, Claim>();
   /** The entries and slots that are held or asked for. */
   readonly reserved = new Set<string>();
+  readonly late: LateEnds;
   readonly #parts: ClaimsParts;
   readonly #ends: PendingEnd[] = [];
   #refusalReportedMs = -Infinity;
 
   constructor(parts: ClaimsParts) {
     this.#parts = parts;
-    parts.scope.context.crashGate.signs?.watchErrors();
+    this.late = new LateEnds(parts.scope);
+  }
+
+  /** True while claims of an earlier seat have not ended. Their work may turn out to be finished. */
+  hasEarlierThan(seat: Seat): boolean {
+    const [oldest] = this.held.values();
+    return oldest !== undefined && oldest.parts.seat !== seat;
   }
 
   /** Claims all of the entries, or none if another consumer was faster with one. */
@@ -73,7 +84,9 @@ export class Claims {
           policy,
           fencingToken: marker.stat.czxid,
           path: store.pathOf(`taken/${name}`),
-          record: (own, ending) => this.#end(own, this.#judge(ending), candidate),
+          record: (own, ending) => this.#end(own, this.#judge(own, ending), candidate),
+          recordLate: this.#recordLate,
+          startedMs: marker.stat.ctime,
         });
         this.held.set(name, claim);
         if (entries[at] === undefined) void claim.end('unused');
@@ -106,6 +119,7 @@ export class Claims {
     const { store, context } = this.#parts.scope;
     const run: RunRecord = {
       replica: context.replica.name,
+      id: context.replica.id,
       attempts: attempts && Math.min(attempts, Number.MAX_SAFE_INTEGER),
     };
     const [owner, data] = [Buffer.from(seat.name), Buffer.from(JSON.stringify(run))];
@@ -120,6 +134,7 @@ export class Claims {
     const [outcome, znodes] = await Promise.all([
       store.commit(steps),
       store.read(paths).catch(() => undefined),
+      context.patience.mayDiffer && context.patience.catchUp().catch(() => undefined),
     ]);
     if (outcome === undefined && znodes !== undefined) return znodes;
     if (isConflict(outcome)) return [];
@@ -135,12 +150,21 @@ export class Claims {
     this.#parts.wake();
   }
 
-  #judge(ending: Ending): Ending {
-    const { crashGate, wallMs } = this.#parts.scope.context;
-    if (typeof ending === 'string' || crashGate.signs?.isClosingAfterError !== true) return ending;
-    const error = new Error('its process closed after an uncaught error', { cause: ending.error });
-    return { ...ending, reason: 'crashed', error, startedMs: Math.round(wallMs()) };
+  /** A close after an uncaught error is a crash for the runs that it ends, and for its cause. */
+  #judge({ parts: { item, path, startedMs } }: Claim, ending: Ending): Ending {
+    const { scope } = this.#parts;
+    const note = scope.context.crashGate.ownNote;
+    if (typeof ending === 'string' || note === undefined) return ending;
+    if (ending.reason !== 'stopped' && note.culprit !== path) return ending;
+    return failureByDeath(scope, item, { replica: scope.context.replica.name, startedMs, note });
   }
+
+  readonly #recordLate = async (item: Item): Promise<Recorded> => {
+    const recording = this.late.add(item);
+    this.#parts.wake();
+    if ((await recording) === 'yes') this.#parts.tally.onDone();
+    return recording;
+  };
 
   #end(claim: Claim, ending: Ending, candidate: Candidate): Promise<Recorded> {
     const { scope, watch, wake } = this.#parts;
@@ -164,7 +188,9 @@ export class Claims {
       const settle = (recorded: Recorded): void => {
         this.#free(candidate);
         if (recorded === 'yes') this.#count(claim, ending, fate);
-        resolve(recorded);
+        claim.onRecorded();
+        if (recorded === 'yes' || ending !== 'done') resolve(recorded);
+        else resolve(this.#recordLate(item).then((late) => (late === 'no' ? recorded : late)));
       };
       this.#ends.push({ claim, steps, veto, settle });
       wake();

@@ -9,6 +9,7 @@ import type { RetryPolicy } from './options.ts';
 import type { Picked, PickRequest } from './picker.ts';
 import { Picker } from './picker.ts';
 import type { QueueIndex } from './queue-index.ts';
+import { QueueStore } from './queue-store.ts';
 import { QueueWatch } from './queue-watch.ts';
 import type { QueueScope } from './scope.ts';
 import { type Seat, takeSeat } from './seat.ts';
@@ -59,7 +60,9 @@ export class Consumer {
   #usedMs = realTime.nowMs();
   #surprises = 0;
 
-  constructor(scope: QueueScope) {
+  constructor(shared: QueueScope) {
+    const store = new QueueStore(shared.context.patience.client, shared.store.path);
+    const scope = { ...shared, store };
     const tally = new Tally(scope);
     const watch = new QueueWatch(scope.store, {
       onChange: this.wake,
@@ -110,6 +113,7 @@ export class Consumer {
     this.#closing.abort();
     clearTimer(this.#alarm?.timer);
     this.#watch.close();
+    this.#claims.late.close();
     // A claim in flight is given back, and a registration is released below.
     await Promise.all(this.#busy.values());
     const error = new ClusterError('STOPPED', 'the application has closed');
@@ -127,8 +131,12 @@ export class Consumer {
     this.#isAwake = false;
     this.#claims.flush();
     if (this.isClosed) return;
-    if (client.state === 'closed') return this.#fail(this, new ClientError('closed'));
-    if (this.#demands.size + this.#claims.held.size > 0) this.#usedMs = nowMs;
+    const { held, late } = this.#claims;
+    if (client.state === 'closed') {
+      late.close();
+      return this.#fail(this, new ClientError('closed'));
+    }
+    if (this.#demands.size + held.size > 0) this.#usedMs = nowMs;
     if (nowMs - this.#usedMs > QUEUE_LIMITS.idleMs) return void this.close();
     if (nowMs >= this.#tickAtMs) {
       this.#tickAtMs = nowMs + TICK_MS;
@@ -139,6 +147,9 @@ export class Consumer {
     if (index === undefined || seat === undefined || !canHold(client)) {
       return this.#occupy(this, () => this.#prepare());
     }
+    // Finished work is recorded first, or this process could start it again.
+    if (!late.isEmpty) return this.#occupy(this, () => late.perform(index));
+    if (this.#claims.hasEarlierThan(seat)) return;
     this.#wakeAt(this.#upkeep.onChange(index));
     for (const [demand, picker] of this.#demands) {
       if (!this.#busy.has(demand)) this.#serve(demand, picker, index, seat);
@@ -182,7 +193,10 @@ export class Consumer {
     if (this.#watch.index === undefined) return this.#load();
     if (this.#seat !== undefined)
       return prepareHold(this.#scope.store.client, this.#closing.signal);
-    const seat = await takeSeat(this.#scope);
+    const [seat] = await Promise.all([
+      takeSeat(this.#scope),
+      this.#scope.context.crashGate.prepare(),
+    ]);
     if (seat === undefined || seat.hold.signal.aborted) return;
     this.#seat = seat;
     onceAborted(seat.hold.signal, () => {

@@ -7,6 +7,7 @@ import { QUEUE_LIMITS } from './limits.ts';
 import { type Change, isConflict, type Step } from './queue-store.ts';
 import { append, discard, forgetKey, keyPath, unlessTaken } from './steps.ts';
 import type { RunRecord } from './claims.ts';
+import { failureByDeath } from './deaths.ts';
 import { type Fate, fateOf, itemOf, retireKey } from './fates.ts';
 import { TAKE_POLICY } from './options.ts';
 import type { QueueIndex } from './queue-index.ts';
@@ -39,22 +40,30 @@ export function promotion({ context, store }: QueueScope): Duty {
   };
 }
 
-/** Counts the attempt of each run whose session has ended. */
+/** Judges each run whose session has ended. */
 export function recovery(scope: QueueScope, tally: Tally): Duty {
   const { store } = scope;
   return {
     due: ({ crashed }) => [...crashed].slice(0, movesAtOnceMax),
     async perform(names) {
       const znodes = await store.read(names.flatMap((name) => [`runs/${name}`, `entries/${name}`]));
+      const records = names.map((_, at) => decodeRecord<RunRecord>(znodes[2 * at]?.data) ?? {});
+      const notes = await Promise.all(
+        records.map(async ({ id }) =>
+          id ? scope.context.crashGate.noteFrom(store.client, id) : undefined,
+        ),
+      );
       const changes = names.flatMap((name, at): (Change & { fate?: Fate })[] => {
         const [run, entry] = znodes.slice(2 * at);
         if (run === undefined) return [];
         const end: Step = { op: 'delete', path: `runs/${name}` };
         if (entry === undefined) return [{ steps: unlessTaken(name, [end]) }];
-        const { replica, attempts } = decodeRecord<RunRecord>(run.data) ?? {};
-        const error = `its process on ${replica} died, was blocked or was cut off`;
-        const failure = { reason: 'crashed', error, replica, startedMs: run.stat.ctime } as const;
-        const fate = fateOf(scope, itemOf(name, entry), failure, { ...TAKE_POLICY, attempts });
+        const [item, { replica = '', attempts }] = [itemOf(name, entry), records[at]!];
+        const dead = { replica, startedMs: run.stat.ctime, note: notes[at] };
+        const fate = fateOf(scope, item, failureByDeath(scope, item, dead), {
+          ...TAKE_POLICY,
+          attempts,
+        });
         const steps: Step[] = [end, fate.step, { op: 'delete', path: `entries/${name}` }];
         return [{ steps: unlessTaken(name, steps), fate }];
       });

@@ -15,12 +15,15 @@ import {
 import { QUEUE_LIMITS } from './limits.ts';
 import type { Step } from './queue-store.ts';
 import { append, forgetKey } from './steps.ts';
+import type { Verdict } from '../crashes/decision.ts';
 import { messageOf } from '../json.ts';
 import type { RetryPolicy } from './options.ts';
 import type { QueueScope } from './scope.ts';
 
 /** An item without a limit of attempts keeps its place this often, and then goes to the end. */
 const ATTEMPTS_IN_PLACE = 2;
+/** An item that keeps losing its session probably blocks the event loop. */
+const EXCUSED_LOSSES_MAX = 2;
 /** A back-off is up to this much longer, so that items that failed together spread out. */
 const JITTER_SHARE = 0.1;
 
@@ -42,9 +45,10 @@ export interface Failure {
   readonly error: unknown;
   /** No further attempt can help. */
   readonly isPermanent?: boolean;
-  /** Of a crash: where and when the run began. */
+  /** The name of the replica that ran it. Default: this one. */
   readonly replica?: string | undefined;
-  readonly startedMs?: number;
+  /** Of a crash. */
+  readonly verdict?: Verdict;
 }
 
 export interface Fate {
@@ -70,34 +74,33 @@ export function fateOf(
   policy: RetryPolicy,
   lastPriority = 0,
 ): Fate {
-  const { reason, startedMs } = failure;
+  const { reason, verdict } = failure;
   const nowMs = Math.round(context.wallMs());
-  const attempts = (before.attempts ?? 0) + 1;
-  const crashes = reason === 'crashed' ? (before.crashes ?? 0) + 1 : before.crashes;
-  const facts = { ...before, attempts, crashes, startedMs: undefined, noticedMs: undefined };
+  const isExcused = isExcusedFor(before, failure);
+  const facts = factsAfter(before, failure, isExcused);
+  const { attempts = 0, crashes = 0 } = facts;
+  const used = attemptsUsed(facts);
   const limit = facts.attemptsMax ?? policy.attempts;
   const record = recordOf(failure, nowMs, context.replica.name);
   const fate = (next: string, step: Step): Fate => {
     const item = facts.key === undefined ? facts.id : `${facts.id} (${JSON.stringify(facts.key)})`;
-    const message = `attempt ${attempts} of item ${item} failed, and ${next}: ${record.message}`;
+    const what = isExcused ? 'was interrupted and does not count' : 'failed';
+    const message = `attempt ${attempts} of item ${item} ${what}, and ${next}: ${record.message}`;
     return { step, record, message, isFinal: step.path.startsWith('failed/') };
   };
   const create = (path: string, bytes = data): Step => ({ op: 'create', path, data: bytes });
 
   const isSpent =
-    limit !== undefined && (attempts >= limit || (crashes ?? 0) >= QUEUE_LIMITS.crashesMax);
-  if (isSpent || failure.isPermanent === true) {
+    limit !== undefined && (used >= limit || (verdict && crashes >= QUEUE_LIMITS.crashesMax));
+  if (!isExcused && (isSpent || failure.isPermanent === true)) {
     const path = `failed/${timedName(nowMs + settings.keepFailedMs, facts)}`;
     return fate('it is in the failed set', create(path, encodeFailed(record, data)));
   }
-  const random = context.client.runtime.random();
-  if (reason === 'crashed') {
-    const waitMs = crashes === 1 ? 0 : backoffMsOf(policy, crashes!, random);
-    const path = `suspects/${timedName(nowMs + waitMs, { ...facts, startedMs, noticedMs: nowMs })}`;
+  if (verdict?.isBlamed === true) {
+    const path = `suspects/${timedName(nowMs, facts)}`;
     return fate('it is held back until a replica has restarted', create(path));
   }
-  const isInterrupted = reason === 'stopped' || reason === 'lost';
-  if (attempts <= ATTEMPTS_IN_PLACE && (isInterrupted || limit === undefined)) {
+  if (isExcused || (used <= ATTEMPTS_IN_PLACE && (reason === 'lost' || limit === undefined))) {
     const path = `entries/${entryName(facts, sequenceOfRank(rankOfEntry(name)))}`;
     return fate('it is back in the queue', create(path));
   }
@@ -105,9 +108,34 @@ export function fateOf(
     const priority = Math.max(facts.priority, lastPriority);
     return fate('it is at the end of the queue', append({ ...facts, priority }, data));
   }
-  const waitMs = backoffMsOf(policy, attempts, random);
+  const waitMs = backoffMsOf(policy, used, context.client.runtime.random());
   const path = `delayed/${timedName(nowMs + waitMs, { ...facts, waitMs })}`;
   return fate(`the next is in ${waitMs} ms`, create(path));
+}
+
+/** The runs that count against an item's limit. */
+export const attemptsUsed = ({ attempts = 0, excused = 0 }: ItemFacts): number =>
+  attempts - excused;
+
+function isExcusedFor({ deaths = 0 }: ItemFacts, { reason, verdict }: Failure): boolean {
+  if (verdict !== undefined) return !verdict.isProven;
+  return reason === 'stopped' || (reason === 'lost' && deaths < EXCUSED_LOSSES_MAX);
+}
+
+function factsAfter(
+  before: Item['facts'],
+  { reason, verdict }: Failure,
+  isExcused: boolean,
+): Item['facts'] {
+  const { attempts = 0, excused = 0, deaths = 0 } = before;
+  const { count, startedMs, noticedMs } = verdict?.suspicion ?? {};
+  return {
+    ...before,
+    attempts: attempts + 1,
+    ...(isExcused && { excused: excused + 1 }),
+    ...((reason === 'crashed' || reason === 'lost') && { deaths: deaths + 1 }),
+    ...(verdict && { crashes: count || undefined, startedMs, noticedMs }),
+  };
 }
 
 function backoffMsOf(policy: RetryPolicy, failures: number, random: number): number {

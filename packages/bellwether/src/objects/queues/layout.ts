@@ -17,7 +17,7 @@ export const QUEUE_FOLDERS = [
   'runs',
   /** `DUE-PRIORITY-TAG`: items with a delay or a back-off. */
   'delayed',
-  /** `DUE-PRIORITY-TAG`: items whose process died during their last run. */
+  /** `DUE-PRIORITY-TAG`: items that are blamed for the death of their last process. */
   'suspects',
   /** `EXPIRY-PRIORITY-TAG`: the failed set. */
   'failed',
@@ -52,14 +52,17 @@ export interface ItemFacts {
   readonly key?: string | undefined;
   /** The put's own limit of attempts. */
   readonly attemptsMax?: number | undefined;
-  /** The runs that have ended, and those of them that ended with their process. */
+  /** The runs that have ended, and those of them that do not count against the limit. */
   readonly attempts?: number | undefined;
+  readonly excused?: number | undefined;
+  /** The runs that lost their process or session, and those for which the item was blamed. */
+  readonly deaths?: number | undefined;
   readonly crashes?: number | undefined;
   /** The time of the put. Present once the item has moved; until then it is the znode's ctime. */
   readonly putMs?: number | undefined;
   /** In `delayed`: the length of the delay or back-off. */
   readonly waitMs?: number | undefined;
-  /** Of a suspect: the start of its last run, and when the crash was noticed. */
+  /** After a crash: when its process was last alive, and when the crash was noticed. */
   readonly startedMs?: number | undefined;
   readonly noticedMs?: number | undefined;
 }
@@ -68,6 +71,8 @@ const TEXTS = { i: 'id', k: 'key' } as const;
 const NUMBERS = {
   m: 'attemptsMax',
   a: 'attempts',
+  e: 'excused',
+  d: 'deaths',
   c: 'crashes',
   p: 'putMs',
   w: 'waitMs',

@@ -133,7 +133,8 @@ export class QueueAdmin {
 }
 
 function retry(name: string, data: Buffer): Change {
-  const facts = { ...factsOf(name), attempts: undefined, crashes: undefined };
+  const { priority, id, key, attemptsMax, putMs } = factsOf(name);
+  const facts = { priority, id, key, attemptsMax, putMs };
   return {
     steps: [append(facts, decodeFailed(data).value), { op: 'delete', path: `failed/${name}` }],
   };

@@ -10,7 +10,6 @@ import {
   retry,
   waitFor,
   waitForChange,
-  workWith,
 } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { QUEUE_LIMITS } from './limits.ts';
@@ -19,7 +18,7 @@ import type { QueueStatus } from './queue-status.ts';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { call, inAnySession } from '../data/calls.ts';
 import { encodeJson } from '../json.ts';
-import { type Activity, untilGivenUp } from '../locks/activity.ts';
+import type { Activity } from '../locks/activity.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
 import type { Claim } from './claim.ts';
@@ -153,21 +152,8 @@ export class AppQueue<T = unknown> {
     options: CallOptions = NO_OPTIONS,
   ): Promise<Result> {
     checkFunction(work, this.#scope.source);
-    const working = workWith((await this.#take('waits', options))!, async (item) => {
-      try {
-        const result = await work(item);
-        const isDecided = !item.isHeld && item.loss === undefined;
-        if (isDecided) return result;
-        // The work may have returned early because of it.
-        item.signal.throwIfAborted();
-        await item.complete();
-        return result;
-      } catch (error) {
-        void item.end({ reason: 'error', error });
-        throw error;
-      }
-    });
-    return this.#owner.activity.track(working);
+    const item = (await this.#take('waits', options))!;
+    return this.#owner.activity.track(item.use(this.#scope.context, work));
   }
 
   /** Waits for an item, which the caller must complete or release. */
@@ -304,9 +290,10 @@ export class AppQueue<T = unknown> {
     const { client, path } = store;
     const { activity } = this.#owner;
     checkOptions(options, CALL_OPTIONS, source);
+    const sync = () => this.#scope.context.patience.opened?.sync(path) ?? Promise.resolve();
     const take = async (signal: AbortSignal): Promise<Claim | undefined> => {
       // The reply follows the events of all items that the server has.
-      if (patience === 'tries') await this.size({ signal, failFast: false });
+      if (patience === 'tries') await this.#read({ signal, failFast: false }, sync);
       return this.#takers.take(this.#consume(), patience, signal);
     };
     const claim = await activity.untilDrain(options, (own) =>
@@ -316,10 +303,7 @@ export class AppQueue<T = unknown> {
         discard: (late) => void late?.end('unused'),
       }),
     );
-    if (claim === undefined) return undefined;
-    const item = new TakenItem<T>(client, claim);
-    void activity.track(untilGivenUp(client, item), () => claim.lose('the application is closing'));
-    return item;
+    return claim && new TakenItem<T>(client, claim, activity);
   }
 
   async #whyNoItem(): Promise<string> {

@@ -12,7 +12,7 @@ import {
   QUEUE_OPTIONS,
   type QueueSettings,
 } from './options.ts';
-import { Probation } from './probation.ts';
+import { Probation } from '../crashes/probation.ts';
 import { AppQueue, type QueueOwner } from './queue.ts';
 import type { QueueWorker } from './worker.ts';
 

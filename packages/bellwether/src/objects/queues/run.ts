@@ -1,8 +1,9 @@
 import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
+import { Heed } from '../heed.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import type { Claim } from './claim.ts';
-import type { Failure } from './fates.ts';
+import { attemptsUsed, type Failure } from './fates.ts';
 import type { WorkSettings } from './options.ts';
 
 /**
@@ -20,7 +21,7 @@ export interface QueueRun<T = unknown> {
    */
   readonly id: string;
   readonly key: string | undefined;
-  /** 1 for the first run. */
+  /** 1 for the first run. It also counts runs that used up no attempt, such as stopped ones. */
   readonly attempt: number;
   /** True if a failure of this run uses up the item's attempts. */
   readonly isLastAttempt: boolean;
@@ -32,7 +33,10 @@ export interface QueueRun<T = unknown> {
   readonly isHeld: () => boolean;
 }
 
-/** The item is done if this returns before its signal aborts. The result is not stored. */
+/**
+ * The item is done if this returns within its timeout, unless it has used a signal that has aborted,
+ * and so may have returned early. The result is not stored.
+ */
 export type QueueFunction<T = unknown> = (run: QueueRun<T>) => unknown;
 
 /** One call of a worker's function, which ends its claim exactly once. */
@@ -63,20 +67,17 @@ export class Run {
 
   async perform(work: QueueFunction<never>): Promise<void> {
     const claim = this.#claim;
-    // A function that hears of the loss may return early. One that only blocked the event loop has
-    // done its work, and the item's marker decides whether that still counts.
-    const isHeld = (): boolean => {
-      if (claim.isHeld) return true;
-      claim.lose('the session may have expired');
-      return false;
-    };
+    const heed = new Heed();
     try {
-      await work(contextOf(claim, this.#settings, isHeld));
+      await work(contextOf(claim, this.#settings, heed));
     } catch (error) {
       return this.#end(this.#interruption ?? this.#failureOf(error));
     }
-
-    this.#end(this.#interruption ?? 'done');
+    const interruption = this.#interruption;
+    if (interruption && (heed.mayHaveQuit || interruption.reason === 'timeout'))
+      this.#end(interruption);
+    else if (this.#isOver) void claim.complete();
+    else this.#end('done');
   }
 
   /** Aborts the signal, and gives the function some time to return. */
@@ -110,7 +111,7 @@ export class Run {
   }
 }
 
-function contextOf(claim: Claim, settings: WorkSettings, isHeld: () => boolean): QueueRun<never> {
+function contextOf(claim: Claim, settings: WorkSettings, heed: Heed): QueueRun<never> {
   const { item, fencingToken } = claim.parts;
   const { id, key, attempts = 0, attemptsMax = settings.attempts } = item.facts;
   return {
@@ -118,12 +119,16 @@ function contextOf(claim: Claim, settings: WorkSettings, isHeld: () => boolean):
     id,
     key,
     attempt: attempts + 1,
-    isLastAttempt: attempts + 1 >= attemptsMax,
+    isLastAttempt: attemptsUsed(item.facts) + 1 >= attemptsMax,
     fencingToken,
-    isHeld,
+    isHeld() {
+      if (heed.isHeld(claim.isHeld)) return true;
+      claim.lose('the session may have expired');
+      return false;
+    },
     // A signal costs more than the rest of a run.
     get signal() {
-      return claim.signal;
+      return heed.signal(claim.signal);
     },
   };
 }

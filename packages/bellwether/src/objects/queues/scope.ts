@@ -1,7 +1,7 @@
 import type { QueueStore } from './queue-store.ts';
 import type { JobContext } from '../context.ts';
 import type { QueueSettings } from './options.ts';
-import type { Probation } from './probation.ts';
+import type { Probation } from '../crashes/probation.ts';
 
 /** What the parts of one queue share in a process. */
 export interface QueueScope {

@@ -1,13 +1,15 @@
 import { realTime } from '@bellwether/basics';
 import { entryName, factsOf } from './layout.ts';
 import type { Candidate } from './claims.ts';
+import { suspicionOf } from './deaths.ts';
+import { attemptsUsed } from './fates.ts';
 import type { RetryPolicy } from './options.ts';
 import type { QueueIndex } from './queue-index.ts';
 import type { QueueScope } from './scope.ts';
 
 /** The gate sends no event when it opens. */
 const CHECK_MS = 200;
-/** After one crash an item is probably innocent, so the next suspect starts after this long. */
+/** An item that was blamed once may well be innocent, so the next suspect starts after this long. */
 const FIRST_PROBATION_MS = 500;
 
 /** Finds the suspects that this process may run. */
@@ -26,18 +28,19 @@ export class Suspects {
     return suspects.size === 0 ? Infinity : realTime.nowMs() + CHECK_MS;
   }
 
-  find({ suspects }: QueueIndex): string | undefined {
+  find({ suspects, workers }: QueueIndex): string | undefined {
     const { context, probation } = this.#scope;
     if (suspects.size === 0 || !probation.isFree || realTime.nowMs() < this.#checkAtMs) return;
     const wallMs = context.wallMs();
     for (const name of this.#noticedMs.keys())
       if (!suspects.has(name)) this.#noticedMs.delete(name);
-    for (const [name, dueMs] of suspects.from()) {
-      const { startedMs = 0, noticedMs: storedMs = 0, crashes: count = 1 } = factsOf(name);
-      const noticedMs = Math.min(this.#noticedMs.get(name) ?? storedMs, wallMs);
-      if (noticedMs < storedMs) this.#noticedMs.set(name, noticedMs);
-      if (noticedMs + (dueMs - storedMs) > wallMs) continue;
-      if (context.crashGate.admits({ startedMs, noticedMs, count })) return name;
+    for (const [name] of suspects.from()) {
+      const stored = suspicionOf(factsOf(name), context.crashGate);
+      if (stored === undefined) return name;
+      const noticedMs = Math.min(this.#noticedMs.get(name) ?? stored.noticedMs, wallMs);
+      if (noticedMs < stored.noticedMs) this.#noticedMs.set(name, noticedMs);
+      if (!context.crashGate.whyWait({ ...stored, noticedMs }, { count: workers.size }))
+        return name;
     }
     this.#checkAtMs = realTime.nowMs() + CHECK_MS / 2;
     return undefined;
@@ -50,7 +53,7 @@ export class Suspects {
     const [znode] = await store.read([path]);
     if (znode === undefined || !probation.isFree) return undefined;
     const facts = factsOf(suspect);
-    const isLast = (facts.attempts ?? 0) + 1 >= (facts.attemptsMax ?? policy.attempts ?? Infinity);
+    const isLast = attemptsUsed(facts) + 1 >= (facts.attemptsMax ?? policy.attempts ?? Infinity);
     const name = entryName(facts, 0);
     return {
       name,

@@ -1,7 +1,13 @@
 import { type CallOptions, NO_OPTIONS } from '@bellwether/basics';
 import { type Client, ClientError, isClientError } from '@bellwether/client';
-import { QueueItem, withDeadline } from '@bellwether/client/internal';
-import type { Claim, Ending, Recorded } from './claim.ts';
+import { QueueItem, withDeadline, workWith } from '@bellwether/client/internal';
+import type { JobContext } from '../context.ts';
+import { Heed } from '../heed.ts';
+import { type Activity, untilGivenUp } from '../locks/activity.ts';
+import type { Claim, Recorded } from './claim.ts';
+import type { Failure } from './fates.ts';
+
+const RELEASED: Failure = { reason: 'released', error: 'its consumer released it' };
 
 /** An item that one consumer holds until it calls `complete` or `release`. */
 export interface AppQueueItem<T> extends QueueItem {
@@ -14,10 +20,13 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
   declare readonly value: T;
   readonly #client: Client;
   readonly #claim: Claim;
-  /** Set if the consumer decided while it held the item. */
-  #decision: Ending | undefined;
+  readonly #heed = new Heed();
+  /** True if the consumer decided while it held the item, or its completion was recorded. */
+  #isDecided = false;
+  #isReleased = false;
+  #isStopped = false;
 
-  constructor(client: Client, claim: Claim) {
+  constructor(client: Client, claim: Claim, activity: Activity) {
     const { item, path, seat } = claim.parts;
     super(client, path, item.data, seat.hold);
     this.#client = client;
@@ -26,14 +35,25 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
     let value: T | undefined;
     const get = (): T => (value ??= JSON.parse(item.data.toString()) as T);
     Object.defineProperty(this, 'value', { get, enumerable: true });
+    const held = {
+      signal: claim.signal,
+      get isHeld() {
+        return claim.isHeld;
+      },
+      release: async () => void (await this.#fail(RELEASED)),
+    };
+    void activity.track(untilGivenUp(client, held), () => {
+      this.#isStopped = true;
+      claim.lose('the application is closing');
+    });
   }
 
   override get signal(): AbortSignal {
-    return this.#claim.signal;
+    return this.#heed.signal(this.#claim.signal);
   }
 
   override get isHeld(): boolean {
-    return this.#claim.isHeld;
+    return this.#heed.isHeld(this.#claim.isHeld);
   }
 
   override get fencingToken(): number {
@@ -41,40 +61,69 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
   }
 
   override get loss(): ClientError | undefined {
-    if (this.#decision !== undefined || this.isHeld) return undefined;
+    if (this.#isDecided || this.isHeld) return undefined;
     return this.#claim.lostError('the session may have expired');
   }
 
+  /** Succeeds even after a loss, unless the work has heard of it or another consumer has the item. */
   override async complete(options: CallOptions = NO_OPTIONS): Promise<void> {
+    const claim = this.#claim;
     let isSent = false;
     const recorded = await withDeadline(this.#client.runtime, options, async () => {
       // A call that has timed out may be repeated.
-      isSent = this.isHeld || this.#decision === 'done';
-      return isSent ? this.end('done') : 'no';
+      isSent = !this.#isReleased && (this.#isDecided || claim.isHeld || !this.#heed.mayHaveQuit);
+      if (!isSent) return 'no';
+      this.#isDecided ||= claim.isHeld;
+      const completed = claim.complete();
+      claim.abort(claim.lostError('it is done'));
+      return completed;
     }).catch((error: unknown) => {
       if (!isSent || !isClientError(error)) throw error;
       const { code, message, cause } = error;
       throw new ClientError(code, { message, cause, indeterminate: true });
     });
-    if (recorded === 'yes') return;
-    throw this.#claim.lostError('it is no longer held', { indeterminate: recorded === 'unknown' });
+    if (recorded === 'yes') return void (this.#isDecided = true);
+    throw claim.lostError('it is no longer held', { indeterminate: recorded === 'unknown' });
   }
 
   override async release(options: CallOptions = NO_OPTIONS): Promise<void> {
-    const ended = this.end({ reason: 'released', error: 'its consumer released it' });
+    this.#isReleased ||= !this.#isDecided;
+    const ended = this.#fail(RELEASED);
     await (options === NO_OPTIONS
       ? ended
       : withDeadline(this.#client.runtime, options, () => ended));
   }
 
+  /** @internal Completes the item if `work` returns, and releases it otherwise. */
+  use<Result>(
+    { crashGate }: JobContext,
+    work: (item: AppQueueItem<T>) => Promise<Result> | Result,
+  ): Promise<Result> {
+    return workWith(this, async () => {
+      try {
+        const result = await crashGate.runAs(this.#claim, () => work(this));
+        if (this.#isDecided) return result;
+        if (this.#heed.mayHaveQuit) throw this.loss ?? (this.signal.reason as Error);
+        await this.complete();
+        return result;
+      } catch (error) {
+        void this.#fail({ reason: 'error', error });
+        throw error;
+      }
+    });
+  }
+
   /** Only the first call has an effect. */
-  end(ending: Ending): Promise<Recorded> {
+  #fail(failure: Failure): Promise<Recorded> {
     const claim = this.#claim;
     if (claim.ended !== undefined) return claim.ended;
-    const { loss } = this;
-    if (loss === undefined) this.#decision = ending;
-    const ended = claim.end(loss === undefined ? ending : { reason: 'lost', error: loss });
-    claim.abort(loss ?? claim.lostError(ending === 'done' ? 'it is done' : 'it was released'));
+    this.#isDecided = claim.isHeld;
+    const error = claim.lostError(
+      this.#isDecided ? 'it was released' : 'the session may have expired',
+    );
+    const own = this.#isStopped ? ({ ...failure, reason: 'stopped' } as const) : failure;
+    const ended = claim.end(this.#isDecided ? own : { reason: 'lost', error });
+    claim.abort(error);
     return ended;
   }
 }

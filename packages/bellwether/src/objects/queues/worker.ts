@@ -63,7 +63,7 @@ export class QueueWorker {
   }
 
   #start(claim: Claim): void {
-    const { consumer, work, settings } = this.#parts;
+    const { scope, consumer, work, settings } = this.#parts;
     const run = new Run(claim, settings, () => {
       if (--this.#running === 0) this.#onIdle?.();
       consumer.wake();
@@ -71,7 +71,7 @@ export class QueueWorker {
     this.#running++;
     this.#runs.add(run);
     void run.recorded.then(() => this.#runs.delete(run));
-    void run.perform(work);
+    void run.perform((given) => scope.context.crashGate.runAs(claim, () => work(given)));
   }
 
   async #stop(): Promise<void> {

@@ -48,8 +48,9 @@ export interface JobRow {
   readonly failures: number;
   readonly crashes: number;
   readonly lastFailure: FailureRow | null;
-  /** Set while the holder waits, because the job may have crashed a replica. */
+  /** Set while the holder waits, because the job is blamed for a crash. */
   readonly heldBackSinceMs: number | null;
+  readonly heldBackReason: string | null;
   /** Null for a singleton, and for a cron job that has never been scheduled. */
   readonly cron: CronRow | null;
 }
@@ -137,7 +138,7 @@ function jobOf(reader: TreeReader, placed: Placed, nowMs: number): JobRow {
   const [app = '', folder, name = ''] = path.slice(APPS_PATH.length + 1).split('/');
   const kind = folder === 'crons' ? 'cron' : 'singleton';
   const cron = kind === 'cron' ? cronOf(reader, placed, nowMs) : null;
-  const { failures, crashes, lastFailure, heldSinceMs } = roleFigures(
+  const { failures, crashes, lastFailure, heldSinceMs, heldBackReason } = roleFigures(
     reader.data(roleRecordPath(path)),
   );
   return {
@@ -149,6 +150,7 @@ function jobOf(reader: TreeReader, placed: Placed, nowMs: number): JobRow {
     crashes,
     lastFailure: failureIn(lastFailure),
     heldBackSinceMs: holder && (heldSinceMs ?? null),
+    heldBackReason: holder && (heldBackReason ?? null),
     cron,
   };
 }

@@ -1,6 +1,8 @@
 /* A replica whose job ends its process while the map entry `fault` names a way to do so. */
+import { AsyncResource } from 'node:async_hooks';
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
+import { createInterface } from 'node:readline';
 import { createTask } from 'node-cron';
 import { connectToCluster, joinCluster, nodeCronCoordinator } from '../../../dist/index.js';
 
@@ -13,6 +15,11 @@ const kept = [];
 const allocate = () => kept.push(Array.from({ length: 50_000 }, () => ({})));
 const FAULTS = {
   exit: () => process.exit(1),
+  exitZero: () => process.exit(0),
+  throwOutside: AsyncResource.bind(() => FAULTS.throw()),
+  throwInTimer: () => void setTimeout(() => JSON.parse('uncaught')),
+  blockLong: () =>
+    print(`resumed: ${Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20_000)}`),
   throw: () => void Promise.reject(new Error('uncaught')),
   throwLater: () => void setTimeout(FAULTS.throw, 200),
   close: () => closeOn('uncaughtException'),
@@ -21,7 +28,6 @@ const FAULTS = {
   exhaustHeap: () => {
     for (;;) allocate();
   },
-  leak: () => void setInterval(allocate, 60),
   kill: () => process.kill(process.pid, 'SIGKILL'),
 };
 function closeOn(event) {
@@ -43,7 +49,10 @@ const SECONDLY = '* * * * * *';
 if (kind === 'cron') app.cron('bad', SECONDLY, work, { interrupted: 'rerun' });
 if (kind === 'singleton') {
   app.singleton('bad', ({ signal }) => {
-    flags.on('change', () => signal.aborted || work());
+    flags.on(
+      'change',
+      AsyncResource.bind(() => signal.aborted || work()),
+    );
     work();
   });
 }
@@ -61,6 +70,16 @@ if (kind === 'queue') {
     for (let writes = 0; writes < 500; writes++) await app.client.setData('/apps', '', { signal });
     print('finished');
   });
+}
+if (kind === 'bystanders') {
+  app.singleton('good', () => print('works'));
+  app.queue('q').work(async ({ signal }) => {
+    print('item');
+    setInterval(print, 500, 'lasted');
+    while (!flags.has('finish')) await once(flags, 'change', { signal });
+  });
+  // Like a request, this belongs to no job.
+  createInterface(process.stdin).on('line', (fault) => FAULTS[fault]());
 }
 if (options.metadata === 'with a good job') app.cron('good', SECONDLY, () => print('good'));
 print('ready');

@@ -34,13 +34,51 @@ describe('a job that ends its process', { timeout: 120_000 }, () => {
   });
 
   it('starts after restartTimeoutMs if no replica returns', async () => {
-    const { app, arm, until } = await deploy('memory', 'singleton', { restartTimeoutMs: 3_000 });
+    const { app, arm, until, figures } = await deploy('memory', 'singleton', {
+      restartTimeoutMs: 3_000,
+    });
     await arm('exit');
     await until('HELD_BACK', 1);
+    await expect
+      .poll(async () => (await figures('singletons/bad')).heldBackReason)
+      .toMatch(/^it ended its replica .* with exit code 1/);
     await app.map('flags').delete('fault');
     await until('works', 2);
   });
 });
+
+it.for([
+  ['throw', 'memory'],
+  ['exitZero', 'dataDir'],
+  ['close', 'memory'],
+  ['throw', 'servers'],
+] as const)(
+  'healthy work moves at once when other code ends its replica by %s, with %s',
+  { timeout: 180_000 },
+  async ([fault, mode]) => {
+    // No timeout can move the work within a wait of this test.
+    const more = { patienceMs: 60_000, drainTimeoutMs: 100 };
+    const { app, until, slotsOf, command, replace } = await deploy(mode, 'bystanders', more);
+    const record = async () =>
+      (await app.client.getData(roleRecordPath(`${app.root}/singletons/good`))).data.toString();
+    await app.queue('q').put('long', { attempts: 1 });
+    await until('item', 1);
+    for (const work of ['item', 'works', 'item', 'item']) {
+      const slots = slotsOf(work);
+      command(slots.at(-1)!, fault);
+      await until(work, slots.length + 1);
+      await replace(slots.at(-1)!);
+      await expect.poll(record, SLOW).not.toContain('suspicion');
+      await expect
+        .poll(() => app.queue('q').status(), SLOW)
+        .toMatchObject({ workers: 3, running: 1 });
+      await until('lasted', slotsOf('lasted').length + 1);
+    }
+    await app.map('flags').set('finish', true);
+    await expect.poll(() => app.queue('q').status(), SLOW).toMatchObject({ totals: { done: 1 } });
+    expect(slotsOf('HELD_BACK')).toEqual([]);
+  },
+);
 
 it(
   'a healthy singleton moves at once each time that its replica is killed',

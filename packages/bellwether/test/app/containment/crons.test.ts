@@ -3,10 +3,10 @@ import { expectContained } from './deployment.ts';
 
 it.each([
   ['cron', 'closeOnRejection', 'servers', 1],
-  ['cron', 'kill', 'memory', 1],
+  ['cron', 'kill', 'servers', 2],
   ['cron', 'throwLater', 'dataDir', 1],
-  ['cron', 'block', 'servers', 1],
-  ['node-cron', 'kill', 'memory', 1],
+  ['cron', 'block', 'servers', 2],
+  ['node-cron', 'kill', 'servers', 2],
   ['node-cron', 'throwLater', 'memory', 1],
   ['node-cron', 'exit', 'servers', 1],
 ] as const)(

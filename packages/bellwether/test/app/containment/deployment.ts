@@ -46,7 +46,7 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
     const given = JSON.stringify({ ...options, ...more, ...role, dataDir });
     const child = spawn(process.execPath, ['--max-old-space-size=256', PROGRAM, given], {
       cwd: root,
-      stdio: ['ignore', 'pipe', 'ignore'],
+      stdio: ['pipe', 'pipe', 'ignore'],
     });
     children[slot] = child;
     createInterface(child.stdout).on('line', (line) => lines.push({ slot, line }));
@@ -75,6 +75,7 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
     until,
     start,
     kill,
+    command: (slot: number, fault: string) => void children[slot]!.stdin!.write(`${fault}\n`),
     terminateAll: () => children.forEach((child) => child.kill('SIGTERM')),
     /** The write's reply may be lost with the replica that it ends. */
     arm: (fault: string) =>
@@ -95,9 +96,9 @@ export async function expectContained(
   mode: Mode,
   victims: number,
 ): Promise<void> {
-  const { app, arm, until, slotsOf, replace } = await deploy(mode, kind);
-  // With node-cron, both survivors report.
-  const reports = kind === 'node-cron' ? 2 : 1;
+  const { app, arm, until, slotsOf, replace } = await deploy(mode, kind, { patienceMs: 8_000 });
+  // With node-cron, all survivors report.
+  const reports = kind === 'node-cron' ? 3 - victims : 1;
   await arm(fault);
   for (const round of [0, 1]) {
     await until('HELD_BACK', (round + 1) * reports);

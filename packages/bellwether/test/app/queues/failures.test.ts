@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { App, QueueRun } from '../../../src/app/index.ts';
 import { timedName } from '../../../src/objects/queues/layout.ts';
 import { useDataReplicas } from '../data-replicas.ts';
-import { errorsOf, untilAborted } from '../replicas.ts';
+import { errorsOf, gate, untilAborted } from '../replicas.ts';
 import { itemsOf, numbers, PATIENT, untilEmpty, untilStatus } from './support.ts';
 
 const replicas = useDataReplicas();
@@ -138,15 +138,70 @@ it('a back-off and a suspicion end although the clock was set back, and no delay
   expect(ids.sort()).toEqual(['short', 'suspect']);
 });
 
+it('a stop is no attempt', async () => {
+  const queue = (await replicas.join('a')).queue('q');
+  await queue.put(1, { attempts: 2 });
+  for (const attempt of [1, 2, 3, 4]) {
+    const started = gate<QueueRun>();
+    const worker = queue.work((run) => (started.open(run), untilAborted(run.signal)), {
+      stopTimeoutMs: 1,
+    });
+    expect(await started.opened).toMatchObject({ attempt, isLastAttempt: false });
+    await worker.stop();
+  }
+  queue.work(fail, { backoffMs: 1 });
+  await untilStatus(queue, { failed: 1 });
+  expect(await queue.failed()).toMatchObject([{ attempts: 6, failure: { reason: 'error' } }]);
+});
+
+describe('work that finishes after its session has ended', () => {
+  it.each(['work', 'use'] as const)(
+    'is done, with %s',
+    async (method) => {
+      const app = await replicas.join('a');
+      const queue = app.queue('q');
+      await queue.put(1, { key: 'once' });
+      let runs = 0;
+      const work = async (): Promise<void> => {
+        runs++;
+        await queue.pause();
+        await replicas.server.expireSession(app.client);
+        await untilStatus(queue, { waiting: 1, totals: { failedRuns: 1 } });
+      };
+      if (method === 'use') await queue.use(work);
+      else queue.work(work);
+      await untilStatus(queue, { waiting: 0, running: 0, totals: { done: 1 } });
+      expect([runs, await queue.putMany([{ value: 1, key: 'once' }])]).toEqual([
+        1,
+        { added: 0, duplicates: 1 },
+      ]);
+    },
+    30_000,
+  );
+
+  it('leaves the item to a consumer that has taken it', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    await a.queue('q').put(1);
+    const first = await a.queue('q').take();
+    await replicas.server.expireSession(a.client);
+    const second = await b.queue('q').take();
+    await expect(first.complete()).rejects.toMatchObject({ code: 'lost' });
+    await second.complete();
+  });
+});
+
 describe('an item whose process dies', { timeout: 60_000 }, () => {
   /** Ends the session without a word about the items, as a crash does. */
   const crash = (app: App): Promise<void> => app.client.close();
 
-  it('is held back from the survivors, and runs on the replica that returns', async () => {
+  it('moves at once, is held back after a second death, and runs on the replica that returns', async () => {
     const [a, b] = [await replicas.join('a'), await replicas.join('b')];
-    await a.queue('q').put('bad');
-    a.queue('q').work(() => crash(a));
-    await expect.poll(() => a.client.state, PATIENT).toBe('closed');
+    const first = await replicas.join('first');
+    await a.queue('q').put('bad', { attempts: 1 });
+    for (const victim of [first, a]) {
+      victim.queue('q').work(() => crash(victim));
+      await expect.poll(() => victim.client.state, PATIENT).toBe('closed');
+    }
     const seen: unknown[] = [];
     const worker = b.queue('q').work(({ value }) => seen.push(value));
     await untilStatus(b.queue('q'), {
@@ -160,15 +215,15 @@ describe('an item whose process dies', { timeout: 60_000 }, () => {
     const again = (await replicas.join('a')).queue('q');
     expect(await new Promise((resolve) => void again.work(resolve))).toMatchObject({
       value: 'bad',
-      attempt: 2,
+      attempt: 3,
     });
   });
 
-  it('fails after three crashes, and those that ran beside it are done', async () => {
+  it('fails when it is blamed for the third time, and those that ran beside it are done', async () => {
     const queue = (await replicas.join('observer')).queue('q');
     await queue.putMany(itemsOf([0, 1, 'bad', 3, 4]));
     const done = new Set<unknown>();
-    for (let life = 1; life <= 4; life++) {
+    for (let life = 1; life <= 5; life++) {
       const app = await replicas.join('worker');
       const work = async ({ value }: QueueRun): Promise<void> => {
         if (value === 'bad') return crash(app);
@@ -176,11 +231,11 @@ describe('an item whose process dies', { timeout: 60_000 }, () => {
         done.add(value);
       };
       app.queue('q').work(work, { concurrency: 5, attempts: 100 });
-      if (life < 4) await expect.poll(() => app.client.state, PATIENT).toBe('closed');
+      if (life < 5) await expect.poll(() => app.client.state, PATIENT).toBe('closed');
     }
     await untilEmpty(queue);
     expect(await queue.failed()).toMatchObject([
-      { value: 'bad', attempts: 3, failure: { reason: 'crashed' } },
+      { value: 'bad', attempts: 4, failure: { reason: 'crashed' } },
     ]);
     expect(done).toEqual(new Set([0, 1, 3, 4]));
   });

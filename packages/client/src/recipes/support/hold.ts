@@ -221,7 +221,7 @@ export class Hold {
 
   /** Time remaining until the holder must be told to stop. */
   get #untilNoticeMs(): number {
-    const noticeMs = this.#client.sessionTimeoutMs * NOTICE_SHARE;
+    const noticeMs = this.#client.paceMs * NOTICE_SHARE;
     return Math.min(this.#sessionMs - noticeMs, this.#lease.leftMs() - LEASE_NOTICE_MS);
   }
 

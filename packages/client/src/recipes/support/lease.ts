@@ -32,7 +32,7 @@ export async function prepareHold(client: Client, signal?: AbortSignal): Promise
   if (canHold(client)) return;
   if (!hasMargin(client)) await confirm();
   if (!hasMargin(client)) {
-    await pause(client, signal, client.sessionTimeoutMs * REPORT_SHARE);
+    await pause(client, signal, client.paceMs * REPORT_SHARE);
     await confirm();
   }
   while (!hasLease(client) && client.state !== 'closed' && !isAborted(signal)) {

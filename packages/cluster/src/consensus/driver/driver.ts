@@ -236,7 +236,6 @@ export class ConsensusDriver implements TransportHandler {
     this.repairs.tick();
     this.leases.tick();
     this.takeovers.onChange();
-    this.#requests.tick();
     this.#schedule();
   }
 

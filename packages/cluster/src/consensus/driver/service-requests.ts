@@ -12,7 +12,6 @@ import type { DriverFailureDetector } from './failure-detector.ts';
 import type { HoldRenewal } from './hold-renewal.ts';
 import type { MembershipDuties } from './membership-duties.ts';
 import type { PendingReads } from './pending-reads.ts';
-import { BlockNotifier } from './block-notifier.ts';
 import type { Restorer } from './restorer.ts';
 import type { ServicePort } from './service-port.ts';
 import type { SnapshotTaker } from './snapshot-taker.ts';
@@ -50,16 +49,10 @@ type TransferRequest = Extract<ServiceRequest, { readonly type: 'transferLeaders
 export class ServiceRequests {
   readonly #owner: Owner;
   readonly #parts: Parts;
-  #blocks: BlockNotifier | undefined;
 
   constructor(owner: Owner, parts: Parts) {
     this.#owner = owner;
     this.#parts = parts;
-  }
-
-  tick(): void {
-    const notice = this.#blocks?.due(this.#owner.health.vitals.servicePendingMs);
-    if (notice) sendServiceMessage(this.#owner, this.#parts.service, 'peers', notice);
   }
 
   take(request: ServiceRequest): void {
@@ -99,8 +92,6 @@ export class ServiceRequests {
         return this.#owner.witness.onView(request.view);
       case 'suspend':
         return this.#owner.witness.setSuspended(request.isSuspended);
-      case 'notifyOfBlocks':
-        return void (this.#blocks = new BlockNotifier(request.notices));
       case 'skipTerms':
         return skipTerms(this.#owner.core, request.term);
       case 'deferDiskRecords':

@@ -26,7 +26,6 @@ import type {
 import { PackedBatch } from '../../shared/channel/committed-batch.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import type {
-  BlockNotices,
   Committed,
   HoldRequest,
   LeaseRequest,
@@ -89,6 +88,8 @@ export class ConsensusClient implements Consensus {
   /** Addresses that wait for `start`; undefined once it was called. */
   #earlyAddresses: readonly PeerAddress[] | undefined = [];
   #isStopping = false;
+  #isAlone = false;
+  readonly #openChanges = new Set<RequestId>();
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
   #missedVoters: MissedVoterWatch | undefined;
@@ -145,6 +146,11 @@ export class ConsensusClient implements Consensus {
     return this.#status;
   }
 
+  /** True if this node is the only member, and stays so until this thread requests a change. */
+  get isAlone(): boolean {
+    return this.#isAlone && !this.#isStopping;
+  }
+
   get failovers(): FailoverReport {
     return this.#failovers;
   }
@@ -169,6 +175,11 @@ export class ConsensusClient implements Consensus {
     this.#outgoing.set(payload, at);
     this.#outgoingBytes += size;
     return this.#sequence;
+  }
+
+  /** Sends the proposals of this turn of the event loop, whose end an exiting process never sees. */
+  flushBeforeExit(): void {
+    this.#flushCommands();
   }
 
   readIndex(basis: ReadBasis = 'lease'): RequestId {
@@ -204,6 +215,8 @@ export class ConsensusClient implements Consensus {
 
   changeMembers(change: MembersChange): RequestId {
     this.#requestId += 1;
+    this.#isAlone = false;
+    this.#openChanges.add(this.#requestId);
     this.#post({ type: 'changeMembers', requestId: this.#requestId, change });
     return this.#requestId;
   }
@@ -287,10 +300,6 @@ export class ConsensusClient implements Consensus {
     this.#onClaim = listener;
   }
 
-  notifyOfBlocks(notices: BlockNotices): void {
-    this.#post({ type: 'notifyOfBlocks', notices });
-  }
-
   /** Makes the term of the next leader, and with it the fencing tokens, exceed `term`. */
   skipTerms(term: Term): void {
     this.#post({ type: 'skipTerms', term });
@@ -361,6 +370,7 @@ export class ConsensusClient implements Consensus {
       case 'readIndex':
         return service.onReadIndex(message.requestId, message.index);
       case 'membersOutcome':
+        this.#openChanges.delete(message.requestId);
         return service.onMembersOutcome(message.requestId, message.outcome);
       case 'transferOutcome':
         return service.onTransferOutcome?.(message.requestId, message.outcome);
@@ -387,11 +397,7 @@ export class ConsensusClient implements Consensus {
       case 'askForAnswer':
         return this.#post({ type: 'answer' });
       case 'status':
-        this.#status = message.status;
-        this.#witness?.keeper.tick();
-        this.#missedVoters?.onStatus(message.status);
-        service.onStatus?.();
-        return this.onStatus?.();
+        return this.#onNewStatus(service, message.status);
       case 'failover':
         this.#failovers = withFailover(this.#failovers, message.failover, this.failoversKept);
         return service.onFailover?.(message.failover);
@@ -409,6 +415,18 @@ export class ConsensusClient implements Consensus {
       default:
         return message satisfies never;
     }
+  }
+
+  #onNewStatus(service: Service, status: NodeStatus): void {
+    const { role, membership } = status.raft;
+    const { voters, votersOutgoing, learners } = membership;
+    const isOnly = [...voters, ...votersOutgoing, ...learners].every((id) => id === this.nodeId);
+    this.#isAlone = role === 'leader' && isOnly && this.#openChanges.size === 0;
+    this.#status = status;
+    this.#witness?.keeper.tick();
+    this.#missedVoters?.onStatus(status);
+    service.onStatus?.();
+    this.onStatus?.();
   }
 
   #onStarted(): void {

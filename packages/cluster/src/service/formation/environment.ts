@@ -30,10 +30,18 @@ export interface FormationSettings {
   /** True if the data directory is the output of a restore or a recovery. */
   readonly isRestored?: boolean | undefined;
   readonly recoverAfterMs?: number | undefined;
-  /** How long a replica may rely on a lock after the last commit, with and without its peers. */
-  readonly holdMs?: { readonly connected: number; readonly cutOff: number } | undefined;
+  readonly holdMs?: HoldTimes | undefined;
   /** The cluster of other replicas in the same `dataDir`. A new replica may only join that one. */
   readonly storedCluster?: { readonly id: string; readonly paths: string } | undefined;
+}
+
+/** How long a replica may rely on a lock after the last commit. */
+export interface HoldTimes {
+  /** With and without its peers. */
+  readonly connected: number;
+  readonly cutOff: number;
+  /** On a patient one, unless `endPatientHolds` is called. Default: it has none. */
+  readonly patient?: number;
 }
 
 /** A replica's place in its cluster. A durable replica stores it beside its log. */
@@ -76,6 +84,8 @@ export interface ManagedNode extends WitnessedNode {
   isBlank?(): boolean;
   /** A suspended node leads no group, and its holds end. */
   setSuspended(isSuspended: boolean): void;
+  /** Called repeatedly while a survivor may be about to restart the cluster. */
+  endPatientHolds?(): void;
   /** Writes the state to a file, and passes on its path. A node without a disk must have this. */
   saveState?(done: (result: string | Error) => void): void;
 }

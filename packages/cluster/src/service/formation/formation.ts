@@ -399,6 +399,7 @@ export class Formation {
   #survive(run: Run, cluster: ClusterName, fellows: readonly Announcement[]): void {
     run.survivors ??= new Survivors(this.#settings, this.#table, this.#nowMs);
     run.survivors.update(run.node.status, fellows, this.#nowMs);
+    if (run.survivors.expectsRestart) run.node.endPatientHolds?.();
     const situation: Leaderless = {
       settings: this.#settings,
       witness: this.#witness,

@@ -24,6 +24,7 @@ export class Survivors {
   /** True if it lacks an entry that another survivor knows to be committed. */
   #isBehind = false;
   #isConnected = false;
+  #expectsRestart = false;
   /** Since when too many voters have been known to be gone. */
   #provenSinceMs: number | undefined;
 
@@ -37,11 +38,17 @@ export class Survivors {
     return this.#provenSinceMs !== undefined;
   }
 
+  /** A restart does not wait for the patient holds of survivors, so these must end them. */
+  get expectsRestart(): boolean {
+    return this.#expectsRestart;
+  }
+
   /** What the other survivors need to know. */
   get report(): Pick<Announcement, 'gone' | 'cannotLead'> {
     return {
       gone: [...this.#gone],
-      cannotLead: this.isLossProven || this.#isBehind || !this.#isVoter,
+      // Another survivor restarts the cluster on this answer.
+      cannotLead: this.#cannotLead && (this.#expectsRestart || this.#patientMs === 0),
     };
   }
 
@@ -69,6 +76,10 @@ export class Survivors {
     const left = new Set(voters.filter((id) => !this.#gone.has(id)));
     const isLost = voters.length > 0 && shareOf(left, raft.membership) <= 0.5;
     this.#provenSinceMs = isLost ? (this.#provenSinceMs ?? nowMs) : undefined;
+    const isAnyGone = this.#gone.size > 0 || fellows.some(({ gone = [] }) => gone.length > 0);
+    const isTimeoutNear = this.timeout(nowMs + this.#holdMs) !== undefined;
+    const isOutage = nowMs - this.#sinceMs >= FORMATION_LIMITS.leaderlessMs;
+    this.#expectsRestart = isOutage && ((this.#cannotLead && isAnyGone) || isTimeoutNear);
   }
 
   /** True if it is this replica that would start a new cluster from its state, and no hold is left. */
@@ -92,6 +103,14 @@ export class Survivors {
     const all = [this.#settings, ...this.#table.announcements];
     const limitMs = Math.min(...all.map((it) => it.recoverAfterMs ?? Infinity));
     return nowMs - this.#sinceMs >= limitMs ? `there was no leader for ${limitMs} ms` : undefined;
+  }
+
+  get #cannotLead(): boolean {
+    return this.isLossProven || this.#isBehind || !this.#isVoter;
+  }
+
+  get #patientMs(): number {
+    return this.#settings.holdMs?.patient ?? 0;
   }
 
   get #holdMs(): number {
@@ -127,7 +146,8 @@ export class Survivors {
     const gone = this.#others.filter(({ id }) => this.#gone.has(id));
     // The membership may still name a learner whose pod was deleted.
     const isDeleted = ({ isListed, failingSinceMs = nowMs }: Sighting): boolean =>
-      !isListed && nowMs - failingSinceMs >= FORMATION_LIMITS.unreachableMs;
+      !isListed &&
+      nowMs - failingSinceMs >= Math.max(FORMATION_LIMITS.unreachableMs, this.#patientMs);
     const open = sightings.filter(
       (it) => !isDeleted(it) && !gone.some((voter) => isSameAddress(voter, it.address)),
     );

@@ -62,7 +62,7 @@ const COMMON: readonly Column<JobRow>[] = [
     title: 'Runs on',
     width: 15,
     isWide: true,
-    cell: ({ holder, candidates, heldBackSinceMs }) => {
+    cell: ({ holder, candidates, heldBackSinceMs, heldBackReason }) => {
       // A node of an earlier release omits this field, and the figures of cron jobs.
       if (heldBackSinceMs) {
         return (
@@ -70,7 +70,9 @@ const COMMON: readonly Column<JobRow>[] = [
             <span>
               <Tag tone="bad">held back</Tag>
             </span>
-            <span class="muted">after a crash</span>
+            <span class="muted" title={heldBackReason ?? undefined}>
+              after a crash
+            </span>
           </span>
         );
       }

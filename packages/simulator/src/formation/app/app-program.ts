@@ -9,6 +9,7 @@ import { simulatedPlatform } from './simulated-platform.ts';
 
 const NAME = 'simulated';
 const SESSION_TIMEOUT_MS = 5_000;
+const PATIENCE_MS = 30_000;
 const WRITE_INTERVAL_MS = 1_000;
 const RETRY_MS = 200;
 /** Longer than a replica takes to restart and get its vote back. */
@@ -18,7 +19,10 @@ const WITNESS_RESTART_TIMEOUT_MS = 1_000;
 
 export interface AppProgramParts extends QueueProgramParts {
   readonly promises: Promises;
-  readonly settings: Pick<DeploymentSettings, 'hasQueues' | 'hasWitness' | 'sessionTimeoutMs'>;
+  readonly settings: Pick<
+    DeploymentSettings,
+    'hasQueues' | 'hasWitness' | 'sessionTimeoutMs' | 'patienceMs'
+  >;
   /** False once the queues are to run empty. */
   readonly isProducing: () => boolean;
 }
@@ -61,27 +65,27 @@ export class AppProgram implements Program {
   }
 
   async #join(): Promise<App> {
-    const { replica, badJobs } = this.#parts;
+    const { replica, process, badJobs } = this.#parts;
     const {
       hasQueues = true,
       hasWitness = false,
       sessionTimeoutMs = SESSION_TIMEOUT_MS,
+      patienceMs = PATIENCE_MS,
     } = this.#parts.settings;
     const note = (line: string): void => replica.note(line.split(' {')[0]!);
     const log = loggerFor({ info: () => undefined, warn: note, error: note });
     const { signal } = this.#stopping;
-    const settings = { name: NAME, sessionTimeoutMs, signal };
+    const settings = { name: NAME, discovery: NAME, sessionTimeoutMs, patienceMs, signal };
     const identity = { id: this.#id, name: replica.name };
-    const backend = await EmbeddedBackend.start(
-      settings,
-      identity,
-      log,
-      simulatedPlatform(replica),
-    );
+    const backend = await EmbeddedBackend.start(settings, identity, log, {
+      ...simulatedPlatform(replica),
+      process,
+    });
     const app = await openApp(backend, {
       name: NAME,
       log,
       signal,
+      patienceMs,
       restartTimeoutMs: hasWitness ? WITNESS_RESTART_TIMEOUT_MS : RESTART_TIMEOUT_MS,
     });
     this.#backend = backend;
@@ -89,12 +93,13 @@ export class AppProgram implements Program {
     app.on('error', (error, source) => note(`${source}: ${error.message}`));
     app.client.on('lost', () => this.#promises.onLost(replica, 'session'));
     app.singleton('mailer', (held) => {
-      badJobs.onSingleton(replica, held.signal);
+      badJobs.onSingleton(process, held.signal);
       return this.#hold('singleton', held, Infinity);
     });
     app.cron('report', '*/2 * * * * *', (run) => {
       this.#promises.onTick(replica, run.scheduledAt.getTime());
-      return Promise.all([badJobs.run('crashing-cron', replica), this.#hold('cron', run, 300)]);
+      const harm = badJobs.run('crashing-cron', process, `${app.root}/crons/report`);
+      return Promise.all([harm, this.#hold('cron', run, 300)]);
     });
     void this.#repeat(() => this.#useLock(app));
     void this.#repeat(() => this.#write(app));

@@ -4,14 +4,18 @@ import { type Script, until } from '../waits.ts';
 import type { BadJob, Program, Workload } from '../workload.ts';
 import { AppProgram, RESTART_TIMEOUT_MS } from './app-program.ts';
 import { BadJobs } from './bad-jobs.ts';
+import { Bystander } from './bystander.ts';
 import { ItemLedger } from './item-ledger.ts';
 import { Promises } from './promises.ts';
 import type { QueueProgram } from './queue-program.ts';
+import { SimulatedProcess } from './simulated-process.ts';
 
 const TAKEOVER_MS = 1_500;
 const TAKEOVER_ROUND_TRIPS = 10;
 /** After its second crash, an item may wait five times the restart timeout. */
 const SUSPECT_MS_MAX = 8 * RESTART_TIMEOUT_MS;
+/** Enough for an item to fail, unless its errors have no context. */
+const ITEM_STRIKES = 4;
 const ASK_INTERVAL_MS = 500;
 
 /** Replicas of `joinCluster`. */
@@ -21,6 +25,7 @@ export class AppWorkload implements Workload {
   readonly #programs = new Map<SimulatedReplica, AppProgram>();
   readonly #ledger: ItemLedger;
   readonly #badJobs: BadJobs;
+  readonly #bystander: Bystander;
   #isProducing = true;
 
   constructor(deployment: Deployment) {
@@ -28,6 +33,7 @@ export class AppWorkload implements Workload {
     this.#promises = new Promises(deployment);
     this.#ledger = new ItemLedger(deployment, this.#promises);
     this.#badJobs = new BadJobs(deployment, this.#promises);
+    this.#bystander = new Bystander(deployment, this.#promises);
   }
 
   start(replica: SimulatedReplica): Program {
@@ -35,7 +41,8 @@ export class AppWorkload implements Workload {
       replica,
       id: `r${this.#programs.size}`,
       promises: this.#promises,
-
+      process: new SimulatedProcess(replica),
+      bystander: this.#bystander,
       ledger: this.#ledger,
       badJobs: this.#badJobs,
       settings: this.#deployment.settings,
@@ -61,6 +68,8 @@ export class AppWorkload implements Workload {
   *runBadJob(kind: BadJob): Script {
     const { world, random } = this.#deployment;
     const badJobs = this.#badJobs;
+    if (kind === 'crashing-route' || kind === 'silent-holder')
+      return yield* this.#troubleBystander(kind);
     if (kind === 'crashing-singleton' || kind === 'crashing-cron') {
       badJobs.begin(kind, random.pick([2, 3]));
       return yield* until(
@@ -70,11 +79,13 @@ export class AppWorkload implements Workload {
         SUSPECT_MS_MAX,
       );
     }
-    badJobs.begin(kind, Infinity);
+    badJobs.begin(kind, ITEM_STRIKES);
     const behaviour = kind === 'crashing-item' ? 'crashes' : 'blocks';
     const item = {
       id: `${kind}-${Math.round(world.nowMs)}`,
       behaviour,
+      // The items of `take` have no context.
+      ...(kind === 'crashing-item' && ({ queue: 'limited' } as const)),
       attempts: random.pick([2, 3]),
     } as const;
     this.#withQueues((queues) => queues.put(item));
@@ -106,6 +117,17 @@ export class AppWorkload implements Workload {
       if (this.#promises.isHeldAmong(replicas, 'singleton')) return undefined;
       return 'no replica runs the singleton with the highest token';
     };
+  }
+
+  *#troubleBystander(kind: 'crashing-route' | 'silent-holder'): Script {
+    const item = { id: kind, queue: 'long', behaviour: 'lasts', attempts: 1 } as const;
+    this.#withQueues((queues) => queues.put(item));
+    yield* kind === 'crashing-route'
+      ? this.#bystander.crashRoutes()
+      : this.#bystander.silenceHolder();
+    yield* until(this.#deployment, () =>
+      this.#ledger.hasSucceeded(kind) ? undefined : 'the healthy item is not done',
+    );
   }
 
   /** Runs `work` on a random replica, if that has joined. A failure is only logged. */

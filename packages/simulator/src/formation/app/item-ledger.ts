@@ -5,7 +5,8 @@ import type { Held, Promises } from './promises.ts';
 
 /** `mixed` has workers beside consumers that call `use` and `take`. `limited` has only workers. */
 export const QUEUES = ['mixed', 'limited'] as const;
-export type QueueName = (typeof QUEUES)[number];
+/** `long` has one item at most, and its workers have no timeout. */
+export type QueueName = (typeof QUEUES)[number] | 'long';
 export const CLUSTER_CONCURRENCY = 2;
 
 /** The replicas' clocks drift, and they follow the cluster's time only roughly. */
@@ -15,7 +16,8 @@ const EARLY_MS_MAX = 500;
 export interface Item {
   readonly id: string;
   readonly queue: QueueName;
-  readonly behaviour: 'succeeds' | 'throws' | 'throws-once' | 'hangs' | 'blocks' | 'crashes';
+  readonly behaviour:
+    'succeeds' | 'throws' | 'throws-once' | 'hangs' | 'blocks' | 'crashes' | 'lasts';
   readonly attempts: number;
   readonly delayMs: number;
   /** Marks the second put with a key. */
@@ -30,6 +32,8 @@ interface Entry {
   hasSucceeded: boolean;
   /** The number of the latest attempt that a worker has started. */
   attempt: number;
+  /** For each run that threw: whether the cluster is sure to count that. */
+  readonly errors: (() => boolean)[];
   fencingToken: number;
 }
 
@@ -58,6 +62,7 @@ export class ItemLedger {
       isAcknowledged: false,
       hasSucceeded: false,
       attempt: 0,
+      errors: [],
       fencingToken: 0,
     };
     this.#entries.set(item.id, entry);
@@ -85,6 +90,10 @@ export class ItemLedger {
 
   onSuccess({ id }: Item): void {
     this.#entries.get(id)!.hasSucceeded = true;
+  }
+
+  onError({ id }: Item, isCounted: () => boolean): void {
+    this.#entries.get(id)!.errors.push(isCounted);
   }
 
   hasSucceeded(id: string): boolean {
@@ -131,7 +140,9 @@ export class ItemLedger {
     entry.fencingToken = fencingToken;
     if (attempt === undefined) return;
     if (attempt <= entry.attempt) fail(`has attempt ${attempt} after ${entry.attempt}`);
-    if (attempt > item.attempts) fail(`has attempt ${attempt} of ${item.attempts}`);
+    const errors = entry.errors.filter((isCounted) => isCounted()).length;
+    if (errors >= item.attempts)
+      fail(`runs after ${errors} errors, with ${item.attempts} attempts`);
     entry.attempt = attempt;
   }
 }

@@ -1,9 +1,11 @@
 import type { App } from 'bellwether/internal';
 import type { SimulatedReplica } from '../simulated-replica.ts';
 import type { BadJobs } from './bad-jobs.ts';
+import type { Bystander } from './bystander.ts';
 import { CLUSTER_CONCURRENCY, type Item, type ItemLedger, QUEUES } from './item-ledger.ts';
 import { pause } from './pause.ts';
 import type { Held } from './promises.ts';
+import type { SimulatedProcess } from './simulated-process.ts';
 
 const WORK = { concurrency: 2, backoffMs: 200, timeoutMs: 2_000 };
 const RUN_MS = [0, 0, 20, 300, 1_200];
@@ -17,7 +19,9 @@ export interface QueueProgramParts {
   readonly id: string;
   readonly replica: SimulatedReplica;
   readonly ledger: ItemLedger;
+  readonly process: SimulatedProcess;
   readonly badJobs: BadJobs;
+  readonly bystander: Bystander;
 }
 
 /** One replica's producers and consumers. */
@@ -35,6 +39,7 @@ export class QueueProgram {
         .queue<Item>(name)
         .work((job) => this.#run(job.value, job, job.attempt), { ...WORK, clusterConcurrency });
     }
+    app.queue<Item>('long').work((job) => this.#run(job.value, job, job.attempt));
   }
 
   /** Puts one item or several, and pauses. */
@@ -111,19 +116,31 @@ export class QueueProgram {
   }
 
   async #run(item: Item, held: Held, attempt?: number): Promise<void> {
-    const { replica, ledger, badJobs } = this.#parts;
+    const { replica, process, ledger, badJobs, bystander } = this.#parts;
+    const { client } = this.#app.context.patience;
+    const [path, { sessionNumber }] = [process.latest?.path, client];
     const { behaviour } = item;
     if (!held.isHeld()) throw new Error('the item is lost');
     const onEnd = ledger.onRun(replica, item, held, attempt);
     try {
-      if (behaviour === 'crashes') await badJobs.run('crashing-item', replica);
-      else if (behaviour === 'blocks') await badJobs.run('blocking-item', replica);
+      if (behaviour === 'crashes') await badJobs.run('crashing-item', process, path);
+      else if (behaviour === 'blocks') await badJobs.run('blocking-item', process, path);
+      else if (behaviour === 'lasts') {
+        bystander.onRun(process, held);
+        while (!bystander.isFinished && !held.signal.aborted) await pause(500);
+      }
       // Only a worker has a timeout.
       else if (behaviour === 'hangs' && attempt !== undefined)
         await pause(Infinity, pick([held.signal, undefined]));
       else await pause(pick(RUN_MS), pick([held.signal, undefined]));
-      if (behaviour === 'throws' || (behaviour === 'throws-once' && attempt === 1))
+      if (behaviour === 'throws' || (behaviour === 'throws-once' && attempt === 1)) {
+        const isAlive = () => !replica.thread.isDead && client.sessionNumber === sessionNumber;
+        const isSafe = () => replica.clock.nowMs() < thrownMs + client.sessionTimeoutMs / 2;
+        const thrownMs = replica.clock.nowMs();
+        if (held.isHeld() && !held.signal.aborted)
+          ledger.onError(item, () => isAlive() && isSafe());
         throw new Error('a bad item');
+      }
       // A worker must notice by itself that the function returned after an abort.
       if (attempt === undefined) held.signal.throwIfAborted();
       if (!held.signal.aborted) ledger.onSuccess(item);

@@ -3,7 +3,7 @@ import { ClusterError, MaterialWatch } from '@bellwether/cluster/internal';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Backend } from '../../backend.ts';
 import type { ReplicaIdentity } from '../../../objects/context.ts';
-import { CrashSigns } from '../../process/crash-signs.ts';
+import { HOST_PROCESS } from '../../process/host-process.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import type { ScriptSettings } from '../options.ts';
 import { scriptsMarkOf } from '../mark.ts';
@@ -30,12 +30,14 @@ export async function connectToReplicas(
   if (sessionTimeoutMs !== (settings.ownTimeoutMs ?? sessionTimeoutMs)) {
     log.warn(`sessionTimeoutMs: this script uses that of the replicas, ${sessionTimeoutMs}`);
   }
-  const client = sessionClient(replicas, first, {
-    // A replica shares its event loop with the program, and leaving fails the writes in flight.
-    failoverTimeoutMs: ofReplicas / 2,
-    ...settings.client,
-    sessionTimeoutMs,
-  });
+  const connect = (timeoutMs: number) =>
+    sessionClient(replicas, first, {
+      // A replica shares its event loop with the program, and leaving fails the writes in flight.
+      failoverTimeoutMs: ofReplicas / 2,
+      ...settings.client,
+      sessionTimeoutMs: timeoutMs,
+    });
+  const client = connect(sessionTimeoutMs);
   try {
     await withDeadline(client.runtime, { signal, timeoutMs: connectTimeoutMs }, async (within) => {
       await client.connected({ signal: within });
@@ -55,7 +57,8 @@ export async function connectToReplicas(
     replica,
     groups,
     lacksDisk: first.welcome.lacksDisk === true && settings.allowMemoryOnly !== true,
-    signs: new CrashSigns(client),
+    process: HOST_PROCESS,
+    connectPatiently: (timeoutMs) => (isDurable ? connect(timeoutMs) : undefined),
     backups: remoteBackups(groups.admin),
     get problem() {
       return client.state === 'connected'

@@ -175,7 +175,9 @@ export class FormationWitness {
     const { isDurable, holdMs, secretTags } = settings;
     const isClosed = this.#closedMs !== undefined;
     const leadMs = isClosed ? 0 : leaseMsOf(settings) * LEASE_LIMITS.driftFactor;
-    const waitMs = Math.ceil(leadMs + CLOSE_MS_MAX + (holdMs?.connected ?? 0));
+    const { connected = 0, patient = 0 } = holdMs ?? {};
+    const heldMs = isClosed || isDurable ? connected : Math.max(connected, patient);
+    const waitMs = Math.ceil(leadMs + CLOSE_MS_MAX + heldMs);
     return { isDurable, isFenced: false, isClosed, waitMs, replicas: [], token: 0, secretTags };
   }
 

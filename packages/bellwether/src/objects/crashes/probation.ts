@@ -1,8 +1,8 @@
 import { realTime } from '@bellwether/basics';
 
 /**
- * Lets a process start one suspect at a time. All items of a crashed process are suspects, and would
- * otherwise use up their attempts together with the one that is to blame.
+ * Lets a process start one suspect at a time. Work that has died together is blamed together, and
+ * would otherwise keep dying with the piece that is the cause.
  */
 export class Probation {
   #current: { readonly untilMs: number } | undefined;

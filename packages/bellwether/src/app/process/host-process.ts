@@ -1,0 +1,65 @@
+/* Finds out why this process ends, and in the asynchronous context of which job. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { realTime } from '@bellwether/basics';
+import type { HostProcess, ProcessEnd, Work } from '../../objects/crashes/host-process.ts';
+import { messageOf } from '../../objects/json.ts';
+import { JOB_ERROR_LENGTH_MAX } from '../../objects/limits.ts';
+import { monitorUncaughtErrors } from './uncaught-errors.ts';
+
+/** An exit waits this long, for another thread or a server to read its last message. */
+const EXIT_DELAY_MS = 100;
+/** A close or an exit within this time of an uncaught error is the program's answer to it. */
+const ERROR_RECENT_MS = 10_000;
+
+/** One listener serves all applications of the process, so that an exit is delayed once. */
+const exitHooks = new Set<(code: number) => void>();
+
+function onProcessExit(code: number): void {
+  for (const hook of exitHooks) hook(code);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_DELAY_MS);
+}
+
+const current = new AsyncLocalStorage<Work>();
+
+function runningWork(): string | undefined {
+  const work = current.getStore();
+  return work?.isRunning === true ? work.path : undefined;
+}
+
+function endByError(error: unknown): ProcessEnd {
+  let what = 'an uncaught error';
+  try {
+    what += `, ${JSON.stringify(messageOf(error).slice(0, JOB_ERROR_LENGTH_MAX / 2))}`;
+  } catch {
+    // An error from here would replace the program's own.
+  }
+  return { what, isOrderly: false, culprit: runningWork() };
+}
+
+function endByExit(code: number): ProcessEnd {
+  return { what: `exit code ${code}`, isOrderly: code === 0, culprit: runningWork() };
+}
+
+export const HOST_PROCESS: HostProcess = {
+  runAs: (work, run) => current.run(work, run),
+  continueAs: (work) => current.enterWith(work),
+  watch(onExit) {
+    let last: { readonly end: ProcessEnd; readonly atMs: number } | undefined;
+    const recentError = (): ProcessEnd | undefined =>
+      last && realTime.nowMs() - last.atMs < ERROR_RECENT_MS ? last.end : undefined;
+    const stopMonitoring = monitorUncaughtErrors((error) => {
+      last = { end: endByError(error), atMs: realTime.nowMs() };
+    });
+    const hook = (code: number): void => onExit(recentError() ?? endByExit(code));
+    if (exitHooks.add(hook).size === 1) process.on('exit', onProcessExit);
+    return {
+      get recentError() {
+        return recentError();
+      },
+      close() {
+        stopMonitoring();
+        if (exitHooks.delete(hook) && exitHooks.size === 0) process.off('exit', onProcessExit);
+      },
+    };
+  },
+};
