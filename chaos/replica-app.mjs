@@ -131,6 +131,15 @@ const queues = { mixed: app.queue('mixed'), limited: app.queue('limited') };
 /** An earlier release puts into both queues, but leaves the items of `limited` stored. */
 const hasWorkers = 'work' in queues.mixed;
 
+/** A worker stores a failure after 50 ms, so it precedes this write. */
+async function recordThrow(id) {
+  await sleep(80);
+  await app.client.confirmSession().then(
+    () => record({ kind: 'threw', id }),
+    () => {},
+  );
+}
+
 async function runItem({ value: item, attempt, signal, fencingToken }, isHeld) {
   const { id, queue, behaviour } = item;
   record({ kind: 'run', item, attempt });
@@ -142,6 +151,7 @@ async function runItem({ value: item, attempt, signal, fencingToken }, isHeld) {
     else if (behaviour === 'hangs') await new Promise(() => {});
   };
   await sampleDuring(work(), `${queue} ${id}`, fencingToken, isHeld);
+  if (behaviour === 'throws' && isHeld() && !signal.aborted) void recordThrow(id);
   if (behaviour !== 'succeeds') throw new Error('a bad item');
   signal.throwIfAborted();
   record({ kind: 'done', id });

@@ -40,10 +40,11 @@ describe('the checks of the replicas proof', () => {
     } as const;
     const check = (...attempts: number[]) =>
       surplusRuns(
-        attempts.map((attempt) => ({ kind: 'run', replica: 'a.1', atMs: 0, item, attempt })),
+        attempts.map((attempt) => ({ kind: 'run', replica: 'a.1', atMs: attempt, item, attempt })),
+        [1.5, 3.5].map((atMs) => ({ kind: 'threw', replica: 'a.1', atMs, id: 'x' })),
       );
-    expect(check(1, 2)).toEqual([]);
-    expect(check(1, 1, 3)).toEqual(['x had attempt 1 twice', 'x had attempt 3 of 2']);
+    expect(check(1, 2, 3)).toEqual([]);
+    expect(check(1, 1, 4)).toEqual(['x had attempt 1 twice', 'x ran after 2 of 2 attempts']);
   });
 
   it('accept a hand-over, and report two holders', () => {

@@ -26,6 +26,8 @@ export type AppEvent = { readonly replica: string; readonly atMs: number } & (
   | { readonly kind: 'stopping' }
   | { readonly kind: 'exit'; readonly code: number }
   | { readonly kind: 'tick'; readonly scheduledMs: number }
+  /** A run has failed by its own error, and the cluster has had the time to count that. */
+  | { readonly kind: 'threw'; readonly id: string }
   /** Only a worker reports the attempt. */
   | { readonly kind: 'run'; readonly item: Item; readonly attempt?: number }
   | { readonly kind: 'done'; readonly id: string }

@@ -77,14 +77,19 @@ export function runsBeyondConcurrency(
 }
 
 /** Checks attempts and keys, among runs between which the cluster has lost no writes. */
-export function surplusRuns(runs: readonly EventOf<'run'>[]): string[] {
+export function surplusRuns(
+  runs: readonly EventOf<'run'>[],
+  errors: readonly EventOf<'threw'>[],
+): string[] {
   const latest = new Map<string, number>();
-  return runs.flatMap(({ item: { id, attempts = Infinity, isDuplicate }, attempt }) => {
+  return runs.flatMap(({ item: { id, attempts = Infinity, isDuplicate }, attempt, atMs }) => {
     if (isDuplicate) return `${id} was added twice with one key`;
     if (attempt === undefined) return [];
     const previous = latest.get(id) ?? 0;
     latest.set(id, attempt);
-    if (attempt > attempts) return `${id} had attempt ${attempt} of ${attempts}`;
+    // Runs that were stopped or lost their process use up no attempt.
+    const used = attempt > attempts ? errors.filter((it) => it.id === id && it.atMs < atMs) : [];
+    if (used.length >= attempts) return `${id} ran after ${used.length} of ${attempts} attempts`;
     return attempt === previous ? `${id} had attempt ${attempt} twice` : [];
   });
 }

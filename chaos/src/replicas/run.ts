@@ -59,7 +59,8 @@ async function runStep(
   await traffic.items.audit();
   if (deployment.lasting) await traffic.prune(deployment.routed[0]!, beganMs - KEPT_MS);
   if (!excuses.emptyStart && !mayHaveLost) {
-    for (const problem of surplusRuns(events.find('run', beganMs))) deployment.onProblem(problem);
+    const problems = surplusRuns(events.find('run', beganMs), events.find('threw', beganMs));
+    for (const problem of problems) deployment.onProblem(problem);
   }
   deployment.excuses = {};
   site.keepVolumes(services.map(({ volume }) => volume));

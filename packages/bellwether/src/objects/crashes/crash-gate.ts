@@ -1,6 +1,7 @@
 import type { Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import type { AppContext } from '../context.ts';
+import type { AppMembers } from '../members.ts';
 import type { Patience } from '../patience.ts';
 import { type Suspicion, type Wait, whyWait } from './decision.ts';
 import { type ExitNote, notePath, prepareNotes, readNote, type StoredNote } from './exit-notes.ts';
@@ -23,7 +24,7 @@ export interface CrashBackend {
 
 export interface CrashGateParts {
   readonly context: AppContext & { readonly patience: Patience };
-  readonly members: { list(): readonly { readonly joinedAt: Date }[] };
+  readonly members: Pick<AppMembers, 'list' | 'get'>;
   readonly backend: CrashBackend;
   readonly restartTimeoutMs: number;
 }
@@ -31,8 +32,8 @@ export interface CrashGateParts {
 /** The processes that can run some work. */
 export interface Runners {
   readonly count: number;
-  /** When the newest has joined, if that is known. They may be scripts, which are not members. */
-  readonly lastJoinMs?: number | undefined;
+  /** It may be a script, which the members do not list. */
+  readonly newest?: { readonly id: string; readonly sinceMs: number } | undefined;
 }
 
 /** Gathers the evidence for the rules of decision.ts, and leaves that of this process's end. */
@@ -99,10 +100,11 @@ export class CrashGate {
 
   lastJoinMs(runners?: Runners): number {
     const { context, members } = this.#parts;
+    const { newest } = runners ?? {};
     return Math.max(
       members.list().at(-1)?.joinedAt.getTime() ?? 0,
       context.replica.isScript ? this.#scriptJoinedMs : 0,
-      runners?.lastJoinMs ?? 0,
+      newest && members.get(newest.id) === undefined ? newest.sinceMs : 0,
     );
   }
 

@@ -110,8 +110,9 @@ export class Placement {
 
   runnersOf(name: string): Runners {
     const ids = this.candidatesOf(name);
-    const newest = this.#candidates.nodes.get(this.#pathOf(ids[0] ?? ''));
-    return { count: ids.length, lastJoinMs: newest?.stat.ctime };
+    const [id = ''] = ids;
+    const stat = this.#candidates.nodes.get(this.#pathOf(id))?.stat;
+    return { count: ids.length, newest: stat && { id, sinceMs: stat.ctime } };
   }
 
   /** The znodes of a role's contenders whose processes are no longer candidates. */

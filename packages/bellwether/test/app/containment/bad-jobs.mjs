@@ -9,7 +9,7 @@ import { connectToCluster, joinCluster, nodeCronCoordinator } from '../../../dis
 const { kind, isScript, ...options } = JSON.parse(process.argv[2]);
 const print = (line) => writeSync(1, `${line}\n`);
 const app = await (isScript ? connectToCluster : joinCluster)({ ...options, log: false });
-app.on('error', (error, source) => print(`${error.code} ${source}`));
+app.on('error', (error, source) => print(`${error.code} ${source}: ${error.message}`));
 
 const kept = [];
 const allocate = () => kept.push(Array.from({ length: 50_000 }, () => ({})));
@@ -76,7 +76,8 @@ if (kind === 'bystanders') {
   app.queue('q').work(async ({ signal }) => {
     print('item');
     setInterval(print, 500, 'lasted');
-    while (!flags.has('finish')) await once(flags, 'change', { signal });
+    const finished = new Promise((resolve) => flags.on('change', resolve));
+    if (!flags.has('finish')) await Promise.race([finished, once(signal, 'abort')]);
   });
   // Like a request, this belongs to no job.
   createInterface(process.stdin).on('line', (fault) => FAULTS[fault]());

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { findFreePortBlock } from '@bellwether/testbed';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
 import { startTestServer } from '../../../src/testing.ts';
 import { roleFigures, roleRecordPath } from '../../../src/objects/jobs/job-figures.ts';
@@ -58,6 +58,7 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
     children[slot]!.kill('SIGKILL');
     await expect.poll(() => isAlive(slot)).toBe(false);
   };
+  onTestFailed(() => console.log(lines.map(({ slot, line }) => `${slot} ${line}`).join('\n')));
   onTestFinished(async () => {
     await Promise.all(children.map((_, slot) => kill(slot)));
     rmSync(root, { recursive: true, force: true });
