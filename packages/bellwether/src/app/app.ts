@@ -46,7 +46,13 @@ import type { MapOptions, SharedMap } from '../objects/data/shared-map.ts';
 import { beginJointDrain } from '../objects/joint-drain.ts';
 import { messageOf } from '../objects/json.ts';
 import { Activity } from '../objects/locks/activity.ts';
-import { openLock, openSemaphore, type AppLock } from '../objects/locks/lock.ts';
+import {
+  lockContextOf,
+  openLock,
+  openSemaphore,
+  type AppLock,
+  type AppLockOptions,
+} from '../objects/locks/lock.ts';
 import { AppMembers } from '../objects/members.ts';
 import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
 import { checkName } from '../objects/object-path.ts';
@@ -200,13 +206,18 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /** Returns the lock with this name. Names are cheap: use one per invoice or per user. */
-  lock(name: string): AppLock {
-    return openLock(this.#context, this.#activity, name);
+  lock(name: string, options: AppLockOptions = NO_OPTIONS): AppLock {
+    return openLock(lockContextOf(this.#context, options, 'lock()'), this.#activity, name);
   }
 
   /** Returns a lock that admits `leases` holders at once. Use the same number on every replica. */
-  semaphore(name: string, leases: number): AppLock {
-    return openSemaphore(this.#context, this.#activity, name, leases);
+  semaphore(name: string, leases: number, options: AppLockOptions = NO_OPTIONS): AppLock {
+    return openSemaphore(
+      lockContextOf(this.#context, options, 'semaphore()'),
+      this.#activity,
+      name,
+      leases,
+    );
   }
 
   /** Returns the work queue with this name. Options stay in effect for later calls. */

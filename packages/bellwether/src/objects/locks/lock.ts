@@ -1,10 +1,10 @@
 import { kindOf, NO_OPTIONS, type CallOptions } from '@bellwether/basics';
 import { ClientError } from '@bellwether/client';
-import { Hold, workWith } from '@bellwether/client/internal';
+import { Hold, withDeadline, workWith } from '@bellwether/client/internal';
 import { Lock, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
-import { checkFunction } from '../arguments.ts';
-import type { AppContext } from '../context.ts';
+import { checkFunction, checkOptions } from '../arguments.ts';
+import type { JobContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
@@ -27,14 +27,33 @@ export interface AppLock {
   tryAcquire(options?: AppCallOptions): Promise<Hold | undefined>;
 }
 
-export function openLock(context: AppContext, activity: Activity, name: string): AppLock {
+/** The options of `app.lock` and `app.semaphore`. */
+export interface AppLockOptions {
+  /**
+   * A hold outlasts 20 s of a blocked event loop or a network outage. In return, it passes on up to
+   * `patienceMs` after its process was killed, instead of a second. Default: false.
+   */
+  readonly patient?: boolean | undefined;
+}
+
+/** Returns the context whose client these options ask for. */
+export function lockContextOf(
+  context: JobContext,
+  options: AppLockOptions,
+  source: string,
+): JobContext {
+  checkOptions(options, { patient: 'flag' }, source);
+  return options.patient ? { ...context, client: context.patience.client } : context;
+}
+
+export function openLock(context: JobContext, activity: Activity, name: string): AppLock {
   const path = objectPath(context, 'lock', name);
   const recipe = new Lock(context.client, path, { id: context.replica.name });
   return new TransientLock(context, activity, recipe, [path]);
 }
 
 export function openSemaphore(
-  context: AppContext,
+  context: JobContext,
   activity: Activity,
   name: string,
   leases: number,
@@ -54,14 +73,14 @@ export function openSemaphore(
  * contenders. They are containers, so the servers delete them if their last user crashes.
  */
 class TransientLock implements AppLock {
-  readonly #context: AppContext;
+  readonly #context: JobContext;
   readonly #activity: Activity;
   readonly #recipe: Lock | Semaphore;
   readonly #parents: readonly string[];
 
   /** @param parents topmost first */
   constructor(
-    context: AppContext,
+    context: JobContext,
     activity: Activity,
     recipe: Lock | Semaphore,
     parents: readonly string[],
@@ -94,19 +113,27 @@ class TransientLock implements AppLock {
     take: (options: CallOptions) => Promise<Taken>,
   ): Promise<Taken> {
     return this.#context.outages.cancelling(this.#parents[0]!, 'read', options, (given) =>
-      this.#take(() => take(given)),
+      this.#take(() => take(given), given),
     );
   }
 
-  async #take<Taken extends Hold | undefined>(take: () => Promise<Taken>): Promise<Taken> {
-    const { client } = this.#context;
+  async #take<Taken extends Hold | undefined>(
+    take: () => Promise<Taken>,
+    options: CallOptions,
+  ): Promise<Taken> {
+    const { client, patience } = this.#context;
     if (this.#activity.isClosed) throw new ClientError('closed');
     // Pipelined before the recipe's requests. If one fails, the recipe creates the parent itself.
     for (const path of this.#parents) client.create(path, '', { kind: 'container' }).catch(ignore);
     let hold: Taken | undefined;
     try {
       hold = await take();
+      if (hold && client === patience.opened)
+        await withDeadline(client.runtime, options, (signal) => patience.catchUp(signal));
       return hold;
+    } catch (error) {
+      hold?.release().catch(ignore);
+      throw error;
     } finally {
       if (hold === undefined) this.#deleteParents();
       else this.#track(hold);

@@ -81,6 +81,7 @@ describe('work that is patient', { timeout: 60_000 }, () => {
     const idle = a!.app.cron('idle', '@yearly', () => undefined);
     await expect.poll(() => idle.status(), PATIENT).toMatchObject({ runsOn: a!.app.replica });
     const quick = await a!.app.lock('quick').acquire();
+    const slow = await a!.app.lock('slow', { patient: true }).acquire();
     hosts.cutOff(0);
     await expect.poll(() => b!.app.members.get(a!.app.replica.id), PATIENT).toBeUndefined();
     work.declare(b!.app);
@@ -91,6 +92,8 @@ describe('work that is patient', { timeout: 60_000 }, () => {
     await ran.opened;
     hosts.heal();
     await once(a!.app.client, 'connected');
+    expect([slow.isHeld, await b!.app.lock('slow').tryAcquire()]).toEqual([true, undefined]);
+    await slow.release();
     await finish();
   });
 
