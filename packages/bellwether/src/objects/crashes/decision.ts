@@ -5,7 +5,7 @@
  */
 
 /** Work that dies within this time of its start has proved nothing. */
-export const FIRST_MOMENTS_MS = 450;
+const FIRST_MOMENTS_MS = 450;
 /** The shortest time that blamed work must survive to be trusted again. */
 export const TRIAL_MS_MIN = 5_000;
 /** The least wait after a crash doubles up to this, so that a replica has time for its other work. */
