@@ -23,6 +23,11 @@ export interface Contestant {
   readonly spec: SubjectSpec;
 }
 
+export function bullMqName(redisVersion: string): string {
+  const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string };
+  return `BullMQ ${version}, Redis ${redisVersion}`;
+}
+
 /** Runs `body` on a new cluster. Bellwether is the first contestant. */
 export function withContestants(
   body: (voters: Voters, contestants: readonly Contestant[]) => Promise<string>,
@@ -33,8 +38,7 @@ export function withContestants(
     say(`BullMQ is skipped: ${redis.missing}`);
     return withVoters((voters) => body(voters, [ours]));
   }
-  const { version } = createRequire(import.meta.url)('bullmq/package.json') as { version: string };
-  const name = `BullMQ ${version}, Redis ${redis.version}`;
+  const name = bullMqName(redis.version);
   return withRedis(({ options }) => {
     const spec = { kind: 'bullmq', port: options.port! } as const;
     return withVoters((voters) => body(voters, [ours, { name, spec }]));
