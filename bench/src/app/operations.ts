@@ -108,7 +108,7 @@ export const OPERATIONS = {
     onRedis: lockOnRedis,
   },
   'lock-floor': {
-    title: 'its four writes, without the recipe',
+    title: 'the four writes of a new name, without the recipe',
     async onApp({ client, root }, key, value) {
       const parent = `${root}/locks/${key}`;
       const path = `${parent}/${value.slice(0, 50)}`;

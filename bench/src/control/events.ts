@@ -60,11 +60,16 @@ function withoutTwo(outage: (site: Site, two: readonly Pod[]) => Promise<void>):
     });
 }
 
-async function crashThrice(pod: Pod, route: 'throw' | 'exit'): Promise<void> {
+/** Each crash waits a while for the job to return to the same pod. */
+async function crashBesideJob(site: Site, visitors: Visitors): Promise<void> {
+  await visitors.put({ id: 'export', waitMs: 10_000 });
+  const pod = await site.podOf('export');
+  const entries = (): number => site.entries.filter(({ id }) => id === 'export').length;
   for (let crash = 1; crash <= 3; crash += 1) {
     await pod.untilReady();
-    await sleep(5_000);
-    await pod.crash(route);
+    for (let second = 0; second < 20 && entries() < crash; second += 1) await sleep(1_000);
+    await sleep(2_000);
+    await pod.crash('throw');
   }
 }
 
@@ -93,9 +98,15 @@ export const EVENTS = {
     }),
   },
   'two-lost': {
-    run: withoutTwo(async (site, [second, third]) => {
-      const restore = await site.loseMachine([second!, third!]);
-      await sleep(OUTAGE_MS / 4);
+    run: withoutTwo(async (site, two) => {
+      const restore = await site.loseMachine(two);
+      await sleep(OUTAGE_MS);
+      await restore();
+    }),
+  },
+  'two-lost-restart': {
+    run: withoutTwo(async (site, two) => {
+      const restore = await site.loseMachine(two);
       await site.pods[0]!.crash('throw');
       await sleep(OUTAGE_MS);
       await restore();
@@ -106,9 +117,10 @@ export const EVENTS = {
   'blocked-pods': { run: duringWork('block', 3_000) },
   'blocked-alone': { isAlone: true, run: duringWork('block', 3_000) },
   'jobs-busy': {
-    async run(_, visitors) {
+    async run(site, visitors) {
       const jobs = namesOf('busy', 90).map((id) => ({ id, waitMs: 20, blockMs: 500 }));
-      await Promise.all(jobs.map((job) => visitors.put(job, { queuedMs: 15_000 })));
+      await Promise.all(jobs.map((job) => visitors.put(job, { queue: 'busy', queuedMs: 15_000 })));
+      await onAll(site, (pod) => pod.ask('work', ['busy'], 10));
       await sleep(15_000);
     },
   },
@@ -119,12 +131,7 @@ export const EVENTS = {
       await sleep(7_000);
     },
   },
-  'route-throws': {
-    async run(site, visitors) {
-      await visitors.put({ id: 'export', waitMs: 15_000 });
-      await crashThrice(await site.podOf('export'), 'throw');
-    },
-  },
+  'route-throws': { run: crashBesideJob },
   'route-exits': {
     hasSingleton: true,
     async run(site) {

@@ -118,7 +118,9 @@ export class Site {
   #newPod(id: number, { library, settings }: System, layout: Layout): Pod {
     const network = this.#network;
     const { isAlone, hasSingleton = false, cores, heapMiB, memoryMiB } = layout;
-    const backend = library === undefined ? { redis: network.addressOf(REDIS_HOST) } : { library };
+    const hasOldGuides = settings.readiness?.httpGet.path === '/ops/ready';
+    const backend =
+      library === undefined ? { redis: network.addressOf(REDIS_HOST) } : { library, hasOldGuides };
     const { port } = settings;
     const plan: WebsitePlan = { pod: id, port, ledger: this.#ledger, backend, hasSingleton };
     const cgroups = [

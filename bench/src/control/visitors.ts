@@ -4,6 +4,8 @@ import type { Job } from './website/backend.ts';
 import type { Routes } from './website/main.ts';
 
 const INTERVAL_MS = 200;
+/** A majority is back only when the pods have reconnected. They get this long. */
+const RECONNECT_MS = 2_000;
 
 export interface PutOptions {
   readonly queue?: string;
@@ -57,7 +59,7 @@ export class Visitors {
   async withoutMajority(outage: () => Promise<void>): Promise<void> {
     const startMs = Date.now();
     await outage();
-    this.outages.push({ startMs, endMs: Date.now() });
+    this.outages.push({ startMs, endMs: Date.now() + RECONNECT_MS });
   }
 
   /** Resolves with true if the request succeeded. */

@@ -4,12 +4,13 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Entry, record } from '../ledger.ts';
 import type { Backend, Job } from './backend.ts';
+import type { BellwetherPlan } from './on-bellwether.ts';
 
 export interface WebsitePlan {
   readonly pod: number;
   readonly port: number;
   readonly ledger: string;
-  readonly backend: { readonly library: string } | { readonly redis: string };
+  readonly backend: BellwetherPlan | { readonly redis: string };
   readonly hasSingleton: boolean;
 }
 
@@ -56,7 +57,7 @@ function shutDown(): void {
 const backend: Backend =
   'redis' in plan.backend
     ? (await import('./on-bullmq.ts')).openBullMq(plan.backend.redis, perform)
-    : await (await import('./on-bellwether.ts')).openBellwether(plan.backend.library, perform);
+    : await (await import('./on-bellwether.ts')).openBellwether(plan.backend, perform);
 
 /** A request's body is the array of its route's arguments. */
 const routes = {
@@ -70,7 +71,8 @@ const routes = {
     await Promise.all(keys.map((key) => backend.set(key, 'x'.repeat(bytes))));
   },
   size: (queue: string) => backend.size(queue),
-  work: (queues: readonly string[]) => queues.forEach((queue) => backend.work(queue, 1)),
+  work: (queues: readonly string[], concurrency = 1) =>
+    queues.forEach((queue) => backend.work(queue, concurrency)),
   loop: (queue: string) => backend.loop(queue),
   cron: async (pattern: string, job: Job) => void (await backend.cron(pattern, job)),
   batches: () => void runBatches(),

@@ -2,10 +2,18 @@ import { pathToFileURL } from 'node:url';
 import type * as Bellwether from 'bellwether';
 import type { Backend, Job, Perform } from './backend.ts';
 
-/** @param library the bundle of any checkout */
-export async function openBellwether(library: string, perform: Perform): Promise<Backend> {
+export interface BellwetherPlan {
+  /** The bundle of any checkout. */
+  readonly library: string;
+  /** The website starts and stops as the guides of 0.4.0 teach, which has no `startWaitMs`. */
+  readonly hasOldGuides: boolean;
+}
+
+export async function openBellwether(plan: BellwetherPlan, perform: Perform): Promise<Backend> {
+  const { library, hasOldGuides } = plan;
+  const options: object = hasOldGuides ? {} : { startWaitMs: 5_000 };
   const { joinCluster } = (await import(pathToFileURL(library).href)) as typeof Bellwether;
-  const app = await joinCluster();
+  const app = await joinCluster(options);
   let isClosing = false;
   const loop = async (queue: Bellwether.AppQueue<Job>): Promise<void> => {
     for (;;) {
@@ -26,7 +34,9 @@ export async function openBellwether(library: string, perform: Perform): Promise
     singleton: (run) => void app.singleton('importer', ({ signal }) => run(signal)),
     async close(server) {
       isClosing = true;
-      server.close();
+      setTimeout(() => server.closeAllConnections(), 5_000);
+      const closed = new Promise((resolve) => server.close(resolve));
+      if (!hasOldGuides) await closed;
       await app.close();
     },
   };
