@@ -119,9 +119,12 @@ export const EVENTS = {
   'jobs-busy': {
     async run(site, visitors) {
       const jobs = namesOf('busy', 90).map((id) => ({ id, waitMs: 20, blockMs: 500 }));
-      await Promise.all(jobs.map((job) => visitors.put(job, { queue: 'busy', queuedMs: 15_000 })));
-      await onAll(site, (pod) => pod.ask('work', ['busy'], 10));
-      await sleep(15_000);
+      await Promise.all(jobs.map((job) => visitors.put(job, { queue: 'busy', queuedMs: 25_000 })));
+      // If all pods blocked in step, none could notice that another is silent.
+      for (const pod of site.pods) {
+        await pod.ask('work', ['busy'], 10);
+        await sleep(6_000);
+      }
     },
   },
   'jobs-blocking': {
