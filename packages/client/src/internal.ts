@@ -14,6 +14,8 @@ export { waitFor, waitForChange } from './recipes/support/wait.ts';
 export { Alarm } from './recipes/support/alarm.ts';
 export { decodeInstance } from './recipes/service-instance.ts';
 export { isTransient, pause, retry } from './recipes/support/retry.ts';
+export { untilAdmitted } from './recipes/support/pacing.ts';
+export { CREATE_PARENT } from './recipes/support/wait-queue.ts';
 export { isStop, workWith } from './recipes/support/work.ts';
 export type { Lease, LeasePeriod } from './runtime.ts';
 export { MissedTime } from './session/missed-time.ts';

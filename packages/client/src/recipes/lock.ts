@@ -3,7 +3,13 @@ import type { Client } from '../client.ts';
 import { checkOptions } from '../arguments.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold, type WhenSuspended } from './support/hold.ts';
 import type { Layout } from '@bellwether/protocol';
-import { acquire, nearest, tryAcquire, type WaitQueueOptions } from './support/wait-queue.ts';
+import {
+  acquire,
+  createParentIn,
+  nearest,
+  tryAcquire,
+  type WaitQueueOptions,
+} from './support/wait-queue.ts';
 import type { WaitOptions } from './support/wait.ts';
 import { workWith } from './support/work.ts';
 import { readContenderIds } from './support/contenders.ts';
@@ -56,6 +62,7 @@ export class Lock {
       role: 'exclusive',
       data: id,
       blocker: nearest,
+      createParent: createParentIn(options),
     };
   }
 

@@ -4,7 +4,12 @@ import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { Lock, LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import { acquire, tryAcquire, type WaitQueueOptions } from './support/wait-queue.ts';
+import {
+  acquire,
+  createParentIn,
+  tryAcquire,
+  type WaitQueueOptions,
+} from './support/wait-queue.ts';
 import { waitFor, type WaitOptions } from './support/wait.ts';
 import { nameOwner, readContenders, readIfExists, timeOf } from './support/contenders.ts';
 import { workWith } from './support/work.ts';
@@ -57,6 +62,7 @@ export class Semaphore {
       whenSuspended,
       blocker: (before) => (before.length < leases ? undefined : before[0]),
       wokenBy: 'anyone',
+      createParent: createParentIn(options),
     };
   }
 

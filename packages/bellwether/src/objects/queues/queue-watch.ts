@@ -72,8 +72,11 @@ export class QueueWatch {
 
   async #list(): Promise<QueueIndex> {
     const index = new QueueIndex();
-    const lists = await Promise.all(INDEXED_FOLDERS.map((folder) => this.#store.list(folder)));
-    for (const [at, folder] of INDEXED_FOLDERS.entries()) {
+    // Most folders are empty, which one request shows. The backlog has what enters them afterwards.
+    const znodes = await this.#store.read(INDEXED_FOLDERS);
+    const folders = INDEXED_FOLDERS.filter((_, at) => (znodes[at]?.stat.numChildren ?? 0) > 0);
+    const lists = await Promise.all(folders.map((folder) => this.#store.list(folder)));
+    for (const [at, folder] of folders.entries()) {
       for (const names of chunksOf(lists[at]!, SLICE_LENGTH)) {
         for (const name of names) index.update(folder, name, 'add');
         if (names.length < SLICE_LENGTH) continue;

@@ -1,3 +1,4 @@
+import { whenAborted } from '../../abort-listeners.ts';
 import type { Client } from '../../client.ts';
 import { LEASE_NOTICE_MS, REPORT_SHARE } from '../../limits.ts';
 import type { LeasePeriod } from '../../runtime.ts';
@@ -26,16 +27,29 @@ function hasMargin({ runtime, sessionSafeUntilMs, sessionTimeoutMs }: Client): b
 export const canHold = (client: Client): boolean =>
   client.runtime.lease === undefined || (hasLease(client) && hasMargin(client));
 
+/** The preparation in progress, which all holds of a client share. */
+const preparations = new WeakMap<Client, Promise<void>>();
+
 /** Waits until a hold would last. Ends early if the signal aborts or the client closes. */
 export async function prepareHold(client: Client, signal?: AbortSignal): Promise<void> {
-  const confirm = () => retry(client, () => client.confirmSession({ signal }), signal);
-  if (canHold(client)) return;
+  // One that began before this call may rest on a confirmation that has become too old.
+  for (let rounds = preparations.has(client) ? 2 : 1; rounds > 0; rounds--) {
+    if (canHold(client) || isAborted(signal)) return;
+    const shared =
+      preparations.get(client) ?? prepare(client).finally(() => preparations.delete(client));
+    preparations.set(client, shared);
+    await new Promise<void>((resolve, reject) => {
+      void shared.then(resolve, reject).finally(whenAborted(signal, resolve));
+    });
+  }
+}
+
+async function prepare(client: Client): Promise<void> {
+  const confirm = () => retry(client, () => client.confirmSession());
   if (!hasMargin(client)) await confirm();
   if (!hasMargin(client)) {
-    await pause(client, signal, client.sessionTimeoutMs * REPORT_SHARE);
+    await pause(client, undefined, client.sessionTimeoutMs * REPORT_SHARE);
     await confirm();
   }
-  while (!hasLease(client) && client.state !== 'closed' && !isAborted(signal)) {
-    await pause(client, signal, CHECK_MS);
-  }
+  while (!hasLease(client) && client.state !== 'closed') await pause(client, undefined, CHECK_MS);
 }

@@ -15,6 +15,7 @@ import {
 } from '@bellwether/protocol';
 import { Hold, type Token, type WhenSuspended } from './hold.ts';
 import { canHold, prepareHold } from './lease.ts';
+import { untilAdmitted } from './pacing.ts';
 import { throwIfAborted, waitFor, type WaitOptions } from './wait.ts';
 import { ensureDeleted, isTransient, pause, retry } from './retry.ts';
 import { blockedByHolder, childrenOf } from './contenders.ts';
@@ -35,7 +36,15 @@ export interface WaitQueueOptions {
   readonly blocker: (before: readonly Contender[]) => Contender | undefined;
   /** The departures that trigger another check. Default: only the blocker's. */
   readonly wokenBy?: 'blocker' | 'anyone';
+  /** Called when the queue's znode is missing, before another attempt. Default: `ensurePath`. */
+  readonly createParent?: ((path: string) => Promise<void>) | undefined;
 }
+
+/** The key of `createParent` in the options of a lock or semaphore, where it is not public. */
+export const CREATE_PARENT = Symbol('createParent');
+
+export const createParentIn = (options: object): WaitQueueOptions['createParent'] =>
+  Reflect.get(options, CREATE_PARENT) as WaitQueueOptions['createParent'];
 
 /** Waits for the immediate predecessor. */
 export function nearest(before: readonly Contender[]): Contender | undefined {
@@ -93,6 +102,7 @@ class Place {
         this.#token = undefined;
         this.#guard.close();
         this.#guard = new Alarm(this.#turn.ring);
+        await untilAdmitted(this.#client, signal);
       }
     } catch (error) {
       await this.leave();
@@ -127,7 +137,7 @@ class Place {
   }
 
   async #create(signal?: AbortSignal): Promise<Token> {
-    const { path, data } = this.#options;
+    const { path, data, createParent } = this.#options;
     for (;;) {
       throwIfAborted(signal);
       const { sessionNumber } = this.#client;
@@ -143,7 +153,8 @@ class Place {
       } catch (error) {
         if (isClientError(error) && error.indeterminate) this.#isDoubtful = true;
         if (isClientError(error, 'noNode')) {
-          await retry(this.#client, () => this.#client.ensurePath(path), signal);
+          const create = () => createParent?.(path) ?? this.#client.ensurePath(path);
+          await retry(this.#client, create, signal);
         } else if (!isTransient(error)) throw error;
         else await pause(this.#client, signal);
       }
@@ -187,6 +198,7 @@ class Place {
   /** Returns undefined if our znode is gone, because it expired or was deleted. */
   async #waitAt(token: Token, signal?: AbortSignal): Promise<Hold | undefined> {
     for (;;) {
+      if (!this.#isOfSession(token)) return undefined;
       const seen = await this.#see(token, {}, signal);
       if (!seen.isThere) return undefined;
       if (seen.blocker === undefined) return this.#take(token);
