@@ -1,7 +1,7 @@
 import { kindOf, NO_OPTIONS, type CallOptions } from '@bellwether/basics';
-import { ClientError } from '@bellwether/client';
-import { Hold, workWith } from '@bellwether/client/internal';
-import { Lock, Semaphore } from '@bellwether/client/recipes';
+import { ClientError, isClientError, parentOf } from '@bellwether/client';
+import { CREATE_PARENT, Hold, isTransient, workWith } from '@bellwether/client/internal';
+import { Lock, type LockOptions, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { checkFunction } from '../arguments.ts';
 import type { AppContext } from '../context.ts';
@@ -9,10 +9,11 @@ import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
 import type { Activity } from './activity.ts';
+import { LockParents, type Parents } from './parents.ts';
 
 /**
  * A fair lock or semaphore that all replicas share. It is not reentrant: calls in one process wait
- * for each other like calls in different ones. It stores nothing while it is not in use.
+ * for each other like calls in different ones. A name that is no longer used stores nothing.
  */
 export interface AppLock {
   /**
@@ -29,7 +30,7 @@ export interface AppLock {
 
 export function openLock(context: AppContext, activity: Activity, name: string): AppLock {
   const path = objectPath(context, 'lock', name);
-  const recipe = new Lock(context.client, path, { id: context.replica.name });
+  const recipe = (options: LockOptions) => new Lock(context.client, path, options);
   return new TransientLock(context, activity, recipe, [path]);
 }
 
@@ -45,30 +46,31 @@ export function openSemaphore(
     const message = `semaphore "${name}": leases is ${found}: it must be an integer above 0`;
     throw new ClusterError('BAD_OPTIONS', message);
   }
-  const recipe = new Semaphore(context.client, path, leases, { id: context.replica.name });
+  const recipe = (options: LockOptions) => new Semaphore(context.client, path, leases, options);
   return new TransientLock(context, activity, recipe, [path, `${path}/locks`, `${path}/leases`]);
 }
 
-/**
- * Deletes a recipe's parent znodes after each use; the servers refuse that while it has other
- * contenders. They are containers, so the servers delete them if their last user crashes.
- */
+/** A recipe whose parent znodes exist only while its name is in use. */
 class TransientLock implements AppLock {
   readonly #context: AppContext;
   readonly #activity: Activity;
   readonly #recipe: Lock | Semaphore;
-  readonly #parents: readonly string[];
+  readonly #parents: Parents;
+  readonly #keeper: LockParents;
+  /** Why the servers have refused the latest attempt to create the parents. */
+  #refusal: unknown;
 
-  /** @param parents topmost first */
   constructor(
     context: AppContext,
     activity: Activity,
-    recipe: Lock | Semaphore,
-    parents: readonly string[],
+    recipe: (options: LockOptions) => Lock | Semaphore,
+    parents: Parents,
   ) {
+    const options = { id: context.replica.name, [CREATE_PARENT]: this.#onParentMissing };
     this.#context = context;
     this.#activity = activity;
-    this.#recipe = recipe;
+    this.#recipe = recipe(options);
+    this.#keeper = LockParents.of(context);
     this.#parents = parents;
   }
 
@@ -93,38 +95,46 @@ class TransientLock implements AppLock {
     options: AppCallOptions,
     take: (options: CallOptions) => Promise<Taken>,
   ): Promise<Taken> {
-    return this.#context.outages.cancelling(this.#parents[0]!, 'read', options, (given) =>
+    return this.#context.outages.cancelling(this.#parents[0], 'read', options, (given) =>
       this.#take(() => take(given)),
     );
   }
 
   async #take<Taken extends Hold | undefined>(take: () => Promise<Taken>): Promise<Taken> {
-    const { client } = this.#context;
     if (this.#activity.isClosed) throw new ClientError('closed');
-    // Pipelined before the recipe's requests. If one fails, the recipe creates the parent itself.
-    for (const path of this.#parents) client.create(path, '', { kind: 'container' }).catch(ignore);
+    if (!this.#keeper.isKept(this.#parents)) this.#createParents();
     let hold: Taken | undefined;
     try {
       hold = await take();
       return hold;
     } finally {
-      if (hold === undefined) this.#deleteParents();
+      if (hold === undefined) void this.#keeper.delete(this.#parents);
       else this.#track(hold);
     }
   }
 
   #track(hold: Hold): void {
-    const released = untilReleased(hold).then(() => this.#deleteParents());
+    const released = untilReleased(hold).then(() => this.#keeper.onReleased(this.#parents));
     void this.#activity.track(released, () => Hold.askToStop(hold, 'the application is closing'));
   }
 
-  #deleteParents(): void {
-    for (const path of this.#parents.toReversed()) this.#context.client.delete(path).catch(ignore);
+  #createParents(): void {
+    this.#refusal = undefined;
+    this.#keeper.create(this.#parents, (error) => {
+      if (!isClientError(error, 'nodeExists') && !isTransient(error)) this.#refusal ??= error;
+    });
   }
+
+  /** The recipe itself would create a persistent parent, which a crash leaves behind. */
+  readonly #onParentMissing = async (path: string): Promise<void> => {
+    const { client } = this.#context;
+    if (isClientError(this.#refusal, 'noNode')) await client.ensurePath(parentOf(this.#parents[0]));
+    // Either the servers have no containers, or this rejects with their reason.
+    else if (this.#refusal !== undefined) return client.ensurePath(path);
+    this.#createParents();
+  };
 }
 
 function untilReleased(hold: Hold): Promise<void> {
   return new Promise((resolve) => Hold.onReleased(hold, resolve));
 }
-
-function ignore(): void {}

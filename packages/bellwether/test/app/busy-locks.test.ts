@@ -1,0 +1,89 @@
+import { randomUUID } from 'node:crypto';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type App, type AppLock, joinCluster } from '../../src/app/index.ts';
+import { numbers, PATIENT } from './queues/support.ts';
+import { useReplicas } from './replicas.ts';
+
+const replicas = useReplicas();
+
+vi.setConfig({ testTimeout: 60_000 });
+
+const useOnce = (lock: AppLock): Promise<number> => lock.use(({ fencingToken }) => fencingToken);
+const znodesIn = ({ client, root }: App, folder: string): Promise<number> =>
+  client.getAllChildrenNumber(`${root}/${folder}`);
+
+describe.each([
+  ['locks', 1, (app: App) => app.lock('busy')],
+  ['semaphores', 2, (app: App) => app.semaphore('busy', 1)],
+])('%s in constant use', (folder, contenders, open) => {
+  async function useUntilKept(app: App): Promise<void> {
+    for (const _ of numbers(5)) {
+      // Only a busy process keeps parents.
+      await Promise.all(numbers(100).map(() => useOnce(app.lock(randomUUID()))));
+      await useOnce(open(app));
+      await useOnce(open(app));
+      if ((await znodesIn(app, folder)) > 0) return;
+    }
+    throw new Error('the parents are deleted after each use');
+  }
+
+  it('create only their contenders, and leave nothing after close', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    await useUntilKept(a);
+    const create = vi.spyOn(a.client, 'create');
+    await useOnce(open(a));
+    expect(create).toHaveBeenCalledTimes(contenders);
+    await a.close();
+    expect(await znodesIn(b, folder)).toBe(0);
+  });
+
+  it('exclude a replica that deletes the parents, and create them again as containers', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    await useUntilKept(a);
+    const token = await useOnce(open(b));
+    await expect.poll(() => znodesIn(b, folder), PATIENT).toBe(0);
+    const [create, ensurePath] = [vi.spyOn(a.client, 'create'), vi.spyOn(a.client, 'ensurePath')];
+    await open(a).use(async ({ fencingToken }) => {
+      expect(fencingToken).toBeGreaterThan(token);
+      expect(await open(b).tryAcquire()).toBeUndefined();
+    });
+    expect(create).toHaveBeenCalledWith(`${a.root}/${folder}/busy`, '', { kind: 'container' });
+    expect(ensurePath).not.toHaveBeenCalled();
+  });
+
+  it('recover from the deletion of their folder, and report a refusal', async () => {
+    const app = await replicas.join('a');
+    const { client, root } = app;
+    await useUntilKept(app);
+    await client.deleteTree(`${root}/${folder}`);
+    await useOnce(open(app));
+    await client.deleteTree(`${root}/${folder}`);
+    await client.create(`${root}/${folder}`, '', { kind: 'ephemeral' });
+    await expect(useOnce(open(app))).rejects.toMatchObject({ code: 'noChildrenForEphemerals' });
+  });
+});
+
+it('keeps no name that is used once, and deletes the others when their use ends', async () => {
+  const app = await replicas.join('a');
+  const useAll = () => Promise.all(numbers(300).map((at) => useOnce(app.lock(`name-${at}`))));
+  await useAll();
+  expect(await znodesIn(app, 'locks')).toBe(0);
+  await useAll();
+  expect(await znodesIn(app, 'locks')).toBeGreaterThan(0);
+  await expect.poll(() => znodesIn(app, 'locks'), { ...PATIENT, interval: 200 }).toBe(0);
+});
+
+it('leaves the reserve of a full memory quota to locks in use and counters', async () => {
+  const app = await joinCluster({ memoryQuotaBytes: 2 ** 20, log: false, closeOnSignals: false });
+  onTestFinished(() => app.close());
+  const fill = async (): Promise<void> => {
+    for (const at of numbers(1_000)) await app.map('cache').set(`${at}`, 'x'.repeat(20_000));
+  };
+  await expect(fill()).rejects.toMatchObject({ code: 'quotaExceeded' });
+  for (const at of numbers(500)) {
+    const lock = app.lock(`${at}`.padEnd(1_000, 'é'));
+    await useOnce(lock);
+    await useOnce(lock);
+  }
+  expect(await app.counter('visits').add(1)).toBe(1);
+});
