@@ -46,6 +46,9 @@ function consume(app: App, key: string): Promise<unknown> {
 /** A value begins with a number that no other call of its process has. */
 const newKey = (value: string): string => `${process.pid}:${value.slice(0, 8)}`;
 
+/** Each of the 100 callers still has its own. */
+const busyKey = (key: string): string => `busy${Number(key.slice('key'.length)) % 1_000}`;
+
 async function lockOnRedis({ write }: RedisSender, key: string, value: string): Promise<unknown> {
   await write('set', `lock:${key}`, value, 'NX', 'PX', LOCK_MS);
   return write('fcall', 'unlock', 1, `lock:${key}`, value);
@@ -107,10 +110,20 @@ export const OPERATIONS = {
     onApp: (app, key) => app.lock(key).use(() => undefined),
     onRedis: lockOnRedis,
   },
+  'lock-busy': {
+    title: '`lock.use`, 1,000 names in constant use',
+    onApp: (app, key) => app.lock(busyKey(key)).use(() => undefined),
+    onRedis: (redis, key, value) => lockOnRedis(redis, busyKey(key), value),
+  },
+  'lock-new': {
+    title: '`lock.use`, a new name each time',
+    onApp: (app, _, value) => app.lock(newKey(value)).use(() => undefined),
+    onRedis: (redis, _, value) => lockOnRedis(redis, newKey(value), value),
+  },
   'lock-floor': {
-    title: 'the four writes of a new name, without the recipe',
+    title: 'its four writes, without the recipe',
     async onApp({ client, root }, key, value) {
-      const parent = `${root}/locks/${key}`;
+      const parent = `${root}/locks/floor-${key}`;
       const path = `${parent}/${value.slice(0, 50)}`;
       void client.create(parent, '', { kind: 'container' });
       await client.create(path, '', { kind: 'ephemeral' });

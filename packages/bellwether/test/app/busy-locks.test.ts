@@ -20,8 +20,7 @@ describe.each([
     for (const _ of numbers(5)) {
       // Only a busy process keeps parents.
       await Promise.all(numbers(100).map(() => useOnce(app.lock(randomUUID()))));
-      await useOnce(open(app));
-      await useOnce(open(app));
+      for (let use = 0; use < 3; use++) await useOnce(open(app));
       if ((await znodesIn(app, folder)) > 0) return;
     }
     throw new Error('the parents are deleted after each use');
@@ -71,6 +70,18 @@ it('keeps no name that is used once, and deletes the others when their use ends'
   await useAll();
   expect(await znodesIn(app, 'locks')).toBeGreaterThan(0);
   await expect.poll(() => znodesIn(app, 'locks'), { ...PATIENT, interval: 200 }).toBe(0);
+});
+
+it('needs one failed attempt to learn that the servers have deleted its parents', async () => {
+  const app = await replicas.join('a');
+  const useAll = () => Promise.all(numbers(300).map((at) => useOnce(app.lock(`name-${at}`))));
+  for (const _ of numbers(3)) await useAll();
+  const folder = `${app.root}/locks`;
+  const names = (await app.client.getChildren(folder)).children.slice(0, 10);
+  for (const name of names) await app.client.delete(`${folder}/${name}`);
+  const create = vi.spyOn(app.client, 'create');
+  for (const name of names) await useOnce(app.lock(name));
+  expect(create).toHaveBeenCalledTimes(2 * 10 + 1);
 });
 
 it('leaves the reserve of a full memory quota to locks in use and counters', async () => {

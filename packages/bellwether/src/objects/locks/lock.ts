@@ -1,6 +1,6 @@
 import { kindOf, NO_OPTIONS, type CallOptions } from '@bellwether/basics';
 import { ClientError, isClientError, parentOf } from '@bellwether/client';
-import { CREATE_PARENT, Hold, isTransient, workWith } from '@bellwether/client/internal';
+import { CREATE_PARENT, Hold, workWith } from '@bellwether/client/internal';
 import { Lock, type LockOptions, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { checkFunction } from '../arguments.ts';
@@ -102,7 +102,7 @@ class TransientLock implements AppLock {
 
   async #take<Taken extends Hold | undefined>(take: () => Promise<Taken>): Promise<Taken> {
     if (this.#activity.isClosed) throw new ClientError('closed');
-    if (!this.#keeper.isKept(this.#parents)) this.#createParents();
+    if (!this.#keeper.isLikelyThere(this.#parents)) this.#createParents();
     let hold: Taken | undefined;
     try {
       hold = await take();
@@ -120,9 +120,7 @@ class TransientLock implements AppLock {
 
   #createParents(): void {
     this.#refusal = undefined;
-    this.#keeper.create(this.#parents, (error) => {
-      if (!isClientError(error, 'nodeExists') && !isTransient(error)) this.#refusal ??= error;
-    });
+    this.#keeper.create(this.#parents, (error) => (this.#refusal ??= error));
   }
 
   /** The recipe itself would create a persistent parent, which a crash leaves behind. */
@@ -131,6 +129,7 @@ class TransientLock implements AppLock {
     if (isClientError(this.#refusal, 'noNode')) await client.ensurePath(parentOf(this.#parents[0]));
     // Either the servers have no containers, or this rejects with their reason.
     else if (this.#refusal !== undefined) return client.ensurePath(path);
+    this.#keeper.onMissing();
     this.#createParents();
   };
 }

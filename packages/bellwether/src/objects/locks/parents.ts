@@ -1,5 +1,6 @@
 import { realTime } from '@bellwether/basics';
 import { type Client, isClientError } from '@bellwether/client';
+import { isTransient } from '@bellwether/client/internal';
 import { chunksOf } from '../queues/queue-store.ts';
 import type { AppContext } from '../context.ts';
 import { RELEASE_MS_MAX } from '../limits.ts';
@@ -47,6 +48,11 @@ export class LockParents {
   #bytes = 0;
   #uncheckedBytes = 0;
   #releases = 0;
+  /**
+   * The servers delete all empty containers from time to time. So after one was missing, the others
+   * are created without a failed attempt first, until one turns out to exist.
+   */
+  #areGone = false;
   #hasKept = false;
   #isQuotaFull = false;
   #isClosed = false;
@@ -67,12 +73,20 @@ export class LockParents {
     return this.#all.get(context.client)!;
   }
 
-  isKept(parents: Parents): boolean {
-    return this.#recent.get(parents[0])?.isKept === true;
+  isLikelyThere(parents: Parents): boolean {
+    return !this.#areGone && this.#recent.get(parents[0])?.isKept === true;
+  }
+
+  onMissing(): void {
+    this.#areGone = true;
   }
 
   /** Does not wait, so that a contender follows at once: a container expires only after a child. */
-  create(parents: Parents, onError: (error: unknown) => void): void {
+  create(parents: Parents, onRefused: (error: unknown) => void): void {
+    const onError = (error: unknown): void => {
+      if (isClientError(error, 'nodeExists')) this.#areGone = false;
+      else if (!isTransient(error)) onRefused(error);
+    };
     for (const path of parents) this.#client.create(path, '', { kind: 'container' }).catch(onError);
     if (this.#hasKept) this.#uncheckedBytes += bytesOf(parents);
     if (this.#uncheckedBytes > UNCHECKED_BYTES_MAX) void this.#checkQuota();
