@@ -37,6 +37,7 @@ const INTEGRATION = [
     'bellwether',
     `app/clocks app/cron app/data-directory app/handler app/join-cluster app/map app/node/*
      app/queues/failures app/queues/memory-quota app/queues/putting app/queues/work
+     app/busy-locks app/many-objects
      app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
@@ -105,7 +106,7 @@ const LONG = [
 export const APP_OBJECTS = tests(
   'bellwether',
   `app/app app/counting app/cron app/map app/singleton app/stores
-   app/queues/failures app/queues/putting app/queues/work`,
+   app/many-objects app/queues/failures app/queues/putting app/queues/work`,
 );
 
 /** The quick tests among these need an SQLite driver. */

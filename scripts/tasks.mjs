@@ -47,6 +47,7 @@ const GROUPS = {
     app: task('replicas that use joinCluster', [BUNDLE], 'bench/dist/app/run.js'),
     library: task('writes to an embedded cluster', [BUILD], 'bench/dist/library/run.js'),
     queues: task('background jobs, compared with BullMQ', [BUNDLE], 'bench/dist/queues/run.js'),
+    control: task('a website under faults, beside BullMQ', [BUNDLE], 'bench/dist/control/run.js'),
     sqlite: task(
       'replicated SQLite, compared with PostgreSQL',
       [BUNDLE, [...SQLITE_DRIVER, '--optimized']],

@@ -1,5 +1,5 @@
 import { type ClientError, isClientError } from '@bellwether/client';
-import { pause, retry } from '@bellwether/client/internal';
+import { pause, retry, untilAdmitted } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { decodeName, encodeName } from '../app-znodes.ts';
 import type { AppContext } from '../context.ts';
@@ -60,6 +60,7 @@ export class MapCopy {
   /** Reads all keys again. */
   async reload(): Promise<void> {
     const { client } = this.#context;
+    await untilAdmitted(client);
     const listing = listChildren(client, this.path);
     // Only after earlier replies have been applied does the copy have every key that may be gone.
     const names = await this.reader.inOrder(listing, (listed) => listed);

@@ -1,5 +1,5 @@
 import { onceAborted, realTime } from '@bellwether/basics';
-import { Alarm, isStop, pause } from '@bellwether/client/internal';
+import { Alarm, isStop, pause, untilAdmitted } from '@bellwether/client/internal';
 import { Lock, type Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext, ReplicaIdentity } from '../context.ts';
@@ -147,12 +147,13 @@ export class Role {
     const alarm = new Alarm();
     const cancel = new AbortController();
     const removers = [
-      this.#placement.onPlan(alarm.ring),
+      this.#placement.onPlan(() => void (isOurs() && alarm.ring())),
       onceAborted(this.#stop.signal, () => cancel.abort()),
     ];
     try {
       while (!isOurs() && !cancel.signal.aborted) await alarm.wait(cancel.signal);
       removers.push(this.#placement.onPlan(() => void (isOurs() || cancel.abort())));
+      await untilAdmitted(this.#context.client, cancel.signal);
       return await this.#lock.acquire({ signal: cancel.signal });
     } catch (error) {
       if (cancel.signal.aborted) return undefined;

@@ -1,6 +1,12 @@
 import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
 import { ClientError } from '@bellwether/client';
-import { canHold, isTransient, pause, prepareHold } from '@bellwether/client/internal';
+import {
+  canHold,
+  isTransient,
+  pause,
+  prepareHold,
+  untilAdmitted,
+} from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { QUEUE_LIMITS } from './limits.ts';
 import type { Claim } from './claim.ts';
@@ -179,6 +185,8 @@ export class Consumer {
   }
 
   async #prepare(): Promise<void> {
+    await untilAdmitted(this.#scope.store.client, this.#closing.signal);
+    if (this.isClosed) return;
     if (this.#watch.index === undefined) return this.#load();
     if (this.#seat !== undefined)
       return prepareHold(this.#scope.store.client, this.#closing.signal);

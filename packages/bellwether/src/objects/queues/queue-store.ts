@@ -58,7 +58,9 @@ export class QueueStore {
     if (format > QUEUE_FORMAT) throw unknownData(this.path, 'use another queue');
     if (root === undefined) await this.client.ensurePath(this.path);
     const missing = CHILDREN.filter((_, at) => children[at] === undefined);
-    await this.applyOrThrow(missing.map((path) => ({ steps: [{ op: 'create', path }] })));
+    const steps = missing.map((path): Step => ({ op: 'create', path }));
+    // Replicas that start together race for this. The losers read again, which costs no writes.
+    if (steps.length > 0 && !(await this.applyOrThrow([{ steps }]))[0]) return this.open();
     if ((root?.data.length ?? 0) > 0) return;
     // An ACL or a quota may refuse this, and nothing depends on it.
     const record = JSON.stringify({ format: QUEUE_FORMAT });

@@ -1,5 +1,5 @@
 import { realTime } from '@bellwether/basics';
-import { isTransient, pause } from '@bellwether/client/internal';
+import { isTransient, pause, untilAdmitted } from '@bellwether/client/internal';
 import { firstRankOf, priorityOfRank, sequenceOfRank } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import { isRefusal } from '../refusals.ts';
@@ -62,16 +62,20 @@ export class Upkeep {
 
   /** Call about once a second. */
   onTick(): void {
-    const { scope, tally, watch, isFirst } = this.#parts;
+    const { scope, tally, watch, isFirst, closed } = this.#parts;
     watch.index?.delayed.checkClock(scope.context.wallMs(), realTime.nowMs());
     for (const duty of [this.#promotion, ...this.#expiries]) this.#start(duty);
     void this.#alone('totals', async () => {
+      await untilAdmitted(scope.store.client, closed);
       if (watch.index !== undefined && isFirst()) await this.#publishOldest(watch.index);
       await tally.save();
     });
     if (!isFirst() || realTime.nowMs() < this.#orphanCheckAtMs) return;
     this.#orphanCheckAtMs = realTime.nowMs() + ORPHAN_CHECK_MS;
-    void this.#alone('orphans', () => retireOrphanedKeys(scope, () => watch.index));
+    void this.#alone('orphans', async () => {
+      await untilAdmitted(scope.store.client, closed);
+      await retireOrphanedKeys(scope, () => watch.index);
+    });
   }
 
   #start(duty: Duty): void {
