@@ -1,6 +1,6 @@
 import { onceAborted, realTime } from '@bellwether/basics';
 import { type Client, isClientError } from '@bellwether/client';
-import { Alarm, isStop, pause, retry, withDeadline } from '@bellwether/client/internal';
+import { Alarm, isStop, pause, retry, untilAdmitted, withDeadline } from '@bellwether/client/internal';
 import { Lock, type Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext, ReplicaIdentity } from '../context.ts';
@@ -170,12 +170,13 @@ export class Role {
     const alarm = new Alarm();
     const cancel = new AbortController();
     const removers = [
-      this.#placement.onPlan(alarm.ring),
+      this.#placement.onPlan(() => void (isOurs() && alarm.ring())),
       onceAborted(this.#stop.signal, () => cancel.abort()),
     ];
     try {
       while (!isOurs() && !cancel.signal.aborted) await alarm.wait(cancel.signal);
       removers.push(this.#placement.onPlan(() => (isOurs() ? this.#evict() : cancel.abort())));
+      await untilAdmitted(this.#client, cancel.signal);
       return await this.#lock.acquire({ signal: cancel.signal });
     } catch (error) {
       if (cancel.signal.aborted) return undefined;
