@@ -7,6 +7,7 @@ import { adapter, migrate, readMigrations } from '@bellwether/sqlite/prisma';
 import { serveTasks } from '@bellwether/testbed/tasks';
 import { PrismaBetterSqlite3 } from '@prisma/adapter-better-sqlite3';
 import { Prisma, PrismaClient } from '@prisma/client';
+import { joinCluster } from 'bellwether';
 
 const MIGRATIONS = new URL('prisma/migrations', import.meta.url);
 const BOOK = {
@@ -94,6 +95,28 @@ async function resultsOf(prisma) {
 }
 
 serveTasks({
+  /** Returns the items that arrive, and the error of a put outside a transaction. */
+  async putInTransactions(dataDir) {
+    const app = await joinCluster({ dataDir, log: false });
+    const db = await openDatabase({ app, name: 'books' });
+    const queue = app.queue('mail');
+    await db.transaction((transaction) => queue.put('before', { transaction }));
+    await migrate(db, MIGRATIONS);
+    const prisma = new PrismaClient({ adapter: adapter(db) });
+    const signUp = (item) =>
+      prisma.$transaction(async (transaction) => {
+        await queue.put(item, { transaction });
+        await add(transaction, 'unique');
+      });
+    await signUp('kept');
+    await signUp('undone').catch(() => undefined);
+    const refusal = await queue.put('outside', { transaction: prisma }).catch(String);
+    const items = [];
+    while ((await queue.size()) > 0) await queue.use(({ value }) => items.push(value));
+    await app.close();
+    return { items, refusal };
+  },
+
   /** Deletes the first 10 of 100 books, which were loaded after the client's first query. */
   async deleteAfterLoad(dataDir) {
     const db = await openDatabase({ dataDir, migrations: readMigrations(MIGRATIONS) });

@@ -52,6 +52,7 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
       serve: (request, call) => (scripts ??= new ScriptCalls(opened)).serve(request, call),
       unproposed: () => opened.writes.length,
       reopen,
+      outbox: opened.outbox,
     });
   };
   use(first);

@@ -170,3 +170,24 @@ assert(
   NODE_LIMITS.importSilenceMsMax > 2 * NODE_LIMITS.importHeartbeatMs,
   'an import survives a late heartbeat',
 );
+
+/** The relay of the outbox. */
+export const OUTBOX_LIMITS = {
+  /** One read ends after this many rows, or once their values have this many characters. */
+  batchRowsMax: 256,
+  batchLength: 256 * KIB,
+  /** The pause after a failure, and the head start of the database's leader. */
+  retryMs: 250,
+  /** Rows are marked this long after their relay, so that many share a write. */
+  markMs: 1000,
+  /** A marked row stays this long, because a backup saves the queues before the database. */
+  keptMs: 3_600_000,
+  expiryCheckMs: 60_000,
+  /** A running backup extends that time this often. */
+  renewMs: 600_000,
+  /** Failures are reported once they have lasted this long, and then this often. */
+  stuckMs: 3000,
+  reportMs: 60_000,
+} as const;
+
+assert(OUTBOX_LIMITS.keptMs > 4 * OUTBOX_LIMITS.renewMs, 'rows survive a failed renewal');

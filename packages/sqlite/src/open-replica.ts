@@ -2,7 +2,8 @@
 import { clearTimer, setTimer } from '@bellwether/basics';
 import { Cluster, isClusterError } from '@bellwether/cluster';
 import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
-import type { AppGroupHost, AttachedGroup } from '@bellwether/cluster/internal';
+import type { AttachedGroup } from '@bellwether/cluster/internal';
+import type { Application } from './application.ts';
 import { startChecks } from './checks.ts';
 import { DatabaseClock } from './clock.ts';
 import { repairWhenPossible } from './files/second-opinion.ts';
@@ -13,6 +14,7 @@ import { NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
+import { Relay } from './outbox/relay.ts';
 import {
   type DatabaseCluster,
   ignore,
@@ -31,12 +33,7 @@ type NodeOptions = ClusterOptions<DatabaseCommand, Outcome, Query>;
 /** The options of a node, or of a group. */
 export interface Placement extends Partial<NodeOptions> {
   readonly discovery?: unknown;
-  readonly app?: {
-    readonly groupHost: AppGroupHost;
-    readonly context?: {
-      readonly outages: { refusal(source: string, options: object): Error | undefined };
-    };
-  };
+  readonly app?: Application;
   readonly clusterHost?: ClusterHost;
   readonly name?: string;
 }
@@ -58,6 +55,8 @@ interface StartedReplica extends Node {
 
 export interface OpenReplica extends StartedReplica, Replica {
   readonly gate: FunctionGate;
+  /** Present in an application. */
+  readonly outbox: Relay | undefined;
 }
 
 const NO_MAJORITY =
@@ -98,7 +97,8 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
   }
   cluster.off('error', ignore);
   startChecks(replica);
-  return { ...replica, gate };
+  const outbox = placement.app && new Relay(replica, placement.app, placement.name!);
+  return { ...replica, gate, outbox };
 }
 
 /** An application stops its groups itself, after it has handed over their votes. */

@@ -3,6 +3,7 @@ import { ClusterError, type ReadOptions } from '@bellwether/cluster';
 import { checkCall, isClusterError } from '@bellwether/cluster/internal';
 import type { Callers } from './callers.ts';
 import type { OpenReplica, Placement } from './open-replica.ts';
+import { refusePut, sessionWithPuts } from './outbox/puts.ts';
 import { valueOf } from './replica.ts';
 import { classify } from './sql/classify.ts';
 import { batchCommand, scriptCommand, statementCommand } from './sql/commands.ts';
@@ -77,7 +78,10 @@ export function localRunner(current: () => OpenReplica): Runner {
     needsCounters: (command) => counterUseOn(current(), classifyCommand(command)).needed.length > 0,
     write: (...args) => writeWithCounters(current(), ...args),
     transaction: (...args) => runNamed(current(), ...args),
-    begin: (...args) => LocalSession.begin(current(), ...args),
+    begin(...args) {
+      const replica = current();
+      return LocalSession.begin(replica, ...args).then((it) => sessionWithPuts(it, replica.outbox));
+    },
   };
 }
 
@@ -126,6 +130,7 @@ export function createQueries(
       return read('get', sql, parametersOf(args));
     }),
     execute: rejecting((statement: Statement) => {
+      refusePut(statement?.sql);
       if (!classify(statement?.sql).isQuery) return write(statementCommand(statement)).then(setOf);
       return read('execute', statement.sql, statement.params);
     }),

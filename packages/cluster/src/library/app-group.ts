@@ -2,6 +2,7 @@
 import type { KnownOptions } from '@bellwether/basics';
 import type { CallHandler } from '../service/formation/scripts.ts';
 import type { GroupKind } from '../service/groups/catalogue.ts';
+import type { GroupOutbox } from './app-outbox.ts';
 import type { AnyGroup, AnyGroupOptions } from './machine-groups.ts';
 import { CLUSTER_OPTIONS } from './options-check.ts';
 import type { ClusterOptions } from './options.ts';
@@ -48,6 +49,7 @@ export interface GroupFeatures {
   readonly unproposed?: () => number;
   /** Attaches the group again, because the replica has moved to another directory. */
   readonly reopen?: () => Promise<void>;
+  readonly outbox?: GroupOutbox | undefined;
 }
 
 /** This replica of a group. The application is not ready until one of the callbacks is called. */

@@ -40,6 +40,7 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - WITNESS_FAILED: the witness does not answer or refuses, or its record is lost or another's.
  * - UNREACHABLE: a script has found no replica that serves it; the message says what each answered.
  * - CLOCK_SKEW: the wall clocks of an application's replicas disagree, or one has jumped.
+ * - OUTBOX_STUCK: items of committed transactions wait for their queue; `cause` says why.
  * - QUEUE_FULL: an application's queue has `itemsMax` items; nothing was added.
  * - ITEM_FAILED: a run of a queue's item has failed; `cause` is what its function threw.
  * - HELD_BACK: a singleton or cron job waits, because it may have crashed a replica.
@@ -81,6 +82,7 @@ export type ClusterErrorCode =
   | 'WITNESS_FAILED'
   | 'UNREACHABLE'
   | 'CLOCK_SKEW'
+  | 'OUTBOX_STUCK'
   | 'QUEUE_FULL'
   | 'ITEM_FAILED'
   | 'HELD_BACK'

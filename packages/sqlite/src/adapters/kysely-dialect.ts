@@ -14,6 +14,7 @@ import {
   type TableMetadata,
   TransactionBuilder,
 } from 'kysely';
+import { OUTBOX } from '../outbox/format.ts';
 import { quoteName } from '../sql/values.ts';
 import type { Executor } from './common.ts';
 import { KyselyConnection } from './kysely-connection.ts';
@@ -100,6 +101,6 @@ class Adapter extends SqliteAdapter {
 class Introspector extends SqliteIntrospector {
   override async getTables(options?: DatabaseMetadataOptions): Promise<TableMetadata[]> {
     const tables = await super.getTables(options);
-    return tables.filter(({ name }) => !name.startsWith('_bellwether_'));
+    return tables.filter(({ name }) => !name.startsWith('_bellwether_') && name !== OUTBOX);
   }
 }

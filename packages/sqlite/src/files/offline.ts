@@ -33,7 +33,7 @@ export function summarizeDatabase(file: string): DatabaseSummary {
     const all = new Map(connection.query(TABLES) as [string, string][]);
     const numberOf = (sql: string): number => Number(connection.query(sql)[0]?.[0] ?? 0);
     const tables = [...all]
-      .filter(([name]) => !/^(?:_bellwether|sqlite)_/.test(name))
+      .filter(([name]) => !/^(?:__?bellwether|sqlite)_/.test(name))
       .map(([name, type]) => {
         return {
           name,

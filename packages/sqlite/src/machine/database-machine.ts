@@ -10,6 +10,7 @@ import { compactCopy, type Copy, type OnDamage, verifiedCopy } from '../files/co
 import { removeDatabase } from '../files/journals.ts';
 import { provideTemporaryFiles } from '../files/temporary-files.ts';
 import { extractImport, installImport } from '../import/install.ts';
+import { OUTBOX } from '../outbox/format.ts';
 import { checkHasFunction } from '../sql/interpreter.ts';
 import type { LockState } from '../sql/write-lock.ts';
 import type { Outcome, Unstored } from '../sql/writer.ts';
@@ -34,6 +35,8 @@ export type Query = (state: OpenState) => unknown;
 
 interface MachineEvents {
   change: [change: Change];
+  /** The outbox has changed, which `change` leaves out. */
+  outbox: [];
   /** The state's `control` may have changed. */
   control: [];
   /** The file has been opened, imported or restored, and may have any contents. */
@@ -165,12 +168,14 @@ export class DatabaseMachine
     this.#reportedLock = lock;
   }
 
-  #onStored(tables: readonly string[]): Promise<void> | undefined {
+  #onStored(changed: readonly string[]): Promise<void> | undefined {
     const { store, control } = this.#open;
     this.#onCommitted(undefined);
     if (control.import?.phase === 'staged') {
       return (this.#installing = this.#install().finally(() => (this.#installing = undefined)));
     }
+    const tables = changed.filter((it) => it !== OUTBOX);
+    if (tables.length < changed.length) this.emit('outbox');
     if (tables.length > 0) this.emit('change', { tables, index: this.#lastWriteIndex });
     return this.#open.compactor.afterCommit() ?? store.afterCommit();
   }

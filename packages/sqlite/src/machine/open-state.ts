@@ -3,6 +3,7 @@ import { Compactor } from '../files/compactor.ts';
 import type { Snapshot } from '../files/snapshot.ts';
 import { Store } from '../files/store.ts';
 import { applyImportStep, isEmpty, type ImportState } from '../import/staging.ts';
+import { OUTBOX } from '../outbox/format.ts';
 import { isBusy, Postponed } from '../sql/failures.ts';
 import type { Reader } from '../sql/reader.ts';
 import { Writer, type Outcome } from '../sql/writer.ts';
@@ -93,7 +94,7 @@ export class OpenState {
     const list = this.store.reading.query(TABLES) as [string, string, string][];
     const tables = list.filter(([, , type]) => type === 'table' || type === 'virtual');
     const names = tables.map(([, name]) => name);
-    return names.filter(isUsersTable).toSorted();
+    return names.filter((it) => isUsersTable(it) && it !== OUTBOX).toSorted();
   }
 
   /** Why this replica applies no writes, although its peers may. */

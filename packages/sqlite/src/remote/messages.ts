@@ -47,6 +47,8 @@ export type Request =
   /** Answered with a `Change` once there is one after this index. */
   | { readonly type: 'change'; readonly after: number }
   | { readonly type: 'load'; readonly step: ImportStep }
+  /** Flushes this queue's rows. Without one, it only shows that the replica has a relay. */
+  | { readonly type: 'outbox'; readonly queue?: string }
   | { readonly type: 'index' | 'backup' };
 
 export interface Reply {

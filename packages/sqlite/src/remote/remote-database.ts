@@ -21,7 +21,7 @@ const CHANGE_RETRY_MS = 500;
 export async function connectDatabase(host: RemoteGroupHost, plan: ReplicaPlan): Promise<Database> {
   const { placement, signal } = plan;
   const link = await host.connect(placement.name!, signal);
-  const runner = new RemoteRunner(link, placement.requestTimeoutMs, plan.timing);
+  const runner = new RemoteRunner(link, placement, plan.timing);
   const callers = new Callers(runner);
   const close = (): Promise<void> => link.close();
   try {

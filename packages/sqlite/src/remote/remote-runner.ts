@@ -1,6 +1,8 @@
 import type { CallOptions } from '@bellwether/cluster';
 import { type CallLink, withSteps } from '@bellwether/cluster/internal';
 import { unknownFunction } from '../function-gate.ts';
+import type { Placement } from '../open-replica.ts';
+import { type Outbox, sessionWithPuts } from '../outbox/puts.ts';
 import type { Runner } from '../queries.ts';
 import { classify } from '../sql/classify.ts';
 import {
@@ -19,6 +21,7 @@ import { restoreThrown } from '../thrown.ts';
 import type { Session } from '../transactions/session.ts';
 import type { QueryOptions, ResultSet, SqlParameters, TimeLimits } from '../types.ts';
 import type { Begun, Reply, Request } from './messages.ts';
+import { remoteOutbox } from './remote-outbox.ts';
 import { RemoteSession } from './remote-session.ts';
 
 type CallKind = Parameters<CallLink['call']>[0];
@@ -30,6 +33,7 @@ export class RemoteRunner implements Runner {
   readonly #link: CallLink;
   readonly #timeoutMs: number | undefined;
   readonly #limits: TimeLimits;
+  readonly #outbox: Outbox;
   #seen = 0;
   /**
    * Set until the last transaction has ended. Writes wait for it here, because they could take all of
@@ -38,10 +42,11 @@ export class RemoteRunner implements Runner {
   #transactions: Promise<unknown> | undefined;
 
   /** The timeout and the limits apply to calls that have none of their own. */
-  constructor(link: CallLink, timeoutMs: number | undefined, limits: TimeLimits) {
+  constructor(link: CallLink, { app, name, requestTimeoutMs }: Placement, limits: TimeLimits) {
     this.#limits = limits;
     this.#link = link;
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutMs = requestTimeoutMs;
+    this.#outbox = remoteOutbox((request) => this.call('read', request, {}), app!, name!);
   }
 
   /** The highest index in any reply. */
@@ -113,7 +118,8 @@ export class RemoteRunner implements Runner {
         counters: caller.counters,
       } as const;
       const begun = (await this.call('read', request, options)) as Begun;
-      return new RemoteSession(begun, (...args) => this.call(...args), options, onEnded);
+      const session = new RemoteSession(begun, (...args) => this.call(...args), options, onEnded);
+      return sessionWithPuts(session, this.#outbox);
     } catch (error) {
       onEnded();
       throw error;

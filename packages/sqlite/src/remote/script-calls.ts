@@ -84,6 +84,9 @@ export class ScriptCalls {
         return this.#reply(call, { value: await proposeLoadStep(this.#replica, request.step) });
       case 'change':
         return this.#reply(call, { value: await this.#change(request.after, signal) });
+      case 'outbox':
+        if (request.queue !== undefined) await this.#replica.outbox?.flush(request.queue);
+        return this.#reply(call, {});
       case 'index':
         await this.#replica.cluster.readBarrier({ signal });
         return this.#reply(call, {});

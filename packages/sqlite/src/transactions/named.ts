@@ -6,6 +6,7 @@ import { unknownFunction } from '../function-gate.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
 import type { OpenReplica } from '../open-replica.ts';
+import { type Outbox, statementsWithPuts } from '../outbox/puts.ts';
 import { inSteps } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
@@ -58,7 +59,7 @@ export async function runNamed(
     try {
       attempt = await Attempt.begin(replica, turn, call);
       const beganMs = realTime.nowMs();
-      const outcome = await rehearse(attempt, newCall, caller);
+      const outcome = await rehearse(attempt, newCall, caller, replica.outbox);
       tookMs = Math.ceil(realTime.nowMs() - beganMs);
       await attempt.commit(outcome.ok ? 'keep' : 'undo', call);
       return outcome;
@@ -78,6 +79,7 @@ async function rehearse(
   attempt: Attempt,
   newCall: () => FunctionCall,
   caller: Caller | undefined,
+  outbox: Outbox | undefined,
 ): Promise<Outcome> {
   /** The texts and positions of the statements that have been tried. */
   const tried = new Set<string | number>();
@@ -85,9 +87,10 @@ async function rehearse(
   for (;;) {
     try {
       return await attempt.rehearse((rehearsals, job) =>
-        rehearsals.runBlocking(job, (run) =>
-          outcomeOf(newCall(), job.draft, statementsOn(rehearsals, job, tried, run, countersFor)),
-        ),
+        rehearsals.runBlocking(job, (run) => {
+          const statements = statementsOn(rehearsals, job, tried, run, countersFor);
+          return outcomeOf(newCall(), job.draft, statementsWithPuts(statements, outbox));
+        }),
       );
     } catch (error) {
       if (!(error instanceof Suspect)) throw error;

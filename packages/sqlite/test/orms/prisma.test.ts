@@ -7,6 +7,7 @@ import { temporaryDirectory } from '../node/support.ts';
 import { PROJECT, whyNotInstalled } from './project.ts';
 
 interface Tasks {
+  putInTransactions(directory: string): { items: string[]; refusal: string };
   deleteAfterLoad(directory: string): number;
   compare(directory: string, format: string): Record<'ours' | 'theirs', Record<string, string>>;
 }
@@ -48,6 +49,15 @@ describe.skipIf(whyNotInstalled)(
       const options =
         '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --types node';
       expect(run(`../../node_modules/typescript/bin/tsc ${options} types.ts`)).toBe('ok');
+    });
+
+    it("lets a queue's put join its transaction", async () => {
+      const { items, refusal } = await startProgram().ask(
+        'putInTransactions',
+        temporaryDirectory(),
+      );
+      expect(items).toEqual(['before', 'kept']);
+      expect(refusal).toContain('is the database itself');
     });
 
     it('follows the dates of a dump that is loaded after its first query', async () => {

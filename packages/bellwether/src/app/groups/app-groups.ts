@@ -114,6 +114,16 @@ export class AppGroups implements GroupHost {
     );
   }
 
+  /** A backup saves the queues first, so the outboxes must keep what they relay until its end. */
+  async duringBackup<T>(backUp: () => Promise<T>): Promise<T> {
+    const releases = this.all.map(({ features }) => features?.outbox?.retain());
+    try {
+      return await backUp();
+    } finally {
+      for (const release of releases) release?.();
+    }
+  }
+
   onServerStarted(node: GroupNode): void {
     this.#node = node;
     node.onRemoved((record) => this.#onRemoved(record));

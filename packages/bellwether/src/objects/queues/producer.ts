@@ -86,13 +86,22 @@ export class Producer {
     };
     const onAborted = (): void =>
       settle((abandoned = new ClientError('aborted', { indeterminate: isSent })));
-    const put = { items, settle, changes: items.map((it) => ({ steps: this.#stepsOf(it), veto })) };
+    const put = { items, settle, changes: items.map((it) => ({ steps: this.stepsOf(it), veto })) };
     const stopListening = signal && onceAborted(signal, onAborted);
     this.#pendingItems += items.length;
     this.#queued.add(put);
   }
 
-  #stepsOf({ data, options }: EncodedItem): Step[] {
+  /** Makes sure that the queue's folders exist. */
+  async open(): Promise<void> {
+    const { store } = this.#scope;
+    const { sessionNumber } = store.client;
+    if (this.#openedIn !== sessionNumber) await store.open();
+    this.#openedIn = sessionNumber;
+  }
+
+  /** @param putMs the start of the item's delay. Default: the present */
+  stepsOf({ data, options }: EncodedItem, putMs?: number): Step[] {
     const { priority = PRIORITY_DEFAULT, delayMs = 0, key, attempts: attemptsMax } = options;
     const { replica, wallMs } = this.#scope.context;
     const facts = { priority, key, attemptsMax };
@@ -101,7 +110,11 @@ export class Producer {
     if (delayMs <= 0) return withKey(append(facts, data));
     // Items that are due together keep the order of their ids.
     const id = `${replica.id.slice(0, 12)}-${(this.#delayedItems++).toString(36).padStart(6, '0')}`;
-    const name = timedName(wallMs() + delayMs, { ...facts, id, waitMs: Math.ceil(delayMs) });
+    const name = timedName((putMs ?? wallMs()) + delayMs, {
+      ...facts,
+      id,
+      waitMs: Math.ceil(delayMs),
+    });
     return withKey({ op: 'create', path: `delayed/${name}`, data }, Buffer.from(name));
   }
 
@@ -142,9 +155,7 @@ export class Producer {
   /** Rejects the puts for which the queue has no room, and returns the others. */
   async #admit(puts: readonly Put[]): Promise<readonly Put[]> {
     const { store, settings } = this.#scope;
-    const { sessionNumber } = store.client;
-    if (this.#openedIn !== sessionNumber) await store.open();
-    this.#openedIn = sessionNumber;
+    await this.open();
     const { itemsMax } = settings;
     const count = puts.reduce((sum, { items }) => sum + items.length, 0);
     const allowance = this.#allowance;
@@ -158,7 +169,7 @@ export class Producer {
   }
 
   async #admitSome(puts: readonly Put[]): Promise<readonly Put[]> {
-    const { store, settings, source } = this.#scope;
+    const { store, settings } = this.#scope;
     const countNew = async ({ items }: Put): Promise<number> => {
       const keys = items.flatMap(({ options: { key } }) =>
         key === undefined ? [] : [keyPath(key)],
@@ -174,10 +185,7 @@ export class Producer {
         size += needed;
         return true;
       }
-      const message =
-        `${source} has no room for ${needed} more: it holds ${size} items, and itemsMax is ` +
-        `${settings.itemsMax}. Add workers, retry or remove its failed items, or raise itemsMax`;
-      put.settle(new ClusterError('QUEUE_FULL', message));
+      put.settle(queueFull(this.#scope, needed, size));
       return false;
     });
   }
@@ -207,4 +215,15 @@ export class Producer {
     const code = isClientError(cause) ? cause.code : 'unknown';
     return new ClientError(code, { message, cause, indeterminate: true });
   }
+}
+
+export function queueFull(
+  { source, settings }: QueueScope,
+  needed: number,
+  size: number,
+): ClusterError {
+  const message =
+    `${source} has no room for ${needed} more: it holds ${size} items, and itemsMax is ` +
+    `${settings.itemsMax}. Add workers, retry or remove its failed items, or raise itemsMax`;
+  return new ClusterError('QUEUE_FULL', message);
 }

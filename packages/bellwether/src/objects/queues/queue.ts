@@ -1,6 +1,7 @@
 import {
   CALL_OPTIONS,
   type CallOptions,
+  type Given,
   JsonLossWarning,
   kindOf,
   NO_OPTIONS,
@@ -16,6 +17,7 @@ import { ClusterError } from '@bellwether/cluster';
 import { QUEUE_LIMITS } from './limits.ts';
 import { type FailedQueueItem, type FailedSelection, QueueAdmin } from './queue-admin.ts';
 import type { QueueStatus } from './queue-status.ts';
+import { decodeName } from '../app-znodes.ts';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { call, inAnySession } from '../data/calls.ts';
 import { encodeJson } from '../json.ts';
@@ -24,6 +26,8 @@ import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
+import { Inlet } from './inlet.ts';
+import { type QueueTransactionOptions, sendPut } from './joined-put.ts';
 import {
   checkCount,
   checkItemOptions,
@@ -52,6 +56,10 @@ export interface FailedItemsOptions extends AppCallOptions {
 }
 const PAGE_OPTIONS = { ...APP_CALL_OPTIONS, limit: true, offset: true } as const;
 
+type JoinedCallOptions = AppCallOptions & Given<QueueTransactionOptions>;
+const JOINED_CALL_OPTIONS = { ...APP_CALL_OPTIONS, transaction: true } as const;
+const JOINED_PUT_OPTIONS = { ...PUT_OPTIONS, transaction: true } as const;
+
 /** What an application's queues share. */
 export interface QueueOwner {
   readonly activity: Activity;
@@ -66,6 +74,8 @@ export interface QueueOwner {
  * closing, calls that take an item reject with STOPPED.
  */
 export class AppQueue<T = unknown> {
+  /** @internal For the outboxes of the application's databases. */
+  readonly inlet: Inlet;
   readonly #scope: QueueScope;
   readonly #owner: QueueOwner;
   readonly #producer: Producer;
@@ -80,6 +90,7 @@ export class AppQueue<T = unknown> {
     this.#owner = owner;
     this.#lossWarning = new JsonLossWarning(scope.context.warn);
     this.#producer = new Producer(scope);
+    this.inlet = new Inlet(scope, this.#producer);
     this.#admin = new QueueAdmin(scope.store.client, scope.store.path, scope.context.wallMs);
   }
 
@@ -97,35 +108,36 @@ export class AppQueue<T = unknown> {
    * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. The
    * first value whose contents JSON drops, such as a Set or an Error, causes a warning in the log.
    *
+   * With `transaction`, the item is added when that commits, and waits in the database while the
+   * queue is full. Invalid arguments then throw at once, which rolls a synchronous function back.
+   *
    * @throws ClusterError QUEUE_FULL, PROPOSAL_TOO_LARGE or BAD_OPTIONS; the client's errors
    */
-  async put(value: T, options: QueuePutOptions = NO_OPTIONS): Promise<void> {
-    checkRequest(options, PUT_OPTIONS);
-    await this.#put([this.#encode(value, options, this.#scope.source)], options);
+  put(
+    value: T,
+    options: QueuePutOptions & Given<QueueTransactionOptions> = NO_OPTIONS,
+  ): Promise<void> {
+    if (options?.transaction === undefined) return this.#putOne(value, options);
+    checkRequest(options, JOINED_PUT_OPTIONS);
+    return this.#join([this.#encode(value, options, this.#scope.source)], options);
   }
 
+  /** Adds all items, in order, if the transaction commits. Duplicates are dropped only then. */
+  putMany(items: readonly NewQueueItem<T>[], options: QueueTransactionOptions): Promise<void>;
   /**
    * Adds up to 100,000 items, in order. If one is invalid, or the queue has no room for all, it adds
    * none. After an `indeterminate` error, some may have been added: keys make a repetition safe.
    */
-  async putMany(
+  putMany(
     items: readonly NewQueueItem<T>[],
-    options: AppCallOptions = NO_OPTIONS,
-  ): Promise<{ readonly added: number; readonly duplicates: number }> {
-    const { source } = this.#scope;
-    checkOptions(options, APP_CALL_OPTIONS, source);
-    if (!Array.isArray(items) || items.length > QUEUE_LIMITS.pendingPutsMax) {
-      const found = Array.isArray(items) ? `${items.length} items` : kindOf(items);
-      const expected = `an array of up to ${QUEUE_LIMITS.pendingPutsMax} items like { value }`;
-      throw new ClusterError('BAD_OPTIONS', `${source}: putMany takes ${expected}, not ${found}`);
-    }
-    const encoded = Array.from<NewQueueItem<T>, EncodedItem>(items, (item, at) => {
-      const place = `${source}, at index ${at}`;
-      checkOptions(item, NEW_ITEM, place);
-      return this.#encode(item.value, item, place);
-    });
-    const added = await this.#put(encoded, options);
-    return { added, duplicates: encoded.length - added };
+    options?: AppCallOptions,
+  ): Promise<{ readonly added: number; readonly duplicates: number }>;
+  putMany(
+    items: readonly NewQueueItem<T>[],
+    options: JoinedCallOptions = NO_OPTIONS,
+  ): Promise<unknown> {
+    if (options?.transaction === undefined) return this.#putAll(items, options);
+    return this.#join(this.#encodeAll(items, options), options);
   }
 
   /**
@@ -187,7 +199,7 @@ export class AppQueue<T = unknown> {
   size(options: AppCallOptions = NO_OPTIONS): Promise<number> {
     const { store, context, source } = this.#scope;
     const count = async (signal: AbortSignal): Promise<number> => {
-      await Promise.allSettled([this.#producer.latest]);
+      await this.inlet.afterFlush(() => Promise.allSettled([this.#producer.latest]));
       return retry(store.client, () => store.count(['entries', 'delayed', 'suspects']), signal);
     };
     const wait = (given: CallOptions): Promise<number> =>
@@ -270,6 +282,47 @@ export class AppQueue<T = unknown> {
     return { data, options };
   }
 
+  #encodeAll(items: readonly NewQueueItem<T>[], options: JoinedCallOptions): EncodedItem[] {
+    const { source } = this.#scope;
+    checkOptions(options, JOINED_CALL_OPTIONS, source);
+    if (!Array.isArray(items) || items.length > QUEUE_LIMITS.pendingPutsMax) {
+      const found = Array.isArray(items) ? `${items.length} items` : kindOf(items);
+      const expected = `an array of up to ${QUEUE_LIMITS.pendingPutsMax} items like { value }`;
+      throw new ClusterError('BAD_OPTIONS', `${source}: putMany takes ${expected}, not ${found}`);
+    }
+    return Array.from<NewQueueItem<T>, EncodedItem>(items, (item, at) => {
+      const place = `${source}, at index ${at}`;
+      checkOptions(item, NEW_ITEM, place);
+      return this.#encode(item.value, item, place);
+    });
+  }
+
+  async #putOne(value: T, options: QueuePutOptions): Promise<void> {
+    checkRequest(options, JOINED_PUT_OPTIONS);
+    await this.#put([this.#encode(value, options, this.#scope.source)], options);
+  }
+
+  async #putAll(items: readonly NewQueueItem<T>[], options: AppCallOptions) {
+    const encoded = this.#encodeAll(items, options);
+    const added = await this.#put(encoded, options);
+    return { added, duplicates: encoded.length - added };
+  }
+
+  #join(encoded: readonly EncodedItem[], given: JoinedCallOptions): Promise<void> {
+    const { context, store, source } = this.#scope;
+    if ((given.signal ?? given.timeoutMs ?? given.failFast) !== undefined) {
+      const fault = 'signal, timeoutMs and failFast cannot be used with transaction';
+      throw new ClusterError('BAD_OPTIONS', `${source}: ${fault}: pass them to db.with()`);
+    }
+    const putMs = Math.ceil(context.wallMs());
+    const items = encoded.map(({ data, options: { priority, delayMs, key, attempts } }) => {
+      const options = JSON.stringify({ priority, delayMs, key, attempts });
+      return { putMs, options, value: data.toString() };
+    });
+    const queue = decodeName(store.path.slice(store.path.lastIndexOf('/') + 1));
+    return sendPut(given.transaction, { caller: context.replica.id, queue, items }, source);
+  }
+
   #put(
     items: readonly EncodedItem[],
     { signal, timeoutMs, failFast }: AppCallOptions,
@@ -339,11 +392,13 @@ export class AppQueue<T = unknown> {
   #read<Result>(options: AppCallOptions, read: () => Promise<Result>): Promise<Result> {
     const { store, source } = this.#scope;
     return call(this.#scope.context, source, 'read', options, () =>
-      inAnySession(() => store.sync().then(read)),
+      this.inlet.afterFlush(() => inAnySession(() => store.sync().then(read))),
     );
   }
 
   #write<Result>(options: AppCallOptions, write: () => Promise<Result>): Promise<Result> {
-    return call(this.#scope.context, this.#scope.source, 'write', options, write);
+    return call(this.#scope.context, this.#scope.source, 'write', options, () =>
+      this.inlet.afterFlush(write),
+    );
   }
 }

@@ -1,0 +1,16 @@
+import type { AppGroupHost, QueueInlet } from '@bellwether/cluster/internal';
+
+/** What a database uses of the result of `joinCluster` or `connectToCluster`. */
+export interface Application {
+  readonly groupHost: AppGroupHost;
+  readonly replica: { readonly id: string };
+  readonly client: Record<'on' | 'off', (event: 'connected', listener: () => void) => unknown>;
+  /** The application's time, in ms since 1970. */
+  readonly wallMs: () => number;
+  readonly context?: {
+    readonly outages: { refusal(source: string, options: object): Error | undefined };
+    reportError(error: unknown, source: string): void;
+    onClose(hook: () => void): () => void;
+  };
+  queue(name: string): { readonly inlet: QueueInlet };
+}
