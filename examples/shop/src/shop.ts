@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type App, isClusterError } from 'bellwether';
+import { type App, type AppQueue, isClusterError } from 'bellwether';
 import { isClientError } from 'bellwether/client';
 import type { Database } from 'bellwether/sqlite';
 import type { FastifyInstance } from 'fastify';
@@ -41,9 +41,9 @@ export async function addShop(server: FastifyInstance, app: App): Promise<Databa
     outcome: await db.transaction('book', body),
   }));
   server.post<{ Params: { id: string } }>('/bookings/:id/payment', async ({ params: { id } }) => {
-    const outcome = await app.lock(`booking:${id}`).use(({ signal }) => pay(db, id, signal));
-    // With the key, a repeated request sends no second ticket.
-    if (outcome === 'paid') await tickets.put({ id }, { key: id });
+    const outcome = await app
+      .lock(`booking:${id}`)
+      .use(({ signal }) => pay(db, tickets, id, signal));
     return { outcome };
   });
   addPages(server, app, db);
@@ -51,7 +51,12 @@ export async function addShop(server: FastifyInstance, app: App): Promise<Databa
 }
 
 /** No transaction can span a call to another system. The lock keeps two such calls apart. */
-async function pay(db: Database, id: string, signal: AbortSignal): Promise<'paid' | 'expired'> {
+async function pay(
+  db: Database,
+  tickets: AppQueue<{ id: string }>,
+  id: string,
+  signal: AbortSignal,
+): Promise<'paid' | 'expired'> {
   const booking = await db.get<Pick<Booking, 'paid'>>(
     'UPDATE bookings SET expires = unixepoch() + 120 WHERE id = ? RETURNING paid',
     id,
@@ -60,8 +65,14 @@ async function pay(db: Database, id: string, signal: AbortSignal): Promise<'paid
   if (booking.paid) return 'paid';
   // Stands for a payment provider. A crash can repeat the call, so pass `id` as its idempotency key.
   await sleep(20, undefined, { signal });
-  const { changes } = await db.run('UPDATE bookings SET paid = 1 WHERE id = ?', id);
-  return changes === 1 ? 'paid' : 'expired';
+  return db.transaction(async (tx) => {
+    const { changes } = await tx.run('UPDATE bookings SET paid = 1 WHERE id = ?', id);
+    if (changes === 0) return 'expired';
+    // The ticket commits with the payment, so no crash can separate them. The key covers a
+    // request that has lost its lock, and arrives here after its own repetition.
+    await tickets.put({ id }, { transaction: tx, key: id });
+    return 'paid';
+  });
 }
 
 function addPages(server: FastifyInstance, app: App, db: Database): void {
