@@ -4,6 +4,9 @@
  * clock may be wrong. Both then use the clock of the majority.
  *
  * A replica whose clock differs from the log's time tells its peers, and one that starts asks them.
+ *
+ * In an application, its time takes the place of both the machine's clock and the majority's. The
+ * reports then only lead the replicas of releases up to 0.4.0 to that time.
  */
 import { realTime, sleep } from '@bellwether/basics';
 import type { Cluster } from '@bellwether/cluster';
@@ -30,6 +33,7 @@ interface Report {
 
 export class DatabaseClock {
   readonly #node: Node;
+  readonly #appMs: (() => number) | undefined;
   readonly #reports = new Map<number, Report & { checksLeft: number }>();
   #sampledMs = 0;
   #samples: number[] = [];
@@ -39,8 +43,9 @@ export class DatabaseClock {
   #correctionMs = 0;
   #isOwnClockWrong = false;
 
-  /** Runs until the node stops. */
-  constructor(node: Node) {
+  /** Runs until the node stops. @param appMs returns the application's time */
+  constructor(node: Node, appMs?: () => number) {
+    this.#appMs = appMs;
     this.#node = node;
     node.inspection.listen((from, bytes) => this.#onMessage(from, bytes));
     // A status is up to date only after the messages that a blocked event loop has left waiting.
@@ -68,7 +73,10 @@ export class DatabaseClock {
 
   /** Undefined if the time of the log entry is right. */
   get forWrite(): number | undefined {
-    return this.#correctionMs === 0 ? undefined : this.#nowMs;
+    const isWrong = this.#appMs
+      ? differs(this.#aheadMs) && this.#isUsable
+      : this.#correctionMs !== 0;
+    return isWrong ? this.#nowMs : undefined;
   }
 
   /** Undefined if this machine's clock is right. */
@@ -79,12 +87,15 @@ export class DatabaseClock {
   }
 
   get #nowMs(): number {
-    if (this.#offsetMs === undefined) return realTime.wallMs();
-    return Math.floor(realTime.nowMs() + this.#offsetMs + this.#correctionMs);
+    return Math.floor(this.#appMs?.() ?? this.#logMs + this.#correctionMs);
+  }
+
+  get #logMs(): number {
+    return this.#offsetMs === undefined ? realTime.wallMs() : realTime.nowMs() + this.#offsetMs;
   }
 
   get #aheadMs(): number {
-    return realTime.wallMs() - this.#nowMs + this.#correctionMs;
+    return Math.round((this.#appMs?.() ?? realTime.wallMs()) - this.#logMs);
   }
 
   /** Version 1 cannot read a write that carries its time. */
@@ -124,7 +135,8 @@ export class DatabaseClock {
     const formerMs = known.find((it) => it !== 0) ?? 0;
     const opinionOf = (id: number): number =>
       id === this.#node.id ? aheadMs : (this.#reports.get(id)?.aheadMs ?? formerMs);
-    const majorityMs = medianOf(this.#node.status.raft.membership.voters.map(opinionOf), formerMs);
+    const { voters } = this.#node.status.raft.membership;
+    const majorityMs = this.#appMs ? aheadMs : medianOf(voters.map(opinionOf), formerMs);
     this.#correctionMs = this.#isUsable && differs(majorityMs) ? majorityMs : 0;
     this.#isOwnClockWrong = differs(aheadMs - this.#correctionMs);
   }

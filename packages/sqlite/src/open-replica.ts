@@ -71,7 +71,7 @@ export async function openReplica(plan: ReplicaPlan): Promise<OpenReplica> {
   const timing = new Timing(plan.timing, (text, level) => log(text, level));
   const node = await startOnUsableDirectory(plan, timing);
   const { cluster, attached } = node;
-  const clock = new DatabaseClock(cluster);
+  const clock = new DatabaseClock(cluster, placement.app?.wallMs);
   const replica = { ...node, clock, writes: new WriteQueue(node, clock) };
   const gate = new FunctionGate(replica, Object.keys(transactions));
   // Until the caller can listen, a failure rejects this call.
