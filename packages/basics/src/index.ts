@@ -7,6 +7,7 @@
 
 export { onceAborted } from './abort-listeners.ts';
 export { CALL_OPTIONS, type CallOptions } from './call-options.ts';
+export { containerMemoryBytes } from './container-memory.ts';
 export { diagnoseTls, type SilentEnd } from './tls/diagnose.ts';
 export { explainTls } from './tls/explain.ts';
 export { AddressBook, limitTime, lookupIn, names, prepareNames, type Lookup } from './names.ts';

@@ -1,10 +1,10 @@
-import { type CallOptions, realTime } from '@bellwether/basics';
+import { type CallOptions, containerMemoryBytes, realTime } from '@bellwether/basics';
 import { withSteps, withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { Read } from '../process/calls.ts';
-import { interrupted, memoryLimit, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
+import { interrupted, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
 import { classify } from '../sql/classify.ts';
 import { Postponed } from '../sql/failures.ts';
 import { valuesFor } from '../sql/parameters.ts';
@@ -30,7 +30,7 @@ export class Reads {
     this.readers = new Readers(store.files.path, store.reading, commits);
     this.#commits = commits;
     this.#timing = timing;
-    const fitting = Math.floor(memoryLimit() / TIME_LIMITS.memoryBytesPerReadProcess);
+    const fitting = Math.floor(containerMemoryBytes() / TIME_LIMITS.memoryBytesPerReadProcess);
     const length = Math.max(1, Math.min(fitting, TIME_LIMITS.readProcessesMax));
     this.#processes = Array.from({ length }, () => new SqlProcess(store, timing.log));
     this.#idle = [...this.#processes];

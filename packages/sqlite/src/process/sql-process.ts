@@ -1,6 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
-import { clearTimer, onceAborted, realTime, setTimer } from '@bellwether/basics';
+import {
+  clearTimer,
+  onceAborted,
+  containerMemoryBytes,
+  realTime,
+  setTimer,
+} from '@bellwether/basics';
 import { threadOptions } from '@bellwether/cluster/internal';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
@@ -156,14 +162,12 @@ export class SqlProcess {
   }
 }
 
-export const memoryLimit = (): number => process.constrainedMemory() || Infinity;
-
 function spawnProgram(store: Store): ChildProcess {
   // Such an executable would start the application again.
   if ('pkg' in process || process.getBuiltinModule('node:sea').isSea()) {
     throw new Error('the program is a single executable');
   }
-  if (memoryLimit() - process.memoryUsage.rss() < TIME_LIMITS.processMemoryBytes) {
+  if (containerMemoryBytes() - process.memoryUsage.rss() < TIME_LIMITS.processMemoryBytes) {
     throw new Error('the memory limit leaves no room for it');
   }
   const source = programSource();
