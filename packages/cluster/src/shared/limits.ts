@@ -103,6 +103,10 @@ export const LIMITS = {
   /** The retention of a log in memory. It also grows with the state: see SnapshotTaker. */
   memorySnapshotAfterBytes: 4 * MIB,
   memorySegmentBytes: 1 * MIB,
+  memoryKeptBytesMax: 8 * MIB,
+  /** Shares of the snapshot's size: the log until the next one, and that kept for a slow follower. */
+  memorySnapshotGapShare: 1 / 4,
+  memoryHeldShare: 3 / 4,
   /** The entry cache of a log in memory, which only saves decoding. */
   memoryCacheBytesMax: 4 * MIB,
   /** Limit on commands sent to a new leader before its first entry is committed here. */

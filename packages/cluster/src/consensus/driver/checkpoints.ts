@@ -14,6 +14,21 @@ export function surplusOver(log: Log, keptBytes: number): LogIndex {
 }
 
 /**
+ * The last entry that no connected follower still needs, while the log is within `bytesMax`. Without
+ * this limit, the log would move on during a long transfer, and the follower would need another copy.
+ */
+export function lastUnneeded({ core, log, transport }: Owner, bytesMax: number): LogIndex {
+  if (core.role !== 'leader' || log.logBytes > bytesMax) return Infinity;
+  let releasable = Infinity;
+  for (const { nodeId, state, snapshotIndex, match, next } of core.state.tracker.peers) {
+    const held = { snapshot: snapshotIndex, replicate: match, probe: next - 1 }[state];
+    const isFollowing = held >= log.firstIndex() - 1 && transport.isConnected(nodeId);
+    if (isFollowing) releasable = Math.min(releasable, held);
+  }
+  return releasable;
+}
+
+/**
  * Decides the kind of a durable state machine's next snapshot. The log is compacted with
  * checkpoints, which cost a flush. The state is copied only when a peer needs it, and that copy is
  * replaced by a checkpoint once it has served.
@@ -52,21 +67,8 @@ export class Checkpoints {
     return surplusOver(this.#owner.log, this.#keptBytes);
   }
 
-  /**
-   * The last entry that no connected follower still needs. Without this limit, the log would move
-   * on during a long transfer, and the follower would need another copy.
-   */
   get releasableIndex(): LogIndex {
-    const { core, log, transport } = this.#owner;
-    const bytesMax = Math.max(LIMITS.heldLogBytesMin, this.#copyBytes);
-    if (core.role !== 'leader' || log.logBytes > bytesMax) return Infinity;
-    let releasable = Infinity;
-    for (const { nodeId, state, snapshotIndex, match, next } of core.state.tracker.peers) {
-      const held = { snapshot: snapshotIndex, replicate: match, probe: next - 1 }[state];
-      const isFollowing = held >= log.firstIndex() - 1 && transport.isConnected(nodeId);
-      if (isFollowing) releasable = Math.min(releasable, held);
-    }
-    return releasable;
+    return lastUnneeded(this.#owner, Math.max(LIMITS.heldLogBytesMin, this.#copyBytes));
   }
 
   awaitState(onDone: (isSendable: boolean) => void): void {

@@ -4,7 +4,7 @@ import { assert } from '../../shared/assert.ts';
 import { withLineage } from '../../shared/history/lineage.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import { isError } from '../../shared/traits.ts';
-import { Checkpoints, surplusOver } from './checkpoints.ts';
+import { Checkpoints, lastUnneeded, surplusOver } from './checkpoints.ts';
 import type { LocalNode } from './local-node.ts';
 import { encodePreamble } from '../../shared/snapshot-preamble.ts';
 import type { ServicePort } from './service-port.ts';
@@ -14,8 +14,8 @@ import type { LogRetention } from '../../shared/retention.ts';
 /** A retention, and where it applies. */
 export interface Retention extends LogRetention {
   /**
-   * The log is bounded by bytes: no entries are kept from before the previous snapshot. To bound
-   * the cost too, snapshots are at least as many bytes apart as the last one was long.
+   * The log is bounded by bytes: few entries are kept from before the snapshot. To bound the cost
+   * too, the distance between snapshots grows with their size.
    */
   readonly isInMemory?: boolean;
   /** The service's state is on disk: see Checkpoints. */
@@ -100,7 +100,8 @@ export class SnapshotTaker {
       return;
     }
     if (this.#isAsked || this.#bytes < snapshotAfterBytes) return;
-    if (isInMemory !== true || this.#bytes >= this.#snapshotBytes) this.begin();
+    const gapBytes = isInMemory === true ? this.#snapshotBytes * LIMITS.memorySnapshotGapShare : 0;
+    if (this.#bytes >= gapBytes) this.begin();
   }
 
   /**
@@ -237,16 +238,19 @@ export class SnapshotTaker {
     assert(snapshotIndex <= this.#log.lastIndex(), 'a snapshot lies within the log');
     const { checkpoints } = this;
     if (checkpoints === undefined) {
-      const oldest =
-        this.#retention.isInMemory === true
-          ? this.#previousIndex
-          : surplusOver(this.#log, this.#keptBytesMax);
-      this.#release(snapshotIndex, oldest, Infinity);
+      if (this.#retention.isInMemory === true) this.#releaseMemory(snapshotIndex);
+      else this.#release(snapshotIndex, surplusOver(this.#log, this.#keptBytesMax), Infinity);
     } else if (isCheckpoint) {
       checkpoints.onCheckpoint(snapshotIndex);
       this.#release(snapshotIndex, checkpoints.surplusIndex, checkpoints.releasableIndex);
       if (checkpoints.isStateWanted) this.begin();
     } else checkpoints.onStateCopied(this.#snapshotBytes);
+  }
+
+  #releaseMemory(snapshotIndex: LogIndex): void {
+    const oldest = Math.max(this.#previousIndex, surplusOver(this.#log, LIMITS.memoryKeptBytesMax));
+    const heldBytesMax = this.#snapshotBytes * LIMITS.memoryHeldShare;
+    this.#release(snapshotIndex, oldest, lastUnneeded(this.#owner, heldBytesMax));
   }
 
   /** Large entries must not fill the disk. A peer that receives the snapshot needs those after it. */
