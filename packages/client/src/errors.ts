@@ -95,7 +95,8 @@ export class ClientError extends Error {
 }
 
 const QUOTA_ADVICE =
-  ": the memory quota or another limit is reached; delete data or watches, or see the node's log";
+  ': the memory quota or another limit is reached; delete data or watches, raise ' +
+  "memoryQuotaBytes, or see the node's log";
 
 function describe(code: ClientErrorCode, details: ClientErrorDetails): string {
   const { operation, path, indeterminate, number, why } = details;

@@ -49,6 +49,22 @@ export const treeHeapBytes = (coordinator: Coordinator): number => coordinator['
 export const stagedHeapBytes = (coordinator: Coordinator): number =>
   coordinator['replacement'].heapBytes;
 
+/** Estimates the memory of a znode and its descendants, from at most `visitsMax` of them. */
+export function subtreeSize(
+  coordinator: Coordinator,
+  path: string,
+  visitsMax: number,
+): { readonly bytes: number; readonly visits: number } {
+  const tree = coordinator['tree'];
+  let [bytes, visits, known] = [0, 0, 1];
+  for (const { dataLength, numChildren } of tree.znodes.subtree(tree.get(path))) {
+    bytes += COST.row + path.length + dataCost(dataLength);
+    known += numChildren;
+    if (++visits === visitsMax) break;
+  }
+  return { bytes: (bytes * known) / Math.max(1, visits), visits };
+}
+
 export const sessionBytes = ({ sessions }: Coordinator): number => sessions.size * COST.session;
 
 /** Bounds the growth without parsing. `authenticatedBytes` is the size of what `auth` stands for. */

@@ -69,6 +69,7 @@ export { REPLACEMENT_ZXID_MAX, SNAPSHOT_CHUNK_BYTES_MAX } from './limits.ts';
 export {
   growthBound,
   growthOf,
+  subtreeSize,
   sessionBytes,
   treeBytes,
   stagedHeapBytes,

@@ -11,11 +11,16 @@ export const whyNoMemoryCaps = (): string | undefined =>
 
 /** A cgroup whose processes are killed beyond a limit, as those of a container are. */
 export class MemoryCap extends Cgroup {
-  constructor(bytes: number) {
+  /** @param reservedBytes as Docker's `--memory-reservation`, which limits nothing */
+  constructor(bytes: number, reservedBytes?: number) {
     const settings = isV1()
       ? { 'memory.limit_in_bytes': bytes, 'memory.swappiness': 0 }
       : { 'memory.max': bytes, 'memory.swap.max': 0 };
-    super(isV1() ? ownCgroup() : CGROUP_ROOT, settings);
+    const reservation = isV1() ? 'memory.soft_limit_in_bytes' : 'memory.low';
+    super(isV1() ? ownCgroup() : CGROUP_ROOT, {
+      ...settings,
+      ...(reservedBytes !== undefined && { [reservation]: reservedBytes }),
+    });
   }
 
   /** The memory that the kernel cannot reclaim, unlike the page cache. */

@@ -1,6 +1,7 @@
 import { ClusterError } from '@bellwether/cluster';
 import { encodeName } from './app-znodes.ts';
 import type { AppContext } from './context.ts';
+import type { ObjectKind } from './layout.ts';
 
 /** The longest object name or key, in UTF-16 code units. */
 export const NAME_LENGTH_MAX = 1024;
@@ -16,7 +17,7 @@ export function checkName(name: unknown, what: string): asserts name is string {
 }
 
 /** The znode of a named object, such as `/apps/shop/locks/invoice:7` for the kind `lock`. */
-export function objectPath({ root }: AppContext, kind: string, name: string): string {
+export function objectPath({ root }: AppContext, kind: ObjectKind, name: string): string {
   checkName(name, `${kind} name`);
   return `${root}/${kind}s/${encodeName(name)}`;
 }

@@ -68,6 +68,8 @@ export const SERVER_LIMITS = {
    * limit.
    */
   watchesMax: 14_000_000,
+  /** An application's small maps and queues may exceed the quota of data by up to this share. */
+  headroomShare: 1 / 4,
   /** The reserve above the quotas of data and watches, which keeps locks working. */
   reserveShare: 1 / 8,
   reserveBytesMin: 2 * MIB,

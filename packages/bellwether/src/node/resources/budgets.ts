@@ -44,6 +44,8 @@ export const processLimits = (): ProcessLimits => ({
 
 /** The memory of a server's two processes under load, without data. */
 const SERVER_BASE_BYTES = 256 * MIB;
+/** The same for a replica with a small application. */
+const REPLICA_BASE_BYTES = 176 * MIB;
 /** The largest reply that is built at once has to fit. */
 const BUFFER_BYTES_MIN = 48 * MIB;
 const CONNECTION_BYTES = { plaintext: 8 * KIB, tls: 40 * KIB } as const;
@@ -71,14 +73,15 @@ export function serverBudgets(
   });
 }
 
-/** A replica leaves most to its application, and holds its data ten to fifteen times. */
+/** A replica holds its data three to five times, and a map's text is on the heap. */
 export function replicaBudgets(
   { memoryBytes, heapBytes, descriptors }: ProcessLimits,
   quotaBytes: number | undefined,
 ): Budgets {
   const share = Math.floor(Math.min(memoryBytes / 32, heapBytes / 16));
+  const data = Math.min((memoryBytes - REPLICA_BASE_BYTES) / 6, memoryBytes / 9, heapBytes / 4);
   return withQuota(quotaBytes, {
-    data: Math.floor(share / 2),
+    data: Math.floor(Math.max(data, share / 2)),
     heap: Math.floor(heapBytes / 3),
     watches: share,
     sessions: share,

@@ -10,6 +10,8 @@ export const DATA_LIMITS = {
   valueDepthMax: 100,
   /** The longest `windowMs`: 100 years. A longer `ttlMs` means never. */
   durationMsMax: 100 * 365 * 86_400_000,
+  /** Values stay parsed while their text is within this share of the heap's limit. */
+  parsedHeapShare: 1 / 32,
   /** Keys that share one transaction. */
   batchKeysMax: 256,
   /** Paths and values of one transaction. Servers accept 1 MiB by default. */

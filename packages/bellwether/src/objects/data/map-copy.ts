@@ -5,7 +5,7 @@ import { decodeName, encodeName } from '../app-znodes.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import { listChildren, nextTurn } from './calls.ts';
-import { EntryTable } from './entry-table.ts';
+import { EntryTable, type ParsedValues } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, NOT_JSON, parseEntry } from './map-entry.ts';
 import { type Freshness, type MapReader, readerOf, type Stored } from './map-reader.ts';
@@ -31,7 +31,7 @@ export class MapCopy {
   /** Names the map in messages. */
   readonly source: string;
   /** Includes expired entries until they are deleted. */
-  readonly entries = new EntryTable();
+  readonly entries: EntryTable;
   readonly reader: MapReader;
   readonly #context: AppContext;
   readonly #onChange: OnChange;
@@ -39,7 +39,8 @@ export class MapCopy {
   readonly #stale = new Set<string>();
   #isFetching = false;
 
-  constructor(context: AppContext, name: string, onChange: OnChange) {
+  constructor(context: AppContext, name: string, parsed: ParsedValues, onChange: OnChange) {
+    this.entries = new EntryTable(parsed);
     this.path = objectPath(context, 'map', name);
     this.source = `map ${JSON.stringify(name)}`;
     this.reader = readerOf(context);

@@ -1,6 +1,7 @@
 import type { AppContext } from '../context.ts';
 import type { Outages } from '../outages.ts';
 import { inAnySession } from './calls.ts';
+import type { ParsedValues } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { MapCopy, type OnChange, take } from './map-copy.ts';
 import { type Entry, unexpired } from './map-entry.ts';
@@ -21,11 +22,11 @@ export class MapState {
   /** The keys of the copy that have an expiry. */
   readonly #expiring = new Set<string>();
 
-  constructor(context: AppContext, name: string) {
+  constructor(context: AppContext, name: string, parsed: ParsedValues) {
     this.#context = context;
     this.outages = context.outages;
     this.wallMs = context.wallMs;
-    this.copy = new MapCopy(context, name, (...change) => this.#onChange(...change));
+    this.copy = new MapCopy(context, name, parsed, (...change) => this.#onChange(...change));
     this.writer = new MapWriter(context, this.copy);
     this.sweeper = new Sweeper(context, this.copy.source, () => this.#sweep());
   }
@@ -35,7 +36,7 @@ export class MapState {
     const { entries } = this.copy;
     let { size } = entries;
     for (const key of this.#expiring)
-      if (unexpired(entries.get(key), this.wallMs) === undefined) size--;
+      if (unexpired(entries.peek(key), this.wallMs) === undefined) size--;
     return size;
   }
 
@@ -82,7 +83,7 @@ export class MapState {
     const nowMs = this.wallMs();
     const expired = new Set<string>();
     for (const key of this.#expiring) {
-      const expiresAtMs = this.copy.entries.get(key)!.expiresAtMs!;
+      const expiresAtMs = this.copy.entries.peek(key)!.expiresAtMs!;
       if (expiresAtMs <= nowMs) expired.add(key);
       else this.sweeper.schedule(expiresAtMs);
     }

@@ -6,6 +6,7 @@ import type { AppContext } from '../context.ts';
 import { NAME_LENGTH_MAX } from '../object-path.ts';
 import { settlesWithin } from '../within.ts';
 import { listChildren } from './calls.ts';
+import { ParsedValues } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type ChangeListener, followChanges } from './map-changes.ts';
 import { MapState } from './map-state.ts';
@@ -35,6 +36,7 @@ export async function openMaps(context: AppContext): Promise<Maps> {
 
 class FollowedMaps implements Maps, ChangeListener {
   readonly #context: AppContext;
+  readonly #parsed = new ParsedValues();
   readonly #path: string;
   readonly #maps = new Map<string, { readonly state: MapState; readonly plain: SharedMap }>();
   readonly #closed = new AbortController();
@@ -69,7 +71,7 @@ class FollowedMaps implements Maps, ChangeListener {
   #open(name: string): { readonly state: MapState; readonly plain: SharedMap } {
     let map = this.#maps.get(name);
     if (map !== undefined) return map;
-    const state = new MapState(this.#context, name);
+    const state = new MapState(this.#context, name, this.#parsed);
     if (this.#closed.signal.aborted) state.sweeper.close();
     map = { state, plain: new SharedMap(state, NO_OPTIONS) };
     this.#maps.set(name, map);

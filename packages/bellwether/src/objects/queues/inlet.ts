@@ -12,6 +12,7 @@ import type {
 } from '@bellwether/cluster/internal';
 import { unknownData } from '../app-format.ts';
 import { encodeName } from '../app-znodes.ts';
+import { OUTBOXES } from '../layout.ts';
 import { settlesWithin } from '../within.ts';
 import { ITEM_FOLDERS } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
@@ -20,9 +21,6 @@ import { type Producer, queueFull } from './producer.ts';
 import { isConflict, type Step } from './queue-store.ts';
 import type { QueueScope } from './scope.ts';
 import { keyPath } from './steps.ts';
-
-/** A child of the queue, from its first relayed item on. */
-export const OUTBOXES = 'outboxes';
 
 /** A database that is down delays the calls on a queue by this much. */
 const FLUSH_MS_MAX = 2_000;

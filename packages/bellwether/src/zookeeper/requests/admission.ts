@@ -15,9 +15,11 @@ import { ErrorCode, type JuteWriter, OpCode } from '@bellwether/protocol';
 import type { Replica } from '../../node/replica.ts';
 import type { GroupAccount } from '../../node/resources/group-account.ts';
 import type { NodeResources } from '../../node/resources/node-resources.ts';
+import { ownerOf, purposeOf } from '../../objects/layout.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { WaitingRequest } from '../connections/waiting-request.ts';
 import { SERVER_LIMITS } from '../limits.ts';
+import { ObjectHeadroom } from './object-headroom.ts';
 import { reserveShareOf } from './reserve-shares.ts';
 
 /** A write is admitted unparsed if its bound is this small, and within this share of the room. */
@@ -32,12 +34,14 @@ export class Admission {
   readonly #replica: Replica;
   readonly #resources: NodeResources;
   readonly #account: GroupAccount;
+  readonly #headroom: ObjectHeadroom;
 
   constructor(coordinator: Coordinator, replica: Replica) {
     this.#coordinator = coordinator;
     this.#replica = replica;
     this.#resources = replica.resources;
     this.#account = replica.account;
+    this.#headroom = new ObjectHeadroom(coordinator, replica.options.nowMs);
   }
 
   /** Books the write's growth until `settle`, or returns the outcome that refuses it. */
@@ -59,6 +63,8 @@ export class Admission {
     if (bytes === 0 || pending + bytes <= room) return this.#book(request, bytes, 0);
     const share = this.#reserveShare(growths, connection.sessionId);
     if (this.#fitsReserve(bytes, share)) return this.#book(request, bytes, bytes);
+    if (pending + bytes <= room + this.#headroomFor(growths, bytes))
+      return this.#book(request, bytes, 0);
     this.#resources.onRefused(this.#account.scarcest, connection.remote);
     return refusal(opCode, growths, 1, ErrorCode.quotaExceeded);
   }
@@ -132,6 +138,15 @@ export class Admission {
       .filter(({ bytes }) => bytes > 0)
       .map((growth, earlier) => reserveShareOf(growth, ephemerals + earlier));
     return shares.reduce((a, b) => Math.min(a, b), shares[0] ?? 0);
+  }
+
+  /** None unless the write adds to one map or queue, and otherwise only to the objects' znodes. */
+  #headroomFor(growths: readonly Growth[], bytes: number): number {
+    const paths = growths.filter((it) => it.bytes > 0).map(({ path }) => path);
+    const [owner, another] = new Set(paths.flatMap((path) => ownerOf(path) ?? []));
+    if (owner === undefined || another !== undefined || !paths.every(purposeOf)) return 0;
+    const { data, heap } = this.#resources.limits;
+    return this.#headroom.of(owner, bytes, Math.min(data, heap));
   }
 
   #fitsReserve(bytes: number, share: number): boolean {
