@@ -85,9 +85,8 @@ export class Relay implements Outbox, GroupOutbox, RelayOwner {
   /** Does not wait for the runs, so that one queue's backlog delays no other. */
   async #relay(isDue: (relay: QueueRelay) => boolean): Promise<void> {
     if (this.isStopped) return;
-    const reading = readCurrent(this.replica, headsIn, STALE);
-    const heads = await reading.catch(() => void this.#retry.schedule());
-    if (heads === undefined) return;
+    const heads = await readCurrent(this.replica, headsIn, STALE).catch(() => undefined);
+    if (heads === undefined) return this.#retry.schedule();
     for (const queue of this.#queues.keys()) {
       if (heads.has(queue)) continue;
       this.#queues.delete(queue);
