@@ -37,7 +37,7 @@ const INTEGRATION = [
     'bellwether',
     `app/clocks app/cron app/data-directory app/handler app/join-cluster app/map app/node/*
      app/queues/failures app/queues/memory-quota app/queues/putting app/queues/work
-     app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
+     app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
@@ -76,7 +76,7 @@ const LONG = [
   'examples/{redis-cache,service-discovery,sharded-store,shop}/test/*.test.ts',
   ...tests(
     'bellwether',
-    `app/containment/* app/node/predecessors app/placement/*
+    `app/containment/* app/memory/* app/node/predecessors app/placement/*
      cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure
      e2e/security-matrix fuzz/* interop/agents interop/apache-* interop/backup interop/bad-links
      interop/c-client interop/consolidation interop/containers interop/curator interop/discovery

@@ -30,6 +30,7 @@ const CHUNKS = {
   checks: ['server', 'admin', 'handler'],
   common: ['server', 'admin', 'library'],
   engine: ['server', 'cluster'],
+  container: ['server', 'sqlite'],
   commander: ['server', 'admin'],
   reports: ['server', 'handler'],
   service: ['server', 'library'],

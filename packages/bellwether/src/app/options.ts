@@ -48,8 +48,9 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    */
   readonly recoverAfterMs?: number | undefined;
   /**
-   * Above this much shared data, writes that add to maps and queues reject with `quotaExceeded`.
-   * The lowest value among the replicas applies. 0: no limit. Default: 1/64 of the memory.
+   * Above this much shared data, writes that add to the largest maps and queues reject with
+   * `quotaExceeded`. The lowest value among the replicas applies. 0: no limit. Default: about a
+   * ninth of the memory, and at most a quarter of the heap.
    */
   readonly memoryQuotaBytes?: number | undefined;
   /** Also serves ZooKeeper's protocol on this port of 127.0.0.1, for `bellwether shell`. */

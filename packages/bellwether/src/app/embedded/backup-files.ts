@@ -42,9 +42,11 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     groups.onMessage(from, bytes);
   });
   const take = <T>(use: (backup: BackupContent | Image) => Promise<T>): Promise<T> =>
-    defaultGroup.service.backups.backUp([], async (tree) =>
-      use(catalogue.groups.size === 0 ? tree : await imageOf(defaultGroup, tree, groups)),
-    );
+    defaultGroup.service.backups.backUp([], async (tree) => {
+      if (catalogue.groups.size === 0) return use(tree);
+      const useImage = () => imageOf(defaultGroup, tree, groups).then(use);
+      return parts.groups?.duringBackup(useImage) ?? useImage();
+    });
   let wasSavedWithoutGroups = false;
   return {
     get contents() {

@@ -6,6 +6,7 @@ import type { GroupFigures } from '../../node/reports/node-report.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
+import { outboxNotes } from '../groups/outbox-reports.ts';
 import { memoryOnlyNotes } from '../memory-only.ts';
 
 /** Starts answering the checks of the other replicas. */
@@ -17,7 +18,10 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     groups: groupReports(),
     name: settings.replicaName ?? hostname(),
   }));
-  const notes = () => memoryOnlyNotes(settings, defaultGroup.service.coordinator);
+  const notes = () => [
+    ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
+    ...outboxNotes(groups),
+  ];
   return { product: 'app', defaultGroup, keeper: node.groups.keeper, views, groupReports, notes };
 }
 

@@ -8,6 +8,7 @@ import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
+import { OUTBOX_METRICS } from '../groups/outbox-reports.ts';
 import { appNodeOf, figuresOfApp, usersOf } from './app-node.ts';
 import {
   DIVERGENCE_METRICS,
@@ -46,7 +47,8 @@ export class ServerRoutes {
     if (groups === undefined || node.groups.records.size === 0) return text;
     const { groupsText } = await import('../../node/handler/groups-text.ts');
     const diverged = prometheusText(DIVERGENCE_METRICS, divergencesOf(this.#node.keeper), '');
-    return text + diverged + (await groupsText(this.#node, figuresOfApp(report.groups, groups)));
+    const ofGroups = await groupsText(this.#node, figuresOfApp(report.groups, groups));
+    return text + diverged + ofGroups + prometheusText(OUTBOX_METRICS, groups, '');
   }
 
   /** Asks all replicas about themselves and their groups. It needs no leader. */
