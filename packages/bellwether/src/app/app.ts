@@ -15,7 +15,7 @@ import {
   type Cluster,
   ClusterError,
 } from '@bellwether/cluster';
-import { checkCall } from '@bellwether/cluster/internal';
+import { checkCall, withSteps } from '@bellwether/cluster/internal';
 import { APPS_PATH, encodeName } from '../objects/app-znodes.ts';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend, BackupFiles } from './backend.ts';
@@ -40,7 +40,7 @@ import {
   type SingletonOptions,
 } from '../objects/jobs/singleton.ts';
 import { Counters, type SharedCounter } from '../objects/data/counters.ts';
-import { type Maps, openMaps } from '../objects/data/maps.ts';
+import { createMaps, type Maps } from '../objects/data/maps.ts';
 import { type RateLimit, type RateLimitOptions, RateLimits } from '../objects/data/rate-limits.ts';
 import type { MapOptions, SharedMap } from '../objects/data/shared-map.ts';
 import { beginJointDrain } from '../objects/joint-drain.ts';
@@ -55,6 +55,7 @@ import type { AppQueueOptions } from '../objects/queues/options.ts';
 import type { AppQueue } from '../objects/queues/queue.ts';
 import { Queues } from '../objects/queues/queues.ts';
 import { keepSessionMargin } from '../objects/session-margin.ts';
+import { Startup } from '../objects/startup.ts';
 import { openRoot, watchFormat } from '../objects/stored-format.ts';
 
 /** Events of an application. */
@@ -75,6 +76,7 @@ export interface OpenAppOptions {
   readonly drainTimeoutMs?: number | undefined;
   readonly restartTimeoutMs?: number | undefined;
   readonly failFast?: boolean | undefined;
+  readonly startWaitMs?: number | undefined;
   /** True if queues would have no disk, and the program has not accepted that. */
   readonly warnsOfQueues?: boolean | undefined;
   readonly log: Logger;
@@ -92,6 +94,8 @@ interface AppParts<Metadata> {
   readonly countErrors: () => number;
   readonly members: AppMembers<Metadata>;
   readonly maps: Maps;
+  /** Settles when this replica has joined, or has given up. */
+  readonly joining: Promise<void>;
 }
 
 /**
@@ -110,7 +114,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   /** The replicas that are running, with their metadata and change events. */
   readonly members: AppMembers<Metadata>;
   /**
-   * Serves the probes `live` and `ready`, Prometheus `metrics`, and `dashboard/` if that is enabled.
+   * Serves the probes `live`, `ready` and `serving`, Prometheus `metrics`, and `dashboard/`.
    * In Express: `server.use('/ops', app.handler)`. In Fastify: `server.all('/ops/*', app.handler)`.
    */
   readonly handler: AppHandler;
@@ -130,11 +134,15 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   readonly #maps: Maps;
   readonly #counters: Counters;
   readonly #rateLimits: RateLimits;
+  readonly #joining: Promise<void>;
+  #startFailure: Error | undefined;
   #closing: Promise<void> | undefined;
 
   /** @internal Use `joinCluster`. */
-  constructor({ backend, context, options, members, maps, countErrors }: AppParts<Metadata>) {
+  constructor(parts: AppParts<Metadata>) {
     super();
+    const { backend, context, options, members, maps, countErrors, joining } = parts;
+    this.#joining = joining;
     this.name = options.name;
     this.root = context.root;
     this.replica = backend.replica;
@@ -145,12 +153,16 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       context,
       dashboard: options.dashboard,
       isClosing: () => this.#closing !== undefined,
+      startFailure: () => this.#startFailure,
       counts: () => ({ members: members.size, errors: countErrors() }),
       reportError: (error, source) => context.reportError(error, source),
     });
     this.wallMs = context.wallMs;
     this.context = context;
-    this.groupHost = backend.groups ?? refusingHost(backend);
+    this.groupHost =
+      backend.groups && !this.hasJoined
+        ? afterJoin(backend.groups, joining)
+        : (backend.groups ?? refusingHost(backend));
     this.#backend = backend;
     this.#context = context;
     this.#options = options;
@@ -175,6 +187,40 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
         this.#queues.isAnyConsuming ||
         !this.#activity.isIdle,
     );
+  }
+
+  /**
+   * False while a join continues in the background, after `startWaitMs`. Once it is true, it stays
+   * true, and maps can be read even without a majority.
+   */
+  get hasJoined(): boolean {
+    return this.context.outages.hasJoined;
+  }
+
+  /**
+   * With `startWaitMs`, resolves when this replica has joined and its databases are open. Without,
+   * it resolves at once.
+   *
+   * @throws as `joinCluster` and `openDatabase`; ClusterError STOPPED if the application closes first
+   */
+  async ready(): Promise<void> {
+    try {
+      await this.#context.startup.done();
+    } catch (cause) {
+      // The rejection may end the process, which must have left the cluster by then.
+      await this.#closing;
+      const message = 'the application was closed before it had started';
+      throw this.#startFailure ?? new ClusterError('STOPPED', message, { cause });
+    }
+  }
+
+  /** @internal A step of the start has failed after the program stopped waiting for it. */
+  onStartFailed(error: Error, source: string): void {
+    if (this.#closing !== undefined) return;
+    this.#startFailure ??= error;
+    this.#context.reportError(error, source);
+    if (this.hasJoined) return;
+    this.close().catch((cause: unknown) => this.#context.reportError(cause, 'close'));
   }
 
   /**
@@ -218,7 +264,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.#queues.get(name, options);
   }
 
-  /** Returns the map with this name. It is already loaded, so reads are correct at once. */
+  /** Returns the map with this name. The join loads it, so reads are correct at once. */
   map<Value = unknown>(name: string, options?: MapOptions<Value>): SharedMap<Value> {
     return this.#maps.get(name, options);
   }
@@ -260,7 +306,8 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
    * @returns true if it existed
    * @throws ClusterError BAD_OPTIONS, also while a replica uses it. Indeterminate: ABORTED, TIMED_OUT
    */
-  removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
+  async removeGroup(name: string, options: CallOptions = NO_OPTIONS): Promise<boolean> {
+    this.#context.outages.checkJoined('removeGroup');
     return this.groupHost.remove(name, options);
   }
 
@@ -325,6 +372,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     if (typeof file !== 'string' || file === '') {
       throw new ClusterError('BAD_OPTIONS', 'the file of a backup must be a path');
     }
+    this.#context.outages.checkJoined('backups');
     const { backups, problem } = this.#backend;
     if (backups !== undefined) return backups;
     const reason =
@@ -334,12 +382,13 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
 
   async #close(): Promise<void> {
     this.#options.onClosing?.();
+    if (!this.hasJoined) await Promise.allSettled([this.client.close(), this.#joining]);
     const { drainTimeoutMs, crashGate } = this.#context;
     crashGate.signs?.onClosing();
     const deadlineMs = realTime.nowMs() + drainTimeoutMs;
     const hasDisk = this.#backend.groups !== undefined && !this.replica.isScript;
     const untilOthersDrained =
-      hasDisk && this.members.size > 1
+      hasDisk && this.hasJoined && this.members.size > 1
         ? beginJointDrain(this.#context, deadlineMs + LATE_RUNS_MS)
         : undefined;
     // Jobs may still use locks and queues while they finish.
@@ -376,7 +425,12 @@ export async function openApp<Metadata = unknown>(
   };
   backend.onError = (error, source = 'cluster') => reportError(error, source);
   logSessionEvents(client, log);
+  let hasJoined = false;
+  let clock: AppClock | undefined;
+  const startup = new Startup(options.startWaitMs, (...failure) => app!.onStartFailed(...failure));
   const local = openContext({
+    startup,
+    whyNotJoined: () => (hasJoined ? undefined : notJoinedText(backend)),
     client,
     localTree: backend.localTree,
     root,
@@ -386,24 +440,26 @@ export async function openApp<Metadata = unknown>(
     failFast: options.failFast,
     hasNoMajority: () => backend.hasNoMajority === true,
   });
-  // Each of these steps ends with the client.
+  // Each step of the join ends with the client.
   const stopListening = signal && onceAborted(signal, () => void client.close());
   try {
     signal?.throwIfAborted();
-    await openRoot(client, root);
-    for (const kind of ['members', 'locks', 'semaphores']) {
-      await retry(client, () => client.ensurePath(`${root}/${kind}`));
-    }
-    const members = await AppMembers.join<Metadata>(local, metadata);
-    const clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
-    const timed = { ...local, wallMs: clock.wallMs };
+    const members = new AppMembers<Metadata>(local, metadata);
+    const timed = { ...local, wallMs: () => (clock ?? local).wallMs() };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
     members.on('leave', (member) => crashGate.onLeft(member));
     const context = { ...timed, crashGate, drainTimeoutMs: options.drainTimeoutMs ?? DRAIN_MS };
-    const maps = await openMaps(context);
+    const maps = createMaps(context);
+    const joining = openFolders(backend, root).then(async () => {
+      await members.join();
+      clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
+      await maps.load();
+      hasJoined = true;
+    });
+    await startup.run('cluster', joining);
     signal?.throwIfAborted();
-    app = new App({ backend, context, options, members, maps, countErrors: () => errors });
+    app = new App({ backend, context, options, members, maps, joining, countErrors: () => errors });
     return app;
   } catch (error) {
     await local.close();
@@ -414,6 +470,30 @@ export async function openApp<Metadata = unknown>(
   } finally {
     stopListening?.();
   }
+}
+
+async function openFolders({ client, joining }: Backend, root: string): Promise<void> {
+  await joining;
+  await openRoot(client, root);
+  for (const kind of ['members', 'locks', 'semaphores']) {
+    await retry(client, () => client.ensurePath(`${root}/${kind}`));
+  }
+}
+
+function notJoinedText({ problem = 'it is loading the state' }: Backend): string {
+  return `this replica has not joined its cluster (${problem}): try again, or await app.ready()`;
+}
+
+/** A node runs before it is a member, but must not create groups until then. */
+function afterJoin(host: GroupHost, joining: Promise<void>): GroupHost {
+  return {
+    async attach(request) {
+      const call = { what: `opening "${request.name}"`, afterwards: 'nothingHappens' } as const;
+      await withSteps(call, { signal: request.options.signal }, () => joining);
+      return host.attach(request);
+    },
+    remove: (name, options) => host.remove(name, options),
+  };
 }
 
 function logSessionEvents(client: Client, log: Logger): void {

@@ -33,6 +33,12 @@ export interface Backend {
   readonly lacksDisk?: boolean | undefined;
   /** Why this replica cannot serve requests, or undefined if it can. */
   readonly problem: string | undefined;
+  /** A problem that other replicas do not have, so that they should get this one's requests. */
+  readonly ownProblem?: string | undefined;
+  /** Why a database or a group that the program has asked for is not open yet. */
+  readonly unopened?: string | undefined;
+  /** Resolves with the client's first session. Absent if the backend has waited for that. */
+  readonly joining?: Promise<void> | undefined;
   /** An error after which this replica never serves again, so that its process should restart. */
   readonly failure?: Error | undefined;
   /** The further failures of voters that an embedded cluster survives. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { NO_OPTIONS } from '@bellwether/basics';
+import { NO_OPTIONS, onceAborted } from '@bellwether/basics';
 import type { Logger } from '../common/log/logger.ts';
 import { openApp, type App } from './app.ts';
 import type { Backend } from './backend.ts';
@@ -9,7 +9,12 @@ import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
-import { pm2DrainWarning, pm2StartWarning, pm2Warning } from './process/pm2.ts';
+import {
+  pm2DrainWarning,
+  pm2EarlyStartWarning,
+  pm2StartWarning,
+  pm2Warning,
+} from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
 import { lacksDisk } from './memory-only.ts';
 import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
@@ -26,7 +31,8 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
  * `discovery` and `secret`, the replicas form a cluster among themselves. With `servers`, they use
  * Bellwether or ZooKeeper servers.
  *
- * It waits for as long as there is no cluster to join, and logs why. Pass a `signal` to limit that.
+ * It waits for as long as there is no cluster to join, and logs why. With `startWaitMs`, it
+ * resolves after that time and keeps joining in the background. A `signal` makes it give up.
  *
  * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, LISTEN_FAILED, DATA_DIR_FAILED or ABORTED
  * @throws ClientError `cannotConnect`, with `servers`
@@ -34,8 +40,11 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 export async function joinCluster<Metadata = unknown>(
   options: JoinOptions<Metadata> = NO_OPTIONS,
 ): Promise<App<Metadata>> {
-  const settings = settingsOf(options);
-  const log = loggerFor(settings.log);
+  const given = settingsOf(options);
+  const log = loggerFor(given.log);
+  const conflict = pm2EarlyStartWarning(given);
+  if (conflict !== undefined) log.warn(conflict);
+  const settings = conflict === undefined ? given : { ...given, startWaitMs: undefined };
   const open: OpenBackend = (signal) => openBackend({ ...settings, signal }, log);
   return start(settings, log, open, warnOfDuplicate(settings, log));
 }
@@ -56,7 +65,8 @@ export async function connectToCluster<Metadata = unknown>(
   const log = loggerFor(settings.log);
   const script = { ...newIdentity(settings), isScript: true } as const;
   return start(settings, log, async (signal) => {
-    if (servers !== undefined) return connectToServers(servers, { ...settings, signal }, script);
+    if (servers !== undefined)
+      return connectToServers(servers, { ...settings, signal }, script, log);
     const { connectToReplicas } = await import('./scripts/script/script-backend.ts');
     return connectToReplicas({ ...settings, signal }, script, log);
   });
@@ -70,7 +80,12 @@ async function start<Metadata>(
   forget?: () => void,
 ): Promise<App<Metadata>> {
   const stopping = new AbortController();
-  const signal = AbortSignal.any([stopping.signal, ...(settings.signal ? [settings.signal] : [])]);
+  // A join that continues in the background ends with the application, not with the caller's signal.
+  const cancel = new AbortController();
+  const given = settings.signal;
+  if (given?.aborted === true) cancel.abort(given.reason);
+  const stopListening = given && onceAborted(given, () => cancel.abort(given.reason));
+  const signal = AbortSignal.any([stopping.signal, cancel.signal]);
   const close = async (): Promise<void> => {
     stopping.abort();
     await (await joining).close();
@@ -83,9 +98,26 @@ async function start<Metadata>(
     forget?.();
     stop?.onClosed();
   };
-  const joining = open(signal).then((backend) =>
-    join(backend, { ...settings, signal }, log, stop?.onClosing),
-  );
+  const onClosing = (): void => {
+    cancel.abort();
+    stop?.onClosing();
+  };
+  const joining = open(signal).then(async (backend) => {
+    const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
+    try {
+      return await openApp<Metadata>(backend, {
+        ...settings,
+        signal,
+        log,
+        onClosing,
+        warnsOfQueues,
+      });
+    } catch (error) {
+      cancel.abort();
+      await Promise.allSettled([backend.joining, backend.close()]);
+      throw error;
+    }
+  });
   try {
     return (await joining).once('close', onClosed);
   } catch (error) {
@@ -93,21 +125,8 @@ async function start<Metadata>(
     // The process is about to end. An unhandled rejection would only get in the way of that.
     if (stopping.signal.aborted) await new Promise(() => undefined);
     throw error;
-  }
-}
-
-async function join<Metadata>(
-  backend: Backend,
-  settings: AppSettings<Metadata>,
-  log: Logger,
-  onClosing: (() => void) | undefined,
-): Promise<App<Metadata>> {
-  const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
-  try {
-    return await openApp<Metadata>(backend, { ...settings, log, onClosing, warnsOfQueues });
-  } catch (error) {
-    await backend.close();
-    throw error;
+  } finally {
+    stopListening?.();
   }
 }
 
@@ -117,7 +136,8 @@ function newIdentity({ replicaName }: AppSettings): ReplicaIdentity {
 
 async function openBackend(settings: AppSettings, log: Logger): Promise<Backend> {
   const replica = newIdentity(settings);
-  if (settings.servers !== undefined) return connectToServers(settings.servers, settings, replica);
+  if (settings.servers !== undefined)
+    return connectToServers(settings.servers, settings, replica, log);
   if (settings.discovery === undefined && process.env['NODE_ENV'] === 'production') {
     log.warn(
       'BELLWETHER_DISCOVERY is not set, so this replica runs alone: any other replica has its ' +
@@ -128,6 +148,7 @@ async function openBackend(settings: AppSettings, log: Logger): Promise<Backend>
   if (reloadRisk !== undefined) log.warn(reloadRisk);
   // Loaded on demand: programs that use only `Cluster`, or `servers`, do not need the server.
   const { EmbeddedBackend } = await import('./embedded/embedded-backend.ts');
+  if (Number.isFinite(settings.startWaitMs)) return EmbeddedBackend.begin(settings, replica, log);
   const starting = EmbeddedBackend.start(settings, replica, log);
   const startRisk = settings.dataDir === undefined ? undefined : pm2StartWarning();
   if (startRisk !== undefined && !(await settlesWithin(starting, SLOW_START_MS)))

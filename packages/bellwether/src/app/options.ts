@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { problemInOptions, type KnownOptions } from '@bellwether/basics';
 import type { ClientOptions, Servers } from '@bellwether/client';
 import { ClusterError, type DiscoveryOptions, type RecoveryOptions } from '@bellwether/cluster';
@@ -80,9 +81,16 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   readonly restartTimeoutMs?: number | undefined;
   /**
    * Calls reject with NO_MAJORITY, instead of waiting, while this process knows that it cannot reach
-   * a majority. An ordinary failover fails none. Each call can override this. Default: false.
+   * a majority. An ordinary failover fails none. Each call can override this. Default: false, or
+   * true with `startWaitMs`.
    */
   readonly failFast?: boolean | undefined;
+  /**
+   * `joinCluster` and `openDatabase` wait this long for the cluster. They then resolve, and continue
+   * in the background, so that the program can listen. Until they have finished, jobs wait and calls
+   * reject with NO_MAJORITY: see `app.ready`. May be 0. Default: Infinity.
+   */
+  readonly startWaitMs?: number | undefined;
   /** This replica's failure domain, such as an availability zone. Votes are spread over the zones. */
   readonly zone?: string | undefined;
   /** Adds the dashboard to `app.handler`. With `servers`, use theirs instead. Default: none. */
@@ -121,6 +129,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   drainTimeoutMs: 'positive',
   restartTimeoutMs: 'positive',
   failFast: 'flag',
+  startWaitMs: true,
   zone: 'text',
   dashboard: true,
   log: true,
@@ -163,6 +172,7 @@ export function settingsOf<Metadata>(
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     // Each of several processes would otherwise run every singleton.
     ...(merged.servers === undefined && isOneOfSeveral(environment) && { discovery: 'local' }),
+    ...(Number.isFinite(merged.startWaitMs) && { failFast: true }),
     ...merged,
   } as AppSettings<Metadata>;
   const problems = problemsIn(settings);
@@ -184,7 +194,7 @@ function fromEnvironment(given: JoinOptions, environment: Environment): object {
 }
 
 function problemsIn(settings: AppSettings): readonly string[] {
-  const { name, replicaName = '', sessionTimeoutMs, servers, client } = settings;
+  const { name, replicaName = '', sessionTimeoutMs, servers, client, startWaitMs = 0 } = settings;
   const problems = [...problemsInDashboard(settings.dashboard)];
   if (!/^[a-z\d][\w.-]{0,99}$/i.test(name)) {
     problems.push("name: must be 1 to 100 letters, digits, '.', '_' and '-'");
@@ -198,6 +208,9 @@ function problemsIn(settings: AppSettings): readonly string[] {
   }
   if (client !== undefined && (typeof client !== 'object' || client === null)) {
     problems.push('client: must be an object');
+  }
+  if (typeof startWaitMs !== 'number' || !(startWaitMs >= 0)) {
+    problems.push(`startWaitMs: must be a number from 0 to Infinity, not ${inspect(startWaitMs)}`);
   }
   const logProblem = problemInLog(settings.log);
   if (logProblem !== undefined) problems.push(logProblem);

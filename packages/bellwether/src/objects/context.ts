@@ -2,6 +2,7 @@ import type { Client } from '@bellwether/client';
 import type { Coordinator } from '@bellwether/coordination';
 import type { CrashGate } from './crashes/crash-gate.ts';
 import { type OutageOptions, Outages } from './outages.ts';
+import { Startup } from './startup.ts';
 
 /** Identifies one running replica. A restarted process is a new replica. */
 export interface ReplicaIdentity {
@@ -35,6 +36,7 @@ export interface AppContext {
   readonly root: string;
   readonly replica: ReplicaIdentity;
   readonly outages: Outages;
+  readonly startup: Startup;
   /** The application's time, in ms since 1970. See `AppClock`. */
   readonly wallMs: () => number;
   /** Reports a background failure. `source` names the object, such as `singleton "mailer"`. */
@@ -55,7 +57,8 @@ export interface JobContext extends AppContext {
   readonly crashGate: CrashGate;
 }
 
-export type ContextOptions = Omit<AppContext, 'onClose' | 'wallMs' | 'outages'> & OutageOptions;
+export type ContextOptions = Omit<AppContext, 'onClose' | 'wallMs' | 'outages' | 'startup'> &
+  OutageOptions & { readonly startup?: Startup };
 
 /** A context, and the function that runs its close hooks. */
 export interface OpenContext extends AppContext {
@@ -76,6 +79,7 @@ export function openContext(options: ContextOptions): OpenContext {
   return {
     ...options,
     outages: new Outages(options),
+    startup: options.startup ?? new Startup(),
     wallMs: () => options.client.runtime.wallMs(),
     onClose(hook) {
       hooks.add(hook);

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type CallOptions, JsonLossWarning } from '@bellwether/basics';
+import { NO_OPTIONS, type CallOptions, JsonLossWarning, rethrowLater } from '@bellwether/basics';
 import type { DataAndStat } from '@bellwether/client';
 import { withDeadline } from '@bellwether/client/internal';
 import { ChildrenCache, PersistentEphemeral } from '@bellwether/client/recipes';
@@ -43,8 +43,8 @@ interface Entry<Metadata> {
  */
 export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvents<Metadata>> {
   readonly #context: AppContext;
-  /** A script only reads the list. */
-  readonly #own: PersistentEphemeral | undefined;
+  /** Undefined before the join, and in a script, which only reads the list. */
+  #own: PersistentEphemeral | undefined;
   readonly #cache: ChildrenCache;
   readonly #lossWarning: JsonLossWarning;
   /** The data that this replica last asked to publish. */
@@ -52,7 +52,8 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   #entries = new Map<string, Entry<Metadata>>();
   #list: readonly AppMember<Metadata>[] = [];
 
-  private constructor(context: AppContext, metadata: unknown) {
+  /** @internal Use `app.members`. */
+  constructor(context: AppContext, metadata: unknown) {
     super({ captureRejections: true });
     const { client, root, replica } = context;
     const data = encodeMember(replica, metadata);
@@ -60,8 +61,6 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     this.#lossWarning.check(metadata, 'metadata');
     this.#context = context;
     this.#latest = data;
-    const path = `${root}/members/${encodeName(replica.id)}`;
-    this.#own = replica.isScript ? undefined : new PersistentEphemeral(client, path, data);
     this.#cache = new ChildrenCache(client, `${root}/members`);
     context.onClose(() => {
       this.#cache.close();
@@ -71,15 +70,13 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   }
 
   /** @internal Resolves when the list includes this replica. */
-  static async join<Metadata>(
-    context: AppContext,
-    metadata: unknown,
-  ): Promise<AppMembers<Metadata>> {
-    const members = new AppMembers<Metadata>(context, metadata);
-    await members.#own?.ready;
-    await members.#untilListed();
-    members.#follow().catch((error: unknown) => context.reportError(error, 'members'));
-    return members;
+  async join(): Promise<void> {
+    const { client, root, replica } = this.#context;
+    const path = `${root}/members/${encodeName(replica.id)}`;
+    if (!replica.isScript) this.#own = new PersistentEphemeral(client, path, this.#latest);
+    await this.#own?.ready;
+    await this.#untilListed();
+    this.#follow().catch((error: unknown) => this.#context.reportError(error, 'members'));
   }
 
   /** The number of members. */
@@ -102,7 +99,10 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
    * it. The write continues after an abort or timeout.
    */
   async setMetadata(metadata: Metadata, options: CallOptions = NO_OPTIONS): Promise<void> {
-    const { client, replica } = this.#context;
+    const { client, replica, outages } = this.#context;
+    const refusal = outages.refusal('setMetadata', NO_OPTIONS);
+    if (refusal !== undefined) return rethrowLater(refusal);
+    outages.checkJoined('setMetadata');
     const own = this.#own;
     if (own === undefined) {
       throw new ClusterError('BAD_OPTIONS', 'setMetadata: a script is not a member; use a map');

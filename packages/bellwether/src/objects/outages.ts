@@ -32,6 +32,8 @@ export interface OutageOptions {
   readonly failFast?: boolean | undefined;
   /** An embedded node knows of an outage before its client does. */
   readonly hasNoMajority?: () => boolean;
+  /** Undefined once this process has joined. Until then, every call is refused. */
+  readonly whyNotJoined?: () => string | undefined;
 }
 
 /** An outage begins by the passing of time, so waiting calls look for it this often. */
@@ -54,7 +56,17 @@ export class Outages {
   }
 
   #failsFast(options: AppCallOptions): boolean {
-    return options.failFast ?? this.#options.failFast ?? false;
+    return (options.failFast ?? this.#options.failFast ?? false) || !this.hasJoined;
+  }
+
+  get hasJoined(): boolean {
+    return this.#options.whyNotJoined?.() === undefined;
+  }
+
+  /** For a call that needs no majority, but the state from the join. @throws NO_MAJORITY */
+  checkJoined(source: string): void {
+    const reason = this.#options.whyNotJoined?.();
+    if (reason !== undefined) throw new ClusterError('NO_MAJORITY', `${source}: ${reason}`);
   }
 
   /** The error for a call that must not start. */
@@ -77,6 +89,24 @@ export class Outages {
     if (!this.#failsFast(options)) return start();
     const refusal = this.refusal(source, options);
     if (refusal !== undefined) return rethrowLater(refusal);
+    return this.#untilOutage(source, kind, start);
+  }
+
+  /** Like `guard`, for an operation that has started. */
+  follow<Result>(
+    source: string,
+    kind: 'read' | 'write',
+    options: AppCallOptions,
+    running: Promise<Result>,
+  ): Promise<Result> {
+    return this.#failsFast(options) ? this.#untilOutage(source, kind, () => running) : running;
+  }
+
+  #untilOutage<Result>(
+    source: string,
+    kind: 'read' | 'write',
+    start: () => Promise<Result>,
+  ): Promise<Result> {
     return new Promise((resolve, reject) => {
       const indeterminate = kind === 'write';
       const fail = (problem: string): void =>
@@ -135,8 +165,9 @@ export class Outages {
   }
 
   #problem(): string | undefined {
-    const { client, hasNoMajority } = this.#options;
+    const { client, hasNoMajority, whyNotJoined } = this.#options;
     if (client.state === 'closed') return undefined;
+    if (!this.hasJoined) return whyNotJoined?.();
     if (hasNoMajority?.() === true) return 'this replica cannot reach a majority of the voters';
     if (this.#disconnectedMs === undefined) return undefined;
     const forMs = Math.round(realTime.nowMs() - this.#disconnectedMs);

@@ -41,7 +41,12 @@ export interface Inspection {
   readonly backups: BackupStatus | undefined;
   /** Undefined with fixed `peers`. */
   readonly discovered:
-    { readonly problem: string | undefined; readonly failure: Error | undefined } | undefined;
+    | {
+        readonly problem: string | undefined;
+        readonly failure: Error | undefined;
+        readonly isLeftOut: boolean;
+      }
+    | undefined;
   /** Present for a ClusterHost. */
   readonly host?: {
     readonly defaultGroup: InspectedCluster;

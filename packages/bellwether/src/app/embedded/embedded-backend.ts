@@ -2,6 +2,8 @@ import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, isClientError, type Transport, type TransportHandlers } from '@bellwether/client';
 import {
   allVoters,
+  checkRenewal,
+  replicaTlsOf,
   diskOutageOf,
   failuresTolerated,
   type GroupVoters,
@@ -12,12 +14,13 @@ import {
 } from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
 import { NODE_LIMITS } from '../../node/limits.ts';
+import { isBeingCopied } from '../../node/probes/replica-condition.ts';
 import { connectInProcess, innerRuntime } from '../../zookeeper/dashboard/inner-client.ts';
 import type { Backend, BackupFiles } from '../backend.ts';
 import type { LocalTreeOf, ReplicaIdentity } from '../../objects/context.ts';
 import type { PeerHistory } from '../../objects/crashes/crash-gate.ts';
 import { CrashSigns } from '../process/crash-signs.ts';
-import { AppGroups } from '../groups/app-groups.ts';
+import { AppGroups, problemOf } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
@@ -49,6 +52,9 @@ export class EmbeddedBackend implements Backend {
   readonly #peerSigns: PeerSigns | undefined;
   readonly #majority = new MajorityWatch();
   #client: Client | undefined;
+  #joining: Promise<void> | undefined;
+  /** Set while a client waits for the node's first start. */
+  #starting: Promise<unknown> | undefined;
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
   #isAccepting = false;
@@ -132,6 +138,20 @@ export class EmbeddedBackend implements Backend {
     return backend;
   }
 
+  /** Returns at once, and joins in the background. If `joining` rejects, close the backend. */
+  static begin(settings: AppSettings, replica: ReplicaIdentity, log: Logger): EmbeddedBackend {
+    const backend = new EmbeddedBackend(settings, replica, log, REAL_PLATFORM);
+    const starting = backend.#node.start().finally(() => (backend.#starting = undefined));
+    backend.#starting = starting.catch(() => undefined);
+    backend.#client = backend.#connect();
+    backend.#joining = starting.then(() => backend.#untilConnected());
+    return backend;
+  }
+
+  get joining(): Promise<void> | undefined {
+    return this.#joining;
+  }
+
   get client(): Client {
     return this.#client!;
   }
@@ -147,6 +167,19 @@ export class EmbeddedBackend implements Backend {
       this.#node.problem ??
       (isConnected ? this.groups?.problem : 'this replica has no session')
     );
+  }
+
+  get ownProblem(): string | undefined {
+    if (this.#node.isLeftOut === true) return this.#node.problem;
+    const status = this.#server?.replica.status;
+    const open = this.groups?.all.filter(({ state }) => state === 'open');
+    const group = open?.find(({ cluster }) => !cluster!.failure && isBeingCopied(cluster!.status));
+    return status && isBeingCopied(status) ? this.problem : group && problemOf(group);
+  }
+
+  get unopened(): string | undefined {
+    const group = this.groups?.all.find(({ state }) => state === 'opening');
+    return group && problemOf(group);
   }
 
   get failure(): Error | undefined {
@@ -191,7 +224,8 @@ export class EmbeddedBackend implements Backend {
   }
 
   renewCertificates(material: Given<KeyMaterial>): void {
-    this.#server!.consensus.renewCertificates(material);
+    if (this.#server === undefined) checkRenewal(replicaTlsOf(this.#settings.tls), material);
+    else this.#server.consensus.renewCertificates(material);
     this.#node.renewCertificates(material);
     this.#expiry?.renew(material);
     this.#settings = { ...this.#settings, tls: { ...this.#settings.tls, material } };
@@ -201,6 +235,7 @@ export class EmbeddedBackend implements Backend {
     this.#expiry?.close();
     this.#isClosing = true;
     await this.#client?.close();
+    await this.#starting;
     await this.#scripts.server?.leave(this.#server);
     await this.#node.leave();
     await this.groups?.leave();
@@ -348,11 +383,26 @@ export class EmbeddedBackend implements Backend {
   }
 
   #dial(handlers: TransportHandlers): Transport {
+    // After refusals, the client would back off for seconds.
+    if (this.#starting) return laterTransport(this.#starting, () => this.#dial(handlers));
     if (this.#node.problem === undefined) this.#admitted = this.#server;
     const isOpen = this.#isAccepting && this.#admitted === this.#server;
     const service = isOpen ? this.#server?.replica.service : undefined;
     return service ? connectInProcess(service, LOCAL_USER, handlers) : refusedTransport(handlers);
   }
+}
+
+function laterTransport(start: Promise<unknown>, dial: () => Transport): Transport {
+  let isOpen = true;
+  let transport: Transport | undefined;
+  void start.then(() => isOpen && (transport = dial()));
+  return {
+    write: (bytes, onWritten) => transport!.write(bytes, onWritten),
+    destroy() {
+      isOpen = false;
+      transport?.destroy();
+    },
+  };
 }
 
 function refusedTransport(handlers: TransportHandlers): Transport {

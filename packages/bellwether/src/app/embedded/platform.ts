@@ -15,7 +15,8 @@ import { saveAbandonedState } from './abandoned-state.ts';
 export type ReplicaNode = Pick<
   DiscoveredNode,
   'start' | 'leave' | 'fail' | 'releaseDirectory' | 'renewCertificates' | 'problem' | 'failure'
->;
+> &
+  Partial<Pick<DiscoveredNode, 'isLeftOut'>>;
 
 /** The parts of a replica that use the network, the disk or threads. The simulator has its own. */
 export interface Platform {

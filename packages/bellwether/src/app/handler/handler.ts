@@ -8,7 +8,7 @@ import { REPLICA_METRICS } from './replica-metrics.ts';
 import { WORK_METRICS } from './work-metrics.ts';
 import { WorkReader } from './work-reader.ts';
 
-/** Serves `live`, `ready`, `metrics` and `dashboard/` of one replica. */
+/** Serves `live`, `ready`, `serving`, `metrics` and `dashboard/` of one replica. */
 export type AppHandler = Handler;
 
 interface AppParts {
@@ -16,21 +16,35 @@ interface AppParts {
   readonly context: AppContext;
   readonly dashboard: DashboardOptions | undefined;
   readonly isClosing: () => boolean;
+  /** The error with which the start has failed in the background. */
+  readonly startFailure: () => Error | undefined;
   readonly counts: () => { readonly members: number; readonly errors: number };
   readonly reportError: (error: unknown, source: string) => void;
 }
 
 export function createHandler(parts: AppParts): AppHandler {
   const { backend, dashboard, isClosing, counts, reportError } = parts;
-  const problem = () => (isClosing() ? 'this replica is leaving' : backend.problem);
+  const leaving = () => (isClosing() ? 'this replica is leaving' : undefined);
+  const starting = () =>
+    parts.context.startup.isDone
+      ? backend.unopened
+      : (backend.problem ?? 'this replica is starting');
+  const problem = () => parts.startFailure()?.message ?? leaving() ?? backend.problem ?? starting();
+  // A database that is opened later must not take a replica out of service.
+  let hasStarted = false;
+  const whyNotServing = (): string | undefined => {
+    hasStarted ||= starting() === undefined;
+    return leaving() ?? (hasStarted ? backend.ownProblem : starting());
+  };
   const work = new WorkReader(parts.context);
   return handlerOf({
     subject: 'this replica',
     creator: 'joinCluster',
     dashboard,
     problem,
+    whyNotServing,
     warning: () => backend.routes?.warning,
-    failure: () => backend.failure,
+    failure: () => parts.startFailure() ?? backend.failure,
     metrics: async () => {
       const ofWork = prometheusText(WORK_METRICS, await work.report(), '');
       const { failuresTolerated, routes } = backend;

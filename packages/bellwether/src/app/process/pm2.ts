@@ -17,6 +17,20 @@ export function pm2Warning(environment: NodeJS.ProcessEnv = process.env): string
   );
 }
 
+/** Explains why `startWaitMs` must be ignored: pm2 would replace members with replicas that wait. */
+export function pm2EarlyStartWarning(
+  { startWaitMs }: { readonly startWaitMs?: number | undefined },
+  environment: NodeJS.ProcessEnv = process.env,
+): string | undefined {
+  const isPacedByPort =
+    environment['exec_mode'] === 'cluster_mode' && environment['wait_ready'] !== 'true';
+  if (!isPacedByPort || !Number.isFinite(startWaitMs)) return undefined;
+  return (
+    'startWaitMs is ignored, because `pm2 reload` stops a replica as soon as its successor listens: ' +
+    "set wait_ready, and call process.send('ready') after app.ready()"
+  );
+}
+
 /** Advises on a `kill_timeout` that ends the process before a chosen `drainTimeoutMs` does. */
 export function pm2DrainWarning(
   drainTimeoutMs: number | undefined,

@@ -29,6 +29,8 @@ export function scriptSettingsOf<Metadata>(
     ...settings,
     ...(connectTimeoutMs !== undefined && { client: { connectTimeoutMs, ...settings.client } }),
     dashboard: undefined,
+    startWaitMs: undefined,
+    failFast: given.failFast,
     connectTimeoutMs,
     ownTimeoutMs: given.sessionTimeoutMs,
   };

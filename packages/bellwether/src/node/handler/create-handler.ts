@@ -28,7 +28,8 @@ const nodes = new WeakMap<Inspected, StandaloneNode>();
  *
  * `ready` is 503 from the call of `close` or `stop`, while the node catches up or rebuilds its copy,
  * and after 2 s without a leader (3 s with `discovery`). Pass a ClusterHost itself, not its groups:
- * it stays ready while one of them is down, and `ready?group=NAME` checks one.
+ * it stays ready while one of them is down, and `ready?group=NAME` checks one. Once a node has
+ * been ready, `serving` stays 200 while the cluster has no majority.
  *
  * @throws ClusterError BAD_OPTIONS
  */
@@ -53,6 +54,7 @@ export function createHandler(
       if (others.length > 0) throw new Refusal(400, 'a probe checks one group: give "group" once');
       return group === undefined ? node.problem : node.problemOfGroup(group);
     },
+    whyNotServing: () => node.whyNotServing(),
     warning: () => divergenceWarning(node.divergences),
     failure: () => node.failure,
     metrics: () => standaloneMetrics(node),

@@ -20,9 +20,9 @@ export interface WrappedResponse {
 }
 
 /**
- * Serves `live`, `ready`, `metrics` and `dashboard/`. With `next`, it is middleware: the paths are
- * relative to where it is mounted, and other requests are passed on. Without, it looks at the end
- * of the path, and answers other requests with 404.
+ * Serves `live`, `ready`, `serving`, `metrics` and `dashboard/`. With `next`, it is middleware: the
+ * paths are relative to where it is mounted, and other requests are passed on. Without, it looks at
+ * the end of the path, and answers other requests with 404.
  */
 export type Handler = (
   request: IncomingMessage | WrappedRequest,
@@ -38,6 +38,11 @@ export interface HandlerParts {
   readonly dashboard: DashboardAccess | undefined;
   /** Why it is not ready; undefined if it is. */
   readonly problem: (query: URLSearchParams) => string | undefined;
+  /**
+   * Why it should get no requests: it has yet to start, is ending, or is worse off than the others.
+   * An outage of the whole cluster is no such reason, because all replicas would have it.
+   */
+  readonly whyNotServing: () => string | undefined;
   /** A fault that leaves it ready, because it affects all replicas alike. */
   readonly warning: () => string | undefined;
   /** An error that only a restart repairs. */
@@ -50,7 +55,7 @@ export interface HandlerParts {
 
 /** HAProxy checks with OPTIONS by default. */
 const METHODS = ['GET', 'HEAD', 'OPTIONS'];
-const NOT_FOUND = 'not found: the paths end in /live, /ready, /metrics or /dashboard/\n';
+const NOT_FOUND = 'not found: the paths end in /live, /ready, /serving, /metrics or /dashboard/\n';
 
 export function handlerOf(parts: HandlerParts): Handler {
   return (givenRequest, givenResponse, next) => {
@@ -90,6 +95,10 @@ async function serve(parts: HandlerParts, target: Target, exchange: Exchange): P
   if (target.route === 'ready') {
     const warning = parts.warning();
     sendProbe(response, problem(query), `${subject} is ready${warning ? `, but ${warning}` : ''}`);
+  } else if (target.route === 'serving') {
+    const outage = problem(query);
+    const success = `${subject} takes requests${outage ? `, but ${outage}` : ''}`;
+    sendProbe(response, failure()?.message ?? parts.whyNotServing(), success);
   } else if (target.route === 'live')
     sendProbe(response, failure()?.message, `${subject} is running`);
   else send(response, 200, PROMETHEUS_TYPE, await metrics());

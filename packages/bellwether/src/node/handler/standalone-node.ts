@@ -13,6 +13,7 @@ import { PeerMessages } from '../peer-messages.ts';
 import type { PeerLinks } from '../peer-query.ts';
 import { type PeerViews, peerViews } from '../peer-views.ts';
 import { problemOfMachine } from '../probes/machine-condition.ts';
+import { isBeingCopied } from '../probes/replica-condition.ts';
 import { MachineReporter } from '../reports/machine-reporter.ts';
 import { Waits } from '../waits.ts';
 import type { EmbeddedNode, Product } from './embedded-node.ts';
@@ -31,12 +32,15 @@ export class StandaloneNode implements EmbeddedNode {
   readonly keeper: GroupKeeper | undefined;
   readonly views: PeerViews;
   readonly #owner: Inspected;
+  #hasBeenReady: boolean;
 
   /** Starts answering the checks of the other nodes. */
   constructor(owner: Inspected) {
     const { host, database } = owner.inspection;
     const groups = () => this.#eachGroup(machineFiguresOf).flat();
     this.#owner = owner;
+    // Under discovery, a start resolves only then.
+    this.#hasBeenReady = owner.inspection.discovered !== undefined;
     this.product = host ? 'host' : database ? 'database' : 'cluster';
     this.cluster = host?.defaultGroup ?? (owner as InspectedCluster);
     this.keeper = host?.keeper;
@@ -65,6 +69,15 @@ export class StandaloneNode implements EmbeddedNode {
     const { discovered } = this.#owner.inspection;
     if (discovered !== undefined) return this.ending ?? discovered.problem;
     return this.ending ?? problemOfMachine(this.cluster) ?? this.keeper?.missingCopy;
+  }
+
+  whyNotServing(): string | undefined {
+    const { problem, ending } = this;
+    this.#hasBeenReady ||= problem === undefined;
+    if (ending !== undefined || !this.#hasBeenReady) return problem;
+    const { status } = this.cluster;
+    const isLeftOut = this.#owner.inspection.discovered?.isLeftOut ?? !status.isMember;
+    return isLeftOut || isBeingCopied(status) ? problem : undefined;
   }
 
   get divergences(): ReturnType<typeof divergencesOf> {

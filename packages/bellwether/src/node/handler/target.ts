@@ -1,12 +1,14 @@
+type Probe = 'live' | 'ready' | 'serving' | 'metrics';
+
 /** What a request asks of the handler. */
 export type Target =
-  | { readonly route: 'live' | 'ready' | 'metrics' }
+  | { readonly route: Probe }
   /** `path` is empty without the trailing slash, and otherwise starts with a slash. */
   | { readonly route: 'dashboard'; readonly path: string };
 
-const EXACT = /^\/(?:(live|ready|metrics)|dashboard(\/.*)?)$/;
+const EXACT = /^\/(?:(live|ready|serving|metrics)|dashboard(\/.*)?)$/;
 const DASHBOARD_LAST = /^.*\/dashboard(\/.*)?$/;
-const PROBE_LAST = /\/(live|ready|metrics)$/;
+const PROBE_LAST = /\/(live|ready|serving|metrics)$/;
 
 /** For middleware, whose framework has removed the prefix, and which must not claim other paths. */
 export function targetBelowMount(path: string): Target | undefined {
@@ -26,4 +28,4 @@ export function targetAtEnd(path: string): Target | undefined {
 }
 
 const dashboardAt = (path = ''): Target => ({ route: 'dashboard', path });
-const probe = (name: string): Target => ({ route: name as 'live' | 'ready' | 'metrics' });
+const probe = (name: string): Target => ({ route: name as Probe });

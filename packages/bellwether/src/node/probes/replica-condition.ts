@@ -1,4 +1,4 @@
-import { diskOutageOf } from '@bellwether/cluster/internal';
+import { diskOutageOf, missingCopyOf, type NodeStatus } from '@bellwether/cluster/internal';
 import { NO_NODE } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import type { Replica } from '../replica.ts';
@@ -116,6 +116,11 @@ function outageOf({ isRestoring, isIsolated, status, service }: ProbedReplica): 
   if (status?.isMember === false) return 'noMember';
   if (status && diskOutageOf(status)) return 'leaderless';
   return isIsolated || service.isOutOfTouch === true ? 'leaderless' : undefined;
+}
+
+/** True while this copy is being repaired, and others are intact enough to have a leader. */
+export function isBeingCopied(status: NodeStatus): boolean {
+  return status.raft.leaderId !== NO_NODE && missingCopyOf(status) !== undefined;
 }
 
 /** Whether the commit index of the leader's last heartbeat has been applied here. */

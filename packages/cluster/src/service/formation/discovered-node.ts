@@ -147,6 +147,11 @@ export class DiscoveredNode {
     return this.#formation.problem ?? this.#node?.missingCopy();
   }
 
+  /** See `Formation.isLeftOut`. */
+  get isLeftOut(): boolean {
+    return this.#formation?.isLeftOut === true;
+  }
+
   /**
    * Resolves when this replica is a member, and has caught up if it is to vote.
    *

@@ -67,6 +67,8 @@ interface Run {
   votersMin: number;
   manager?: { readonly term: number; readonly members: MemberManager } | undefined;
   leaderlessSinceMs?: number | undefined;
+  /** Set while another replica of its cluster has a leader, and this one has none. */
+  othersLedSinceMs?: number | undefined;
   /** Set while a replica without a disk knows of no leader. */
   survivors?: Survivors | undefined;
   /** When its node first caught up with a leader. */
@@ -137,6 +139,14 @@ export class Formation {
   /** Why this replica is not ready to serve; undefined if it is. */
   get problem(): string | undefined {
     return this.#problem;
+  }
+
+  /** True if this replica is not ready for lack of a leader, although another replica has one. */
+  get isLeftOut(): boolean {
+    const { othersLedSinceMs = Infinity, retreat } = this.#run ?? {};
+    // By then, the announcements from before a common outage no longer count.
+    const { announcementMs } = FORMATION_LIMITS;
+    return retreat?.isSuspended === true || this.#nowMs - othersLedSinceMs > 2 * announcementMs;
   }
 
   /** True if the next tick can wait for a new status of the node, or for a probe. */
@@ -333,6 +343,7 @@ export class Formation {
     run.leaderlessSinceMs = hasLeader ? undefined : (run.leaderlessSinceMs ?? this.#nowMs);
     const fellows = this.#table.announcements.filter((it) => it.cluster?.id === cluster.id);
     const isLed = fellows.some(({ leader }) => leader !== undefined);
+    run.othersLedSinceMs = isLed && !hasLeader ? (run.othersLedSinceMs ?? this.#nowMs) : undefined;
     if (hasLeader || isLed) [run.survivors, run.isRestartNear] = [undefined, false];
     if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
     run.uptimes.update(status, this.#nowMs);
