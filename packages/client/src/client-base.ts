@@ -234,6 +234,13 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     this.session.flushBeforeExit();
   }
 
+  /** @internal Like `flushBeforeExit`, and ends the session and its holds. It calls no listener. */
+  closeBeforeExit(): void {
+    if (this.state === 'connected') void this.close();
+    this.session.distrust();
+    this.flushBeforeExit();
+  }
+
   /** Turns a synchronous throw, such as for bad arguments, into a rejection. */
   protected send<Result>(submit: () => Promise<Result>): Promise<Result> {
     try {

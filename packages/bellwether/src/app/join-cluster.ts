@@ -9,6 +9,7 @@ import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
+import { onExit, waitMs } from './process/exit-hooks.ts';
 import {
   pm2DrainWarning,
   pm2EarlyStartWarning,
@@ -21,6 +22,8 @@ import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/option
 import { settlesWithin } from '../objects/within.ts';
 
 const SLOW_START_MS = 10_000;
+/** An exit waits this long, for a server or another thread to read its last messages. */
+const LAST_MESSAGE_MS = 20;
 
 type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 
@@ -103,6 +106,7 @@ async function start<Metadata>(
     stop?.onClosing();
   };
   const joining = open(signal).then(async (backend) => {
+    endSessionAtExit(backend.client);
     const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
     try {
       return await openApp<Metadata>(backend, {
@@ -128,6 +132,14 @@ async function start<Metadata>(
   } finally {
     stopListening?.();
   }
+}
+
+function endSessionAtExit(client: Backend['client']): void {
+  const remove = onExit('handOver', () => {
+    client.closeBeforeExit();
+    return waitMs(LAST_MESSAGE_MS);
+  });
+  client.once('closed', remove);
 }
 
 function newIdentity({ replicaName }: AppSettings): ReplicaIdentity {

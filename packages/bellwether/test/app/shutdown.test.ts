@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { Client } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import { startTestServer, type TestServer } from '../../src/testing.ts';
 import { blockOf, ROOT } from '../docs/blocks.ts';
@@ -41,7 +42,7 @@ async function run(test: TestContext, program: string) {
     import * as bellwether from 'bellwether';
     const say = (line) => void console.log(line);
     async function open({ joinCluster } = bellwether) {
-      const app = await joinCluster(${JSON.stringify({ name, servers: server.connectString })});
+      const app = await joinCluster(${JSON.stringify({ name, servers: server.connectString, sessionTimeoutMs: 40_000 })});
       return app.on('error', say).on('close', () => say('closed'));
     }
     ${program}`;
@@ -54,6 +55,11 @@ async function run(test: TestContext, program: string) {
     once(child, 'exit'),
   ]);
   return { lines: output.split('\n').slice(0, -1), end: child.signalCode ?? child.exitCode, log };
+}
+
+async function membersOf(test: TestContext): Promise<readonly string[]> {
+  await using client = await Client.connect(server.connectString);
+  return (await client.getChildren(`/apps/test${test.task.id}/members`)).children;
 }
 
 describe.concurrent('the hand-over at a signal', { timeout: 60_000 }, () => {
@@ -74,19 +80,43 @@ describe.concurrent('the hand-over at a signal', { timeout: 60_000 }, () => {
   );
 
   it.for([
-    ['exits, like Next.js', 'process.exit(143); process.exit(1);', 143],
-    ['sends it again, like NestJS', `process.off('SIGTERM', listener); ${STOP}`, 'SIGTERM'],
-    ['closes and exits', `await app.close(); process.exit(3); say('too late');`, 3],
-  ] as const)('follows a listener that uses the app and %s', async ([, ending, end], test) => {
-    const program = `
+    ['exits, like Next.js', 'process.exit(143);', 143, []],
+    ['sends it again, like NestJS', `process.off('SIGTERM', listener); ${STOP}`, 'SIGTERM', []],
+    ['closes and exits', 'await app.close(); process.exit(3);', 3, ['closed']],
+    ['exits while it closes', 'app.close(); process.exit(3);', 3, []],
+  ] as const)(
+    'follows a listener that uses the app and %s',
+    async ([, ending, end, last], test) => {
+      const program = `
       process.on('SIGTERM', async function listener() {
         if (process.listenerCount('SIGTERM') > 1) return;
         say(await app.lock('l').use(() => 'served'));
         ${ending}
+        say('too late');
       });
       const app = await open();
       ${STOP}`;
-    expect(await run(test, program)).toEqual({ lines: ['served', 'closed'], end, log: '' });
+      expect(await run(test, program)).toEqual({ lines: ['served', ...last], end, log: '' });
+      await test.expect.poll(() => membersOf(test)).toEqual([]);
+    },
+  );
+
+  it("runs nothing after process.exit(), except the program's listeners, which have their locks", async (test) => {
+    const program = `
+      const app = await open();
+      const hold = await app.lock('l').acquire();
+      hold.signal.onabort = () => say('aborted');
+      process.on('exit', () => say(hold.isHeld));
+      let isStopping = false;
+      process.on('SIGTERM', () => (isStopping = true));
+      ${STOP}
+      while (!isStopping) await app.counter('batches').add();
+      queueMicrotask(() => say('a microtask'));
+      setImmediate(() => say('an immediate'));
+      process.on('exit', () => say(hold.isHeld));
+      try { process.exit(0); } finally { say('another batch'); }`;
+    // The second listener is too new to precede the hand-over.
+    expect(await run(test, program)).toEqual({ lines: ['true', 'false'], end: 0, log: '' });
   });
 
   it('includes a second copy of the package, which reports the duplicate', async (test) => {

@@ -148,6 +148,11 @@ export class Session {
     else if (!request.isSettled) this.queue.submit(request);
   }
 
+  /** From now on, the session may have ended. */
+  distrust(): void {
+    this.#safety.onLost();
+  }
+
   flushBeforeExit(): void {
     this.#connection?.output.flushBeforeExit();
   }

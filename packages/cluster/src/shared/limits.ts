@@ -181,6 +181,8 @@ export const LIMITS = {
   /** Unanswered read index requests are resent after this many ticks. */
   readIndexRetryTicks: 20,
   statusIntervalMs: 200,
+  /** The same while the service's process exits. */
+  exitStatusMs: 10,
   /** The same on an application's follower that has had no news for `restAfterMs`. */
   restingStatusMs: 1_000,
   restAfterMs: 3_000,

@@ -20,6 +20,7 @@ import type { Backend, BackupFiles } from '../backend.ts';
 import type { LocalTreeOf, ReplicaIdentity } from '../../objects/context.ts';
 import type { PeerHistory } from '../../objects/crashes/crash-gate.ts';
 import { CrashSigns } from '../process/crash-signs.ts';
+import { onExit } from '../process/exit-hooks.ts';
 import { AppGroups, problemOf } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
@@ -28,6 +29,7 @@ import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
+import { handOverAtExit } from './exit-hand-over.ts';
 import { MajorityWatch } from './majority-watch.ts';
 import { PeerSigns } from './peer-signs.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
@@ -57,6 +59,7 @@ export class EmbeddedBackend implements Backend {
   #starting: Promise<unknown> | undefined;
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
+  #removeExitHook: (() => void) | undefined;
   #isAccepting = false;
   #isClosing = false;
   /** The latest server that has been ready. Until then, a write may get too few copies. */
@@ -320,11 +323,19 @@ export class EmbeddedBackend implements Backend {
     if (setup.start === 'founds') await server.seed(predecessor, tokenFloor);
     await server.listen();
     this.#isAccepting = true;
+    if (this.#platform === REAL_PLATFORM) this.#addExitHook(server);
     if (voters !== undefined)
       this.groups?.onServerStarted(
         new GroupNode(server.node, voters, (name) => server.routes.usersOf(name)),
       );
     return this.#managed(server);
+  }
+
+  #addExitHook(server: EmbeddedServer): void {
+    this.#removeExitHook = onExit('handOver', (code) => {
+      const sessionId = Number(this.#client?.sessionId ?? 0);
+      return handOverAtExit({ node: this.#node, server, sessionId }, code);
+    });
   }
 
   #managed(server: EmbeddedServer): RunningNode {
@@ -362,6 +373,7 @@ export class EmbeddedBackend implements Backend {
 
   async #stopServer(): Promise<void> {
     this.#isAccepting = false;
+    this.#removeExitHook?.();
     this.#lease.end();
     await this.#server?.stop();
   }

@@ -9,7 +9,7 @@ import {
   replicaTlsOf,
   secretsOf,
 } from '@bellwether/cluster/internal';
-import { lastZxid } from '@bellwether/coordination';
+import { encodeCloseSession, lastZxid } from '@bellwether/coordination';
 import { JuteWriter } from '@bellwether/protocol';
 import type { Term } from '@bellwether/raft';
 import type { LogEvent } from '../../common/log/log-events.ts';
@@ -142,6 +142,14 @@ export class EmbeddedServer {
     const { commands, zxid } = firstStateOf(source, tokenFloor);
     for (const command of commands) this.consensus.propose(command);
     await until(() => lastZxid(coordinator) >= zxid);
+  }
+
+  /** Closes a session for a client that cannot send its request any more. */
+  endSession(sessionId: number): void {
+    if (!this.replica.service.coordinator.sessions.has(sessionId)) return;
+    const command = new JuteWriter();
+    encodeCloseSession(command, sessionId, 'client');
+    this.consensus.propose(command.view());
   }
 
   /** Ends a session without waiting for its timeout. The entry is void in any other term. */

@@ -16,7 +16,7 @@ export type ReplicaNode = Pick<
   DiscoveredNode,
   'start' | 'leave' | 'fail' | 'releaseDirectory' | 'renewCertificates' | 'problem' | 'failure'
 > &
-  Partial<Pick<DiscoveredNode, 'isLeftOut'>>;
+  Partial<Pick<DiscoveredNode, 'isLeftOut' | 'leaveAtExit'>>;
 
 /** The parts of a replica that use the network, the disk or threads. The simulator has its own. */
 export interface Platform {

@@ -2,6 +2,7 @@
 import { constants } from 'node:os';
 import { realTime } from '@bellwether/basics';
 import { isRefusal } from '../../objects/refusals.ts';
+import { runExitHooks } from './exit-hooks.ts';
 import { processWide } from './process-wide.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
@@ -23,12 +24,19 @@ export interface StopListener {
 
 /**
  * Closes `app` before SIGTERM or SIGINT ends the process. A program or framework that listens for
- * the signal may still need the application, so it is then closed when that listener ends the
- * process. A second signal ends the process at once.
+ * the signal may still need the application, so it then stays open, and its exit hooks hand
+ * over if that listener ends the process. A second signal ends the process at once.
  */
 export function closeOnStopSignals(app: Stoppable): StopListener {
   return processWide<Pick<Shutdown, 'add'>>('shutdown', new Shutdown()).add(app);
 }
+
+/** True after SIGTERM or SIGINT. With `closeOnSignals: false`, no signal is observed. */
+export function hasStopSignal(): boolean {
+  return stopSignal().isReceived;
+}
+
+const stopSignal = () => processWide('stopSignal', { isReceived: false });
 
 /** Serves all applications of the process, so that they do not wait for each other's listeners. */
 class Shutdown {
@@ -70,40 +78,35 @@ class Shutdown {
     for (const signal of SIGNALS) process.off(signal, this.#onSignal);
     this.#stopIntercepting?.();
     this.#stopIntercepting = undefined;
+    stopSignal().isReceived = false;
   }
 
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     if (this.#end !== undefined) return this.#finish();
+    stopSignal().isReceived = true;
     // Some libraries end the process only if theirs is the last listener.
     process.off(signal, this.#onSignal);
     this.#stopIntercepting ??= this.#intercept(signal);
     if (isFatal(signal)) this.#closeThen(() => endBy(signal));
   };
 
-  /**
-   * Makes the two ways in which a listener ends the process wait for the hand-over. Next.js calls
-   * `process.exit` and NestJS sends the signal again, and Node.js has no event that can delay either.
-   */
+  /** NestJS ends the process by sending the signal again, for which Node.js has no event. */
   #intercept(received: NodeJS.Signals): () => void {
-    const { exit, kill } = process;
+    const { kill } = process;
     let isActive = true;
-    const ownExit = ((...code) => {
-      if (!isActive) exit(...code);
-      this.#closeThen(() => exit(...code));
-    }) as typeof exit;
     const ownKill: typeof kill = (pid, given = 'SIGTERM') => {
       const signal = SIGNALS.find((name) => name === given || constants.signals[name] === given);
       if (!isActive || pid !== process.pid || signal === undefined) return kill(pid, given);
-      if (this.#end === undefined && !isFatal(signal)) return kill(pid, given);
-      this.#closeThen(() => endBy(signal));
-      return true;
+      if (process.listeners(signal).some((it) => it !== this.#onSignal)) return kill(pid, given);
+      runExitHooks(exitCodeOf(signal));
+      this.#detach();
+      return endBy(signal);
     };
-    Object.assign(process, { exit: ownExit, kill: ownKill });
+    process.kill = ownKill;
     const timer = realTime.setTimeout(() => this.#remind(received), FORGOTTEN_MS).unref();
     return () => {
       isActive = false;
       realTime.clearTimeout(timer);
-      if (process.exit === ownExit) process.exit = exit;
       if (process.kill === ownKill) process.kill = kill;
     };
   }
@@ -116,7 +119,6 @@ class Shutdown {
   }
 
   #closeThen(end: () => void): void {
-    if (this.#end !== undefined) return;
     this.#end = end;
     // For a second signal. It also keeps signal-exit from cleaning up while jobs still run.
     this.#listen();
@@ -164,10 +166,12 @@ function isFatal(signal: NodeJS.Signals): boolean {
   return process.listenerCount(signal) <= count;
 }
 
-function endBy(signal: NodeJS.Signals): void {
+const exitCodeOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
+
+function endBy(signal: NodeJS.Signals): never {
   // Twice, because signal-exit 3 acts only once version 4 has stopped listening.
   for (let i = 0; i < 2 && isFatal(signal); i++) process.emit(signal, signal);
   process.kill(process.pid, signal);
   // Process 1 of a container is not ended by a signal that it does not handle.
-  process.exit(128 + constants.signals[signal]);
+  process.exit(exitCodeOf(signal));
 }

@@ -1,5 +1,5 @@
 /* Entry point of the consensus as a worker thread of the service's process. */
-import { parentPort, workerData } from 'node:worker_threads';
+import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../../shared/assert.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
@@ -11,7 +11,13 @@ import { RunningConsensus } from './running-consensus.ts';
 import { BufferPool } from '../../shared/channel/buffer-pool.ts';
 
 assert(parentPort !== null, 'runs in a worker');
-const port = parentPort;
+let port = parentPort;
+
+/** From `WorkerChannel.pollAtExit`: the service reads only this port from now on. */
+interface Exiting {
+  readonly type: 'exiting';
+  readonly port: MessagePort;
+}
 
 // No top-level await: the published package runs this module as a script.
 start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
@@ -28,7 +34,11 @@ async function start(options: ConsensusOptions): Promise<void> {
     },
     close: () => port.close(),
   });
-  port.on('message', (message: ToConsensus) => {
+  port.on('message', (message: ToConsensus | Exiting) => {
+    if (message.type === 'exiting') {
+      port = message.port;
+      return consensus.onServiceExiting();
+    }
     if (message.type === 'applied') buffers.giveBack(message.buffers);
     consensus.onMessage(message);
   });

@@ -156,6 +156,14 @@ export class RunningConsensus {
     this.#driver.leave('crash', () => this.#groups.host.leave('crash', () => this.#stop()));
   }
 
+  /** Each step of the service's hand-over waits for a status, and delays the end of the process. */
+  onServiceExiting(): void {
+    // The latest question may be among the messages that the service never reads.
+    this.#driver.onRequest({ type: 'answer' });
+    this.#timers.push(setInterval(() => this.#report(), LIMITS.exitStatusMs));
+    this.#report();
+  }
+
   /** A node with many groups warms up once, while the groups are mostly quiescent. */
   #continueWarmUp(): void {
     const { groups, awake } = this.#groups.host;

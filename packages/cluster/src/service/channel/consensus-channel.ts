@@ -3,6 +3,8 @@ import type { ToConsensus, ToService } from '../../shared/messages.ts';
 /** The service's callbacks for events from the consensus. */
 export interface ChannelHandlers {
   onMessage(message: ToService): void;
+  /** Receives the messages of `pollAtExit`. It must not call the program's code. */
+  onMessageAtExit?(message: ToService): void;
   /** The consensus thread threw. */
   onError(error: Error): void;
   onExit(): void;
@@ -28,6 +30,11 @@ export interface ConsensusChannel {
   readonly afterInput?: ((action: () => void) => void) | undefined;
   /** Runs `action` every `intervalMs` until the returned function is called. */
   every(intervalMs: number, action: () => void): () => void;
+  /**
+   * Sends and receives without the event loop, while the process exits. The messages that were on
+   * their way to the service before the first call are lost.
+   */
+  pollAtExit?(): void;
   /** Terminates the other side immediately. */
   terminate(): void;
 }

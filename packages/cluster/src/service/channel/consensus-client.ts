@@ -89,6 +89,8 @@ export class ConsensusClient implements Consensus {
   /** Addresses that wait for `start`; undefined once it was called. */
   #earlyAddresses: readonly PeerAddress[] | undefined = [];
   #isStopping = false;
+  /** The transfer that `transferAtExit` waits for. */
+  #exitTransfer: RequestId | undefined;
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
   #missedVoters: MissedVoterWatch | undefined;
@@ -127,6 +129,7 @@ export class ConsensusClient implements Consensus {
       const inbox = service.durable && this.#inboxOf(service.durable, dispatch);
       this.#channel.open({
         onMessage: inbox === undefined ? dispatch : (message) => inbox.take(message),
+        onMessageAtExit: (message) => this.#onMessageAtExit(message),
         onError: (error) => this.#onFatal(service, error),
         onExit: () => this.#onExit(),
       });
@@ -301,6 +304,23 @@ export class ConsensusClient implements Consensus {
     return this.#channel.every(intervalMs, action);
   }
 
+  /** Keeps `status` current while the process exits. Nothing is applied from then on. */
+  pollAtExit(): void {
+    this.#flushCommands();
+    this.#channel.pollAtExit?.();
+  }
+
+  /** Yields until another node leads, or none can. Call `pollAtExit` in between. */
+  *transferAtExit(): Generator<void> {
+    this.#exitTransfer = this.transferLeadership();
+    while (this.#exitTransfer !== undefined) yield;
+  }
+
+  /** Likewise, until the latest proposal is committed. */
+  *commitAtExit(): Generator<void> {
+    while (this.pendingBytes > 0) yield;
+  }
+
   async stop(): Promise<void> {
     this.#witness?.stop.abort();
     if (!this.#isStopping) this.#post({ type: 'stop' });
@@ -408,6 +428,18 @@ export class ConsensusClient implements Consensus {
         return this.#onExit();
       default:
         return message satisfies never;
+    }
+  }
+
+  #onMessageAtExit(message: ToService): void {
+    if (message.type === 'status') this.#status = message.status;
+    else if (message.type === 'leadership') this.reportedLeadership = message.leadership;
+    else if (message.type === 'askForAnswer') this.#post({ type: 'answer' });
+    else if (message.type === 'transferOutcome' && message.requestId === this.#exitTransfer) {
+      this.#exitTransfer = undefined;
+    } else if (message.type === 'committed') {
+      const batch = this.#batchOf(message);
+      while (batch.next()) this.#unseen.onSeen(batch.ownSequenceMax);
     }
   }
 

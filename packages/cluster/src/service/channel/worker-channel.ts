@@ -1,4 +1,9 @@
-import type { Worker } from 'node:worker_threads';
+import {
+  MessageChannel,
+  type MessagePort,
+  receiveMessageOnPort,
+  type Worker,
+} from 'node:worker_threads';
 import { assert } from '../../shared/assert.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import { EventLoop } from './event-loop.ts';
@@ -12,6 +17,9 @@ import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 export class WorkerChannel extends EventLoop implements ConsensusChannel {
   readonly #options: ConsensusOptions;
   #worker: Worker | undefined;
+  #handlers: ChannelHandlers | undefined;
+  /** A worker's own port cannot be read synchronously. */
+  #exitPort: MessagePort | undefined;
 
   constructor(options: ConsensusOptions) {
     super();
@@ -24,11 +32,23 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
     worker.on('error', (error) => handlers.onError(error));
     worker.on('exit', () => handlers.onExit());
     this.#worker = worker;
+    this.#handlers = handlers;
   }
 
   post(message: ToConsensus, transfer?: readonly ArrayBuffer[]): void {
     assert(this.#worker !== undefined, 'a consensus is started before it is asked for anything');
     this.#worker.postMessage(message, transfer);
+  }
+
+  pollAtExit(): void {
+    if (this.#exitPort === undefined) {
+      const { port1, port2 } = new MessageChannel();
+      this.#exitPort = port1;
+      this.#worker?.postMessage({ type: 'exiting', port: port2 }, [port2]);
+    }
+    for (let next; (next = receiveMessageOnPort(this.#exitPort));) {
+      this.#handlers?.onMessageAtExit?.(next.message as ToService);
+    }
   }
 
   terminate(): void {

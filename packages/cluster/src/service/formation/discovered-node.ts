@@ -187,6 +187,12 @@ export class DiscoveredNode {
     await this.#starting;
   }
 
+  /** Like `leave`, between calls of `ConsensusClient.pollAtExit`. */
+  *leaveAtExit(): Generator<void> {
+    if (this.#formation === undefined || this.#isClosed) return;
+    yield* this.#formation.leaveAtExit(this.#directories?.storedIds());
+  }
+
   /** Lets another replica use this one's directory. Call it after the node has stopped. */
   releaseDirectory(): void {
     this.#directory?.release();

@@ -20,6 +20,7 @@ import type {
   ManagedNode,
   ReplicaRecord,
 } from './environment.ts';
+import { leaveWithoutProbes } from './exit-leave.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { MemberManager } from './member-manager.ts';
 import { PeerTable } from './peer-table.ts';
@@ -175,6 +176,24 @@ export class Formation {
     if (this.#cluster === undefined) this.#hasLeft = true;
   }
 
+  /** Takes the place of `leave` and `tick` in a process that exits. */
+  *leaveAtExit(neighbours: readonly NodeId[] = []): Generator<void> {
+    const run = this.#run;
+    if (run === undefined || run.isProvisional || this.#hasLeft) return;
+    yield* leaveWithoutProbes({
+      node: run.node,
+      own: { ...this.#announce(), isLeaving: true },
+      needs: { votersAwaited: run.votersMin, neighbours },
+      managerOf: (node) => new MemberManager(node, this.#table, this.#settings, run.uptimes),
+      tick: () => {
+        this.#advanceTime();
+        this.#table.prune();
+        run.uptimes.update(run.node.status, this.#nowMs);
+        return this.#nowMs;
+      },
+    });
+  }
+
   /** Answers another replica's probe. */
   onProbe(request: Announcement): Announcement {
     this.#table.hear(request);
@@ -183,15 +202,19 @@ export class Formation {
 
   /** Call it every `FORMATION_LIMITS.tickMs`, unless `isAtRest`. */
   tick(): void {
-    const clockMs = this.#environment.nowMs();
-    this.#nowMs += Math.min(clockMs - this.#tickedMs, this.#tickGapMsMax);
-    this.#tickedMs = clockMs;
+    this.#advanceTime();
     if (this.#hasLeft) return;
     this.#table.prune();
     this.#witness?.tick(this.#nowMs);
     if (this.#cluster === undefined) this.#seek();
     else if (this.#run !== undefined) this.#maintain(this.#run, this.#cluster);
     this.#witness?.request();
+  }
+
+  #advanceTime(): void {
+    const clockMs = this.#environment.nowMs();
+    this.#nowMs += Math.min(clockMs - this.#tickedMs, this.#tickGapMsMax);
+    this.#tickedMs = clockMs;
   }
 
   /** In a rolling restart that does not wait for readiness, the successors are still starting. */

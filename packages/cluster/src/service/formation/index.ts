@@ -13,7 +13,7 @@ export { hasBootstrapped } from './standing.ts';
 export { FORMATION_LIMITS } from './limits.ts';
 export { failuresTolerated } from './redundancy.ts';
 export { lookUpSharedName } from './shadowed-name.ts';
-export { hasLeft } from './standing.ts';
+export { hasLeft, reachesMajority } from './standing.ts';
 export type { GroupVoters } from './copies.ts';
 export { APPLICATION_FILE } from './stored-replicas.ts';
 export { addressText } from './announcement.ts';

@@ -13,6 +13,9 @@ import { isRefusal, type PeerTable } from './peer-table.ts';
 import { CommittedCondition } from './standing.ts';
 import type { Uptimes } from './uptimes.ts';
 
+export type ManagerNode = Pick<ManagedNode, 'status' | 'changeMembers'>;
+export type VoteNeeds = Pick<VoteRules, 'votersAwaited' | 'neighbours'>;
+
 /** The leader's observations of one member. */
 interface Presence {
   /** When this leader first saw it in the membership. */
@@ -29,7 +32,7 @@ interface Presence {
  * the roles, and removes the members that have left or died. One instance serves one term.
  */
 export class MemberManager {
-  readonly #node: ManagedNode;
+  readonly #node: ManagerNode;
   readonly #table: PeerTable;
   readonly #settings: FormationSettings;
   readonly #uptimes: Uptimes;
@@ -41,7 +44,7 @@ export class MemberManager {
   /** The members that are leaving and keep their votes, once that is committed. */
   #keeping: readonly Member[] = [];
 
-  constructor(node: ManagedNode, table: PeerTable, settings: FormationSettings, uptimes: Uptimes) {
+  constructor(node: ManagerNode, table: PeerTable, settings: FormationSettings, uptimes: Uptimes) {
     this.#node = node;
     this.#table = table;
     this.#settings = settings;
@@ -54,11 +57,7 @@ export class MemberManager {
   }
 
   /** @param own this replica's announcement */
-  tick(
-    own: Announcement,
-    needs: Pick<VoteRules, 'votersAwaited' | 'neighbours'>,
-    nowMs: number,
-  ): void {
+  tick(own: Announcement, needs: VoteNeeds, nowMs: number): void {
     const { status } = this.#node;
     const { members } = status;
     if (members === undefined) return;

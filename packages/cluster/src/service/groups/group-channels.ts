@@ -57,6 +57,11 @@ export class GroupChannels implements ConsensusChannel {
         if (message.type === 'status') this.#onRound();
         if (message.type === 'fatal' || message.type === 'stopped') this.#deliverToAll(message);
       },
+      onMessageAtExit: (message) => {
+        if (message.type === 'groups') return forEachItem(message.bytes, this.#onItemAtExit);
+        handlers.onMessageAtExit?.(message);
+        if (message.type === 'status') this.onStatus();
+      },
       onError: (error) => {
         handlers.onError(error);
         for (const end of this.#ends.values()) end.handlers.onError(error);
@@ -78,6 +83,11 @@ export class GroupChannels implements ConsensusChannel {
 
   every(intervalMs: number, action: () => void): () => void {
     return this.#inner.every(intervalMs, action);
+  }
+
+  pollAtExit(): void {
+    this.#inner.pollAtExit?.();
+    this.#outgoing.flush();
   }
 
   terminate(): void {
@@ -131,6 +141,11 @@ export class GroupChannels implements ConsensusChannel {
   readonly #onItem = (group: GroupId, body: Uint8Array): void => {
     if (group === THE_NODE) this.onOutcome(readOutcome(body));
     else this.#deliver(group, readToService(body));
+  };
+
+  readonly #onItemAtExit = (group: GroupId, body: Uint8Array): void => {
+    if (group === THE_NODE) this.onOutcome(readOutcome(body));
+    else this.#ends.get(group)?.handlers.onMessageAtExit?.(readToService(body));
   };
 
   #deliver(group: GroupId, message: ToService): void {

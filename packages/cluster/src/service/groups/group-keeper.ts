@@ -164,6 +164,14 @@ export class GroupKeeper {
     await new Promise<void>((resolve) => (this.#onLeft = resolve));
   }
 
+  /** Like `leave`, between calls of `ConsensusClient.pollAtExit`. */
+  *leaveAtExit(): Generator<void> {
+    if (this.#replicas.size === 0) return;
+    this.#onLeft = () => (this.#onLeft = undefined);
+    this.node.channels.order({ type: 'leave' });
+    while (this.#onLeft !== undefined) yield;
+  }
+
   async stop(): Promise<void> {
     this.#reconciler.stop();
     this.#onLeft?.();
