@@ -42,8 +42,10 @@ function findRealTime(): RealTime {
     : timers;
   const isRealDate = String(Date.now).includes('native code');
   return {
-    // Fakes shadow the method and leave the prototype alone.
-    nowMs: (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance),
+    // Fakes shadow the method and leave the prototype alone. In Bun, the prototype lacks it.
+    nowMs: (
+      (Object.getPrototypeOf(performance) as Partial<typeof performance>).now ?? performance.now
+    ).bind(performance),
     wallMs: isRealDate ? Date.now : builtin('vm').runInNewContext('Date.now'),
     setTimeout,
     setInterval,

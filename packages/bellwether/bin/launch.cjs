@@ -33,6 +33,8 @@ function programOf(home) {
 
 /** Reads ranges such as `^20.19 || >=22.12`. */
 function nodeObstacle(home) {
+  const other = process.versions.bun ? 'Bun' : process.versions.deno && 'Deno';
+  if (other) return `Node.js is needed, this is ${other}: run the command with npx`;
   const { engines } = require(path.join(home, 'package.json'));
   const [major, minor] = process.versions.node.split('.').map(Number);
   const ranges = engines.node.split('||').map((range) => {

@@ -104,3 +104,4 @@ export {
 } from './service/witness/witness-option.ts';
 export { portOf } from './service/witness/witness-port.ts';
 export { WITNESS_LIMITS } from './shared/witness/limits.ts';
+export { requireNodeJs } from './service/node-runtime.ts';

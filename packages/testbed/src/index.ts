@@ -77,3 +77,4 @@ export {
 } from './installed-package.ts';
 export { ApiServer, leasePath, whyNoApiServer, type PodAccount } from './api-server.ts';
 export { PostgresServer, whyNoPostgres, type PostgresLogin } from './postgres-server.ts';
+export { stopUnderTraffic } from './http-traffic.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, stopUnderTraffic } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { blockOf, ROOT } from './blocks.ts';
 import { installBellwether } from './installation.ts';
@@ -70,7 +70,8 @@ describe('the program of docs/guides/embedding.md', () => {
       else await once(job, 'exit');
     }
     expect(answers).toEqual(['200 100', '200 100', '409 anna would be overdrawn', '200 100']);
-    nodes[1]!.kill('SIGTERM');
-    expect(await once(nodes[1]!, 'exit')).toEqual([0, null]);
+    const stop = () => (nodes[1]!.kill('SIGTERM'), once(nodes[1]!, 'exit'));
+    expect(await stopUnderTraffic(`http://127.0.0.1:${http[1]}/ben/1`, stop)).toEqual([200]);
+    expect(nodes[1]!.exitCode).toBe(0);
   }, 60_000);
 });

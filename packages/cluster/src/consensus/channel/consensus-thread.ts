@@ -32,7 +32,8 @@ async function start(options: ConsensusOptions): Promise<void> {
       const message = committedMessage(entries, buffers);
       port.postMessage(message, [message.bytes.buffer as ArrayBuffer]);
     },
-    close: () => port.close(),
+    // Deno's port cannot be closed. In a worker, `exit` ends only the thread.
+    close: () => (typeof port.close === 'function' ? port.close() : process.exit()),
   });
   port.on('message', (message: ToConsensus | Exiting) => {
     if (message.type === 'exiting') {

@@ -6,6 +6,7 @@ import {
 } from 'node:worker_threads';
 import { assert } from '../../shared/assert.ts';
 import { LIMITS } from '../../shared/limits.ts';
+import { requireNodeJs } from '../node-runtime.ts';
 import { EventLoop } from './event-loop.ts';
 import { startThread } from './thread/index.ts';
 import { threadOptions } from '../../shared/channel/thread-options.ts';
@@ -23,6 +24,7 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
 
   constructor(options: ConsensusOptions) {
     super();
+    if (options.storage !== 'memory') requireNodeJs('a node with a data directory');
     this.#options = options;
   }
 

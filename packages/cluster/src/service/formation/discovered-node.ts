@@ -5,6 +5,7 @@ import { assert } from '../../shared/assert.ts';
 import { ClusterError } from '../../shared/errors.ts';
 import { SecureSockets } from '../../shared/transport/secure-socket.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
+import { requireNodeJs } from '../node-runtime.ts';
 import { checkedLookUp } from './address-warnings.ts';
 import type { Address } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
@@ -116,6 +117,8 @@ export class DiscoveredNode {
   /** @throws ClusterError BAD_OPTIONS if the certificates are unusable */
   constructor(options: DiscoveredNodeOptions) {
     const { discovery, port, secret, tls, witness } = options.options;
+    if ((discovery ?? options.dataDir) !== undefined)
+      requireNodeJs('a replica with `discovery` or `dataDir`');
     const parsed = discovery === undefined ? undefined : parseDiscovery(discovery, port);
     assert(typeof parsed !== 'string', 'the options have been checked');
     this.#options = options;

@@ -1,5 +1,5 @@
 import { retry, withDeadline } from '@bellwether/client/internal';
-import { ClusterError, MaterialWatch } from '@bellwether/cluster/internal';
+import { ClusterError, MaterialWatch, requireNodeJs } from '@bellwether/cluster/internal';
 import type { Logger } from '../../../common/log/logger.ts';
 import type { Backend } from '../../backend.ts';
 import type { ReplicaIdentity } from '../../../objects/context.ts';
@@ -19,6 +19,7 @@ export async function connectToReplicas(
   replica: ReplicaIdentity,
   log: Logger,
 ): Promise<Backend> {
+  requireNodeJs('connectToCluster without `servers`');
   const { signal, connectTimeoutMs = SCRIPT_LIMITS.connectMs } = settings;
   const replicas = new Replicas({ ...settings, connectTimeoutMs, warn: (text) => log.warn(text) });
   const first = await findReplica(replicas, { service: 'session', sessionId: 0 }, signal);
