@@ -29,7 +29,9 @@ const uses = {
     const { Client } = await import('bellwether/client');
     const { Lock } = await import('bellwether/recipes');
     const client = await Client.connect(servers);
-    return new Lock(client, '/lock').use(() => 42).finally(() => client.close());
+    const result = await new Lock(client, '/lock').use(() => 42);
+    await client.close();
+    return result;
   },
   servers: async () => useObjects(await (await import('bellwether')).joinCluster({ servers })),
   alone: async () => useObjects(await (await import('bellwether')).joinCluster()),
@@ -45,7 +47,9 @@ const uses = {
     const discovery = [port + 2, port + 4].map((each) => `localhost:${each}`);
     const join = () => joinCluster({ discovery, secret, dataDir: newDirectory() });
     const [one, two] = await Promise.all([join(), join()]);
-    return useObjects(one).finally(() => two.close());
+    const result = await useObjects(one);
+    await two.close();
+    return result;
   },
   async script() {
     const { connectToCluster } = await import('bellwether');
@@ -60,12 +64,16 @@ const uses = {
       dataDir: newDirectory(),
       stateMachine: { apply: () => 42, snapshot: () => [], restore },
     });
-    return cluster.propose(new Uint8Array(1)).finally(() => cluster.stop());
+    const result = await cluster.propose(new Uint8Array(1));
+    await cluster.stop();
+    return result;
   },
   async sqlite() {
     const { openDatabase } = await import('bellwether/sqlite');
     const db = await openDatabase({ dataDir: newDirectory(), migrations: ['CREATE TABLE t (n)'] });
-    return (await db.get('INSERT INTO t VALUES (42) RETURNING n').finally(() => db.close())).n;
+    const { n } = await db.get('INSERT INTO t VALUES (42) RETURNING n');
+    await db.close();
+    return n;
   },
   async testing() {
     const { startTestServer } = await import('bellwether/testing');

@@ -12,7 +12,7 @@ export function freePort(): Promise<number> {
  * Starts a server that is gone after the test.
  *
  * @param isReady what it prints when it serves
- * @returns what was found of that
+ * @returns what was found of that, and a function that ends it with SIGTERM
  */
 export async function serve(
   command: string,
@@ -20,19 +20,20 @@ export async function serve(
   cwd: string,
   isReady: RegExp,
   env: Readonly<Record<string, string>> = {},
-): Promise<RegExpExecArray> {
+): Promise<RegExpExecArray & { readonly stop: () => Promise<void> }> {
   const server = spawn(command, args, { cwd, env: { ...process.env, ...env } });
-  onTestFinished(async () => {
+  const stop = async (): Promise<void> => {
     if (server.exitCode !== null || server.signalCode !== null) return;
     server.kill('SIGTERM');
     await once(server, 'close');
-  });
+  };
+  onTestFinished(stop);
   let said = '';
   return await new Promise((resolve, reject) => {
     const hear = (text: Buffer): void => {
       said += String(text);
       const ready = isReady.exec(said);
-      if (ready !== null) resolve(ready);
+      if (ready !== null) resolve(Object.assign(ready, { stop }));
     };
     server.stdout.on('data', hear);
     server.stderr.on('data', hear);

@@ -1,5 +1,6 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { stopUnderTraffic } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { App, BUNDLED_RESULT, SCENARIO_RESULT } from './app.ts';
 import { bundleWithEsbuild, bundleWithRolldown, bundleWithWebpack } from './bundlers.ts';
@@ -91,20 +92,25 @@ describe('with the files of docs/guides/bundling.md', () => {
     }
   }
 
-  async function expectToServe(file: string, result: object): Promise<void> {
+  async function expectToServe(file: string, result: object) {
     const port = String(await freePort());
     const env = { ...(await app.scenario()), PORT: port, HOSTNAME: '127.0.0.1' };
-    await serve(process.execPath, [file], dirname(file), /Ready/, env);
+    const { stop } = await serve(process.execPath, [file], dirname(file), /Ready/, env);
     const post = async (path: string): Promise<unknown> =>
       (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })).json();
     expect([await post('count'), await post('count')]).toEqual([1, 2]);
     expect(await post('scenario')).toEqual(result);
+    return { url: `http://127.0.0.1:${port}/count`, stop };
   }
 
-  it('a NestJS app is a cluster', async () => {
+  it('a NestJS app is a cluster, and answers all its requests at SIGTERM', async () => {
     await addFilesOfPage('ts', 'nest');
     await app.npx('tsc', '-p', 'nest');
-    await expectToServe(join(app.directory, 'nest', 'main.js'), SCENARIO_RESULT);
+    const { url, stop } = await expectToServe(
+      join(app.directory, 'nest', 'main.js'),
+      SCENARIO_RESULT,
+    );
+    expect(await stopUnderTraffic(url, stop)).toEqual([201]);
   });
 
   it('the production build of a Next.js server is a cluster', async () => {

@@ -215,10 +215,10 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /** @internal A step of the start has failed after the program stopped waiting for it. */
-  onStartFailed(error: Error, source: string): void {
+  onStartFailed(failure: Error, source: string): void {
     if (this.#closing !== undefined) return;
-    this.#startFailure ??= error;
-    this.#context.reportError(error, source);
+    this.#startFailure ??= failure;
+    this.#context.reportError(failure, source);
     if (this.hasJoined) return;
     this.close().catch((cause: unknown) => this.#context.reportError(cause, 'close'));
   }
@@ -427,7 +427,7 @@ export async function openApp<Metadata = unknown>(
   logSessionEvents(client, log);
   let hasJoined = false;
   let clock: AppClock | undefined;
-  const startup = new Startup(options.startWaitMs, (...failure) => app!.onStartFailed(...failure));
+  const startup = new Startup(options.startWaitMs, (...failure) => app?.onStartFailed(...failure));
   const local = openContext({
     startup,
     whyNotJoined: () => (hasJoined ? undefined : notJoinedText(backend)),
@@ -451,12 +451,14 @@ export async function openApp<Metadata = unknown>(
     members.on('leave', (member) => crashGate.onLeft(member));
     const context = { ...timed, crashGate, drainTimeoutMs: options.drainTimeoutMs ?? DRAIN_MS };
     const maps = createMaps(context);
-    const joining = openFolders(backend, root).then(async () => {
+    const join = async (): Promise<void> => {
+      await openFolders(backend, root);
       await members.join();
       clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
       await maps.load();
       hasJoined = true;
-    });
+    };
+    const joining = join();
     await startup.run('cluster', joining);
     signal?.throwIfAborted();
     app = new App({ backend, context, options, members, maps, joining, countErrors: () => errors });

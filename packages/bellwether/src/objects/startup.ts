@@ -32,9 +32,9 @@ export class Startup {
     if (this.#waitMs === Infinity) return void (await step);
     // One missing cluster delays the program once, however many databases it opens.
     const isInTime = settlesWithin(step, this.#lateSteps > 0 ? 0 : this.#waitMs);
-    const finishing = isInTime.then(async (hasSettled) => {
+    const finishing: Promise<void> = isInTime.then(async (hasSettled) => {
       if (!hasSettled) await this.#continue(step);
-      this.#unfinished.delete(finishing);
+      return void this.#unfinished.delete(finishing);
     });
     this.#unfinished.add(finishing);
     finishing.catch((error: Error) => this.#onFailed(error, source));

@@ -46,12 +46,6 @@ function leader({ connected = false, loopDelayMs = 0 } = {}) {
         members = change.members;
         history.push(members.map(({ id, role }) => `${id}${role[0]}`).join());
       },
-      setAddresses: () => undefined,
-      setSuspended: () => undefined,
-      setWitness: () => undefined,
-      watchClaims: () => undefined,
-      promotionMs: 0,
-      tokens: { highest: 0, margin: 0, raiseAbove: () => undefined },
     },
     table,
     { ...settings, maxVoters: 5, probationMs: 0 },

@@ -6,8 +6,7 @@ import { placesFor, SOON, startWebsite } from './websites.ts';
 
 const ALL = 'live serving ready';
 const JOBS = new Set(['singleton', 'cron', 'worker']);
-/** Any request that a job made before the join would time out, and be reported. */
-const EARLY = { startWaitMs: 0, client: { requestTimeoutMs: 3_000 } };
+const EARLY = { startWaitMs: 0 };
 
 describe('a website', { timeout: 120_000 }, () => {
   it('stays in service when it loses its majority, and fails only the calls that need one', async () => {

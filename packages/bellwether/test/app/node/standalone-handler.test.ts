@@ -48,7 +48,9 @@ it('follows a database through a failure, a lost majority and a restart', SLOW, 
     .toMatchObject({ ready: 1, voters: 3, failures_tolerated: 1, is_serving: 1 });
   expect((await metricsOf(handler))['database_bytes']).toBeGreaterThan(4_096);
 
+  expect(await get(handler, 'serving')).toMatch(/^200/);
   await third.db.close();
+  expect(await get(third.handler, 'serving')).toMatch(/^503/);
   expect(await get(third.handler, 'ready')).toBe('503 no: the database is closed\n');
   expect(await get(third.handler, 'live')).toMatch(/^200/);
   expect(await get(third.handler, 'dashboard/')).toMatch(/^503/);
@@ -59,6 +61,7 @@ it('follows a database through a failure, a lost majority and a restart', SLOW, 
 
   await second.db.close();
   await expect.poll(() => get(handler, 'ready'), SLOW).toBe('503 no: the node has no leader\n');
+  expect(await get(handler, 'serving')).toMatch(/^200 .*but the node has no leader/);
   for (const each of [(await start(1)).handler, handler]) {
     await expect.poll(() => get(each, 'ready'), SLOW).toMatch(/^200/);
   }
