@@ -39,7 +39,7 @@ const INTEGRATION = [
      app/queues/failures app/queues/memory-quota app/queues/putting app/queues/work
      app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
-     docs/pages docs/rollback docs/sqlite docs/start e2e/* interop/**/* moving/backup
+     docs/pages docs/rollback docs/shutdown docs/sqlite docs/start e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
      witnesses/options`,

@@ -51,7 +51,7 @@ spec:
             - { name: http, containerPort: 3000 }
           volumeMounts:
             - { name: data, mountPath: /data }
-          # The program listens only once it has joined, and a first start waits for other pods.
+          # Without startWaitMs, the program listens only once it has found the other pods.
           startupProbe:
             httpGet: { path: /ops/live, port: http }
             periodSeconds: 1
@@ -59,8 +59,10 @@ spec:
           livenessProbe:
             httpGet: { path: /ops/live, port: http }
             timeoutSeconds: 5
+          # It passes once the pod has joined, which paces a rollout. Unlike /ops/ready, it keeps a
+          # pod in the Service while the cluster has no majority.
           readinessProbe:
-            httpGet: { path: /ops/ready, port: http }
+            httpGet: { path: /ops/serving, port: http }
             periodSeconds: 2
             timeoutSeconds: 3
           lifecycle:

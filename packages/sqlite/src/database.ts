@@ -12,35 +12,43 @@ import type { Change, Database, DatabaseEvents } from './types.ts';
 
 type Events = EventEmitter<DatabaseEvents>;
 
-export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database {
+/** Resolves when the replica is open, or when its application does not wait any longer. */
+export async function createDatabase(plan: ReplicaPlan): Promise<Database> {
   const { placement } = plan;
   const events: Events = new EventEmitter();
-  let replica = first;
+  const source = `database "${placement.name}"`;
+  let replica: OpenReplica | undefined;
   let closed: Promise<void> | undefined;
-  const current = (): OpenReplica => {
-    if (closed === undefined || replica.attached === undefined) return replica;
-    throw new ClusterError('STOPPED', `database "${placement.name}" is closed`);
+  const started = (): OpenReplica => {
+    if (replica !== undefined) return replica;
+    throw new ClusterError('NO_MAJORITY', `${source} is not open: try again, or await app.ready()`);
   };
-  const close = (): Promise<void> => (closed ??= closeReplica(replica));
+  const current = (): OpenReplica => {
+    if (closed === undefined || placement.app === undefined) return started();
+    throw new ClusterError('STOPPED', `${source} is closed`);
+  };
+  const close = (): Promise<void> =>
+    (closed ??= replica ? closeReplica(replica) : Promise.resolve());
   const queries = createQueries(new Callers(localRunner(current)), NO_OPTIONS, placement);
   const database = Object.assign(events, queries, {
     stale: queries.with({ consistency: 'stale' }),
-    cluster: first.cluster as unknown as Database['cluster'],
     backup: async (file: string, options: CallOptions = NO_OPTIONS) =>
       writeBackup(current(), placement.dataLogDir, file, options),
     close,
     [Symbol.asyncDispose]: close,
   });
+  const open = async (how: ReplicaPlan): Promise<void> => {
+    use(await openReplica(how));
+    if (closed !== undefined) await closeReplica(started());
+  };
   const reopen = async (): Promise<void> => {
-    use(await openReplica({ ...plan, signal: undefined }));
-    if (closed !== undefined) return closeReplica(replica);
+    await open({ ...plan, signal: undefined });
     // The new file was filled before there was a listener on it.
-    const { state } = replica.machine;
+    const state = closed === undefined ? started().machine.state : undefined;
     if (state) emitChange(events, { tables: state.tables, index: state.writer.appliedIndex });
   };
   const use = (opened: OpenReplica): void => {
     replica = opened;
-    database.cluster = opened.cluster as unknown as Database['cluster'];
     opened.machine.on('change', (change) => {
       if (closed !== undefined || events.listenerCount('change') === 0) return;
       // The event follows the answers to its writes, which `Callers` delivers in immediates.
@@ -54,8 +62,10 @@ export function createDatabase(first: OpenReplica, plan: ReplicaPlan): Database 
       reopen,
     });
   };
-  use(first);
-  return database;
+  const opening = open(plan);
+  await (placement.app?.context?.startup?.run(source, opening) ?? opening);
+  const cluster = { get: () => started().cluster, enumerable: true };
+  return Object.defineProperty(database, 'cluster', cluster) as Database;
 }
 
 function forwardErrors({ cluster }: OpenReplica, { placement }: ReplicaPlan, events: Events): void {

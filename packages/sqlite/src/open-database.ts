@@ -1,7 +1,7 @@
 import type { RemoteGroupHost } from '@bellwether/cluster/internal';
 import { createDatabase } from './database.ts';
 import { migrateCommands } from './migrations.ts';
-import { openReplica, type ReplicaPlan } from './open-replica.ts';
+import type { ReplicaPlan } from './open-replica.ts';
 import { checkDatabaseOptions } from './options.ts';
 import { connectDatabase } from './remote/remote-database.ts';
 import { loadDriver } from './sql/driver.ts';
@@ -33,5 +33,5 @@ export async function openDatabase<T extends Transactions = Transactions>(
   const host: object = plan.placement.app?.groupHost ?? {};
   if ('connect' in host) return connectDatabase(host as RemoteGroupHost, plan);
   loadDriver();
-  return createDatabase(await openReplica(plan), plan);
+  return createDatabase(plan);
 }

@@ -34,7 +34,16 @@ export interface Placement extends Partial<NodeOptions> {
   readonly app?: {
     readonly groupHost: AppGroupHost;
     readonly context?: {
-      readonly outages: { refusal(source: string, options: object): Error | undefined };
+      readonly outages: {
+        refusal(source: string, options: object): Error | undefined;
+        follow<T>(
+          source: string,
+          kind: 'read' | 'write',
+          options: object,
+          call: Promise<T>,
+        ): Promise<T>;
+      };
+      readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
     };
   };
   readonly clusterHost?: ClusterHost;

@@ -100,19 +100,21 @@ export function createQueries(
     if (refusal !== undefined) throw refusal;
     return callers;
   };
+  /** With `failFast`, a call that is waiting when an outage begins fails too. */
+  const guarded = <T>(kind: 'read' | 'write', call: Promise<T>): Promise<T> =>
+    outages?.follow(source, kind, settings, call) ?? call;
   const read = (method: ReadMethod, sql: string, params: SqlParameters | undefined) =>
-    (options.consistency === 'stale' ? callers : outside()).read(
-      method,
-      sql,
-      params,
-      options,
-      waiting,
-    );
-  const write = (command: Command) => outside().write(command, options);
-  const begin = () =>
-    outside()
-      .begin(options)
-      .then((session) => new Handle(session, scope));
+    options.consistency === 'stale'
+      ? callers.read(method, sql, params, options, waiting)
+      : guarded('read', outside().read(method, sql, params, options, waiting));
+  const write = (command: Command) => guarded('write', outside().write(command, options));
+  const begin = () => {
+    const beginning = outside().begin(options);
+    const result = guarded('read', beginning);
+    // A transaction that begins after its caller has given up would hold the write lock.
+    result.catch(async () => (await beginning).finish('rollback')).catch(() => undefined);
+    return result.then((session) => new Handle(session, scope));
+  };
   const writeOne = (sql: string, args: SqlArguments) =>
     write(statementCommand({ sql, params: parametersOf(args) }));
   const calls = {
@@ -134,7 +136,7 @@ export function createQueries(
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
     transaction: rejecting((what: string | Callback, ...args: unknown[]) => {
       if (typeof what !== 'function')
-        return outside().transaction(what, args, options).then(valueOf);
+        return guarded('write', outside().transaction(what, args, options)).then(valueOf);
       if (args.length > 0)
         throw badArgument('a callback takes no arguments: for options, use db.with()');
       return begin().then((handle) => handle.runCallback(what));

@@ -3,6 +3,7 @@ import { getHeapStatistics } from 'node:v8';
 import { realTime } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { memoryLimits } from '../../common/memory-limits.ts';
+import { onExit } from './exit-hooks.ts';
 import { monitorUncaughtErrors } from './uncaught-errors.ts';
 import type { HeardSign } from '../../objects/crashes/signs.ts';
 
@@ -12,33 +13,21 @@ export interface SignExchange {
   heardFrom(replicaId: string): HeardSign | undefined;
 }
 
-/** An exit waits this long, for another thread or a server to read its last message. */
-const EXIT_DELAY_MS = 100;
 /** A close within this time of an uncaught error is taken to be the program's answer to it. */
 const ERROR_RECENT_MS = 10_000;
 const MEMORY_SHARE = 0.85;
 /** The heap's limit includes this much that long-lived objects cannot use. */
 const YOUNG_HEAP_BYTES = 48 * 2 ** 20;
 
-/** One listener serves all applications of the process, so that an exit is delayed once. */
-const exitHooks = new Set<(code: number) => void>();
-
-function onProcessExit(code: number): void {
-  for (const hook of exitHooks) hook(code);
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_DELAY_MS);
-}
-
 /** The signs of this process, and those that it has heard. */
 export class CrashSigns {
-  readonly #client: Client;
   readonly #exchange: SignExchange | undefined;
   readonly #memoryBytes = memoryLimits().memoryBytes;
   #errorMs = -Infinity;
   #stopWatching: (() => void) | undefined;
   #isClosingAfterError = false;
 
-  constructor(client: Client, exchange?: SignExchange) {
-    this.#client = client;
+  constructor(_client: Client, exchange?: SignExchange) {
     this.#exchange = exchange;
   }
 
@@ -86,14 +75,7 @@ export class CrashSigns {
    */
   reportExit(write?: (code: number) => void): () => void {
     this.watchErrors();
-    const hook = (code: number): void => {
-      if (this.#exchange !== undefined) return this.#exchange.sendExit();
-      write?.(code);
-      this.#client.flushBeforeExit();
-    };
-    if (exitHooks.add(hook).size === 1) process.on('exit', onProcessExit);
-    return () => {
-      if (exitHooks.delete(hook) && exitHooks.size === 0) process.off('exit', onProcessExit);
-    };
+    // The hand-over that follows sends what is written here.
+    return onExit('report', (code) => (this.#exchange ? this.#exchange.sendExit() : write?.(code)));
   }
 }

@@ -99,6 +99,7 @@ class Coordinator {
     const { name, scheduledMs } = parseKey(key);
     const nowMs = wallMs();
     if (!agree(nowMs, client.runtime.wallMs())) return false;
+    if (context?.startup.isDone === false) return false;
     const refusal = context?.outages.refusal(
       `node-cron task "${name}"`,
       callOptionsOf(this.#options),

@@ -72,7 +72,11 @@ export class MapState {
     const kept = this.copy.entries.get(key);
     // A listener may add listeners; they receive the next change.
     for (const listener of Array.from(this.listeners.values())) {
-      const notify = async (): Promise<unknown> => listener(key, kept, before);
+      const notify = async (): Promise<unknown> => {
+        // A listener may read maps, which are incomplete until then.
+        if (!this.outages.hasJoined) await this.#context.startup.joined;
+        return listener(key, kept, before);
+      };
       notify().catch((error: unknown) => this.#context.reportError(error, this.copy.source));
     }
   }

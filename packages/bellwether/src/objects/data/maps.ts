@@ -15,22 +15,17 @@ import { type MapOptions, SharedMap } from './shared-map.ts';
 export interface Maps {
   /** Returns the map with this name, which is complete at once. Throws BAD_OPTIONS. */
   get<Value = unknown>(name: string, options?: MapOptions<Value>): SharedMap<Value>;
+  /** Loads all maps, and keeps them up to date until the context closes. */
+  load(): Promise<void>;
   /** Reads all maps again. */
   reload(): Promise<void>;
 }
 
-/** Loads all maps of the application, and keeps them up to date until the context closes. */
-export async function openMaps(context: AppContext): Promise<Maps> {
+/** Returns the maps of the application, which are empty until they are loaded. */
+export function createMaps(context: AppContext): Maps {
   const maps = new FollowedMaps(context);
-  const removeHook = context.onClose(() => maps.close());
-  try {
-    await maps.load();
-    return maps;
-  } catch (error) {
-    removeHook();
-    await maps.close();
-    throw error;
-  }
+  context.onClose(() => maps.close());
+  return maps;
 }
 
 class FollowedMaps implements Maps, ChangeListener {

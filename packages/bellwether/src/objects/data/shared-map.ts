@@ -78,16 +78,19 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
 
   /** The number of entries in the local copy. */
   get size(): number {
+    this.#state.outages.checkJoined(this.#source);
     return this.#state.size;
   }
 
   /** Reads from the local copy. */
   get(key: string): Value | undefined {
+    this.#state.outages.checkJoined(this.#source);
     return this.#valueOf(unexpired(this.#entries.get(key), this.#state.wallMs));
   }
 
   /** True if the local copy has the key. */
   has(key: string): boolean {
+    this.#state.outages.checkJoined(this.#source);
     return unexpired(this.#entries.peek(key), this.#state.wallMs) !== undefined;
   }
 
@@ -193,6 +196,7 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
 
   /** The keys of the local copy, in no particular order. */
   *keys(): IterableIterator<string> {
+    this.#state.outages.checkJoined(this.#source);
     for (const key of this.#entries.keys()) if (this.has(key)) yield key;
   }
 

@@ -98,6 +98,8 @@ export class Role {
   async #run(): Promise<void> {
     const { name, restartDelayMs, restartDelayMaxMs } = this.#options;
     let delayMs = restartDelayMs;
+    const { startup } = this.#context;
+    if (!startup.isDone) await startup.beforeJobs(this.#stop.signal);
     while (!this.#isOver()) {
       this.#state = 'standby';
       this.#placement.offer(name);

@@ -179,6 +179,9 @@ export class Consumer {
   }
 
   async #prepare(): Promise<void> {
+    const { startup } = this.#scope.context;
+    if (this.#seat === undefined && !startup.isDone)
+      return startup.beforeJobs(this.#closing.signal);
     if (this.#watch.index === undefined) return this.#load();
     if (this.#seat !== undefined)
       return prepareHold(this.#scope.store.client, this.#closing.signal);
