@@ -105,3 +105,4 @@ export {
 export { portOf } from './service/witness/witness-port.ts';
 export { WITNESS_LIMITS } from './shared/witness/limits.ts';
 export * from './library/app-outbox.ts';
+export { requireNodeJs } from './service/node-runtime.ts';

@@ -144,7 +144,7 @@ export class Session {
   get safeUntilMs(): number {
     if (this.state === 'closed' || this.#isExiting) return 0;
     const { runtime } = this.#options;
-    const assuredMs = runtime.isSessionAssured?.() ? runtime.nowMs() + this.paceMs : 0;
+    const assuredMs = runtime.isSessionAssured?.() ? runtime.nowMs() + this.paceMs : -Infinity;
     return Math.max(this.#safety.untilMs, assuredMs);
   }
 

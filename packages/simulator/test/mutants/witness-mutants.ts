@@ -240,8 +240,8 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     patches: [
       patch(
         `${FORMATION}/witness/formation-witness.ts`,
-        'CLOSE_MS_MAX + (holdMs?.connected ?? 0)',
-        '0 * (holdMs?.connected ?? 0)',
+        'CLOSE_MS_MAX + heldMs',
+        '0 * heldMs',
       ),
     ],
     seedsMax: 100,

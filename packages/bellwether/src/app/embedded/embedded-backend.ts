@@ -3,6 +3,8 @@ import { Client, isClientError, type Transport, type TransportHandlers } from '@
 import type { Lease } from '@bellwether/client/internal';
 import {
   allVoters,
+  checkRenewal,
+  replicaTlsOf,
   diskOutageOf,
   failuresTolerated,
   type GroupVoters,
@@ -13,11 +15,13 @@ import {
 } from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
 import { NODE_LIMITS } from '../../node/limits.ts';
+import { isBeingCopied } from '../../node/probes/replica-condition.ts';
 import { connectInProcess, innerRuntime } from '../../zookeeper/dashboard/inner-client.ts';
 import type { Backend, BackupFiles } from '../backend.ts';
 import type { LocalTreeOf, ReplicaIdentity } from '../../objects/context.ts';
 import type { HostProcess } from '../../objects/crashes/host-process.ts';
-import { AppGroups } from '../groups/app-groups.ts';
+import { onExit } from '../process/exit-hooks.ts';
+import { AppGroups, problemOf } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
@@ -26,6 +30,7 @@ import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
+import { handOverAtExit } from './exit-hand-over.ts';
 import { MajorityWatch } from './majority-watch.ts';
 import { PatientSession } from './patient-session.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
@@ -50,8 +55,13 @@ export class EmbeddedBackend implements Backend {
   #patient: PatientSession | undefined;
   readonly #majority = new MajorityWatch();
   #client: Client | undefined;
+  #firstSessionId = 0;
+  #joining: Promise<void> | undefined;
+  /** Set while a client waits for the node's first start. */
+  #starting: Promise<unknown> | undefined;
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
+  #removeExitHook: (() => void) | undefined;
   #isAccepting = false;
   #isClosing = false;
   /** The latest server that has been ready. Until then, a write may get too few copies. */
@@ -133,6 +143,20 @@ export class EmbeddedBackend implements Backend {
     return backend;
   }
 
+  /** Returns at once, and joins in the background. If `joining` rejects, close the backend. */
+  static begin(settings: AppSettings, replica: ReplicaIdentity, log: Logger): EmbeddedBackend {
+    const backend = new EmbeddedBackend(settings, replica, log, REAL_PLATFORM);
+    const starting = backend.#node.start().finally(() => (backend.#starting = undefined));
+    backend.#starting = starting.catch(() => undefined);
+    backend.#client = backend.#connect();
+    backend.#joining = starting.then(() => backend.#untilConnected());
+    return backend;
+  }
+
+  get joining(): Promise<void> | undefined {
+    return this.#joining;
+  }
+
   get client(): Client {
     return this.#client!;
   }
@@ -148,6 +172,19 @@ export class EmbeddedBackend implements Backend {
       this.#node.problem ??
       (isConnected ? this.groups?.problem : 'this replica has no session')
     );
+  }
+
+  get ownProblem(): string | undefined {
+    if (this.#node.isLeftOut === true) return this.#node.problem;
+    const status = this.#server?.replica.status;
+    const open = this.groups?.all.filter(({ state }) => state === 'open');
+    const group = open?.find(({ cluster }) => !cluster!.failure && isBeingCopied(cluster!.status));
+    return status && isBeingCopied(status) ? this.problem : group && problemOf(group);
+  }
+
+  get unopened(): string | undefined {
+    const group = this.groups?.all.find(({ state }) => state === 'opening');
+    return group && problemOf(group);
   }
 
   get failure(): Error | undefined {
@@ -179,8 +216,17 @@ export class EmbeddedBackend implements Backend {
     return this.#platform.process;
   }
 
-  signOff({ sessionId }: Client, path: string, data: string): void {
-    this.#server?.signOff(Number(sessionId), path, data);
+  createAtExit({ sessionId }: Client, path: string, data: string): void {
+    this.#server?.createAtExit(Number(sessionId), path, data);
+  }
+
+  /** Ends the sessions and their holds without the event loop. */
+  endSessionsAtExit(): void {
+    for (const client of [this.#client, this.#patient?.client]) {
+      client?.closeBeforeExit();
+      this.#server?.closeSession(Number(client?.sessionId ?? 0));
+    }
+    this.#server?.consensus.pollAtExit();
   }
 
   connectPatiently(timeoutMs: number): Client | undefined {
@@ -188,7 +234,7 @@ export class EmbeddedBackend implements Backend {
     if (this.#settings.discovery === undefined) return undefined;
     this.#patient = new PatientSession({
       appName: this.#settings.name,
-      firstSessionId: Number(this.client.sessionId),
+      firstSessionId: () => this.#firstSessionId,
       server: () => this.#server!,
       connect: (lease) => this.#newClient(timeoutMs, lease),
     });
@@ -204,7 +250,8 @@ export class EmbeddedBackend implements Backend {
   }
 
   renewCertificates(material: Given<KeyMaterial>): void {
-    this.#server!.consensus.renewCertificates(material);
+    if (this.#server === undefined) checkRenewal(replicaTlsOf(this.#settings.tls), material);
+    else this.#server.consensus.renewCertificates(material);
     this.#node.renewCertificates(material);
     this.#expiry?.renew(material);
     this.#settings = { ...this.#settings, tls: { ...this.#settings.tls, material } };
@@ -214,6 +261,7 @@ export class EmbeddedBackend implements Backend {
     this.#expiry?.close();
     this.#isClosing = true;
     await this.#client?.close();
+    await this.#starting;
     await this.#scripts.server?.leave(this.#server);
     await this.#node.leave();
     await this.groups?.leave();
@@ -261,7 +309,7 @@ export class EmbeddedBackend implements Backend {
         isSessionAssured: () => this.#isAssured(client),
       },
     });
-    return client;
+    return client.once('connected', () => (this.#firstSessionId ||= Number(client.sessionId)));
   }
 
   /** Nobody can take over from the only member, unless a witness lets another cluster start. */
@@ -310,11 +358,17 @@ export class EmbeddedBackend implements Backend {
     if (setup.start === 'founds') await server.seed(predecessor, tokenFloor);
     await server.listen();
     this.#isAccepting = true;
+    if (this.#platform === REAL_PLATFORM) this.#addExitHook(server);
     if (voters !== undefined)
       this.groups?.onServerStarted(
         new GroupNode(server.node, voters, (name) => server.routes.usersOf(name)),
       );
     return this.#managed(server);
+  }
+
+  #addExitHook(server: EmbeddedServer): void {
+    const replica = { node: this.#node, server, endSessions: () => this.endSessionsAtExit() };
+    this.#removeExitHook = onExit('handOver', (code) => handOverAtExit(replica, code));
   }
 
   #managed(server: EmbeddedServer): RunningNode {
@@ -354,6 +408,7 @@ export class EmbeddedBackend implements Backend {
 
   async #stopServer(): Promise<void> {
     this.#isAccepting = false;
+    this.#removeExitHook?.();
     this.#lease.end();
     this.#patient?.endHolds();
     await this.#server?.stop();
@@ -379,11 +434,26 @@ export class EmbeddedBackend implements Backend {
   }
 
   #dial(handlers: TransportHandlers): Transport {
+    // After refusals, the client would back off for seconds.
+    if (this.#starting) return laterTransport(this.#starting, () => this.#dial(handlers));
     if (this.#node.problem === undefined) this.#admitted = this.#server;
     const isOpen = this.#isAccepting && this.#admitted === this.#server;
     const service = isOpen ? this.#server?.replica.service : undefined;
     return service ? connectInProcess(service, LOCAL_USER, handlers) : refusedTransport(handlers);
   }
+}
+
+function laterTransport(start: Promise<unknown>, dial: () => Transport): Transport {
+  let isOpen = true;
+  let transport: Transport | undefined;
+  void start.then(() => isOpen && (transport = dial()));
+  return {
+    write: (bytes, onWritten) => transport!.write(bytes, onWritten),
+    destroy() {
+      isOpen = false;
+      transport?.destroy();
+    },
+  };
 }
 
 function refusedTransport(handlers: TransportHandlers): Transport {

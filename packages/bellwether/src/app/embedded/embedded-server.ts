@@ -152,15 +152,13 @@ export class EmbeddedServer {
     this.replica.service.inspection.closeSession(sessionId);
   }
 
-  /** Creates a znode and then ends the session. A client's requests would need the event loop. */
-  signOff(sessionId: number, path: string, data: string): void {
+  /** Creates a znode. A client's requests would need the event loop. */
+  createAtExit(sessionId: number, path: string, data: string): void {
     const [body, command] = [new JuteWriter(), new JuteWriter()];
     const { nodeId } = this.consensus;
     writeCreateRequest(body, { path, data: Buffer.from(data), acls: OPEN_ACL, flags: 0 });
     encodeRequestCommand(command, sessionId, nodeId, OpCode.create, NO_IDENTITIES, body.view());
     this.consensus.propose(command.view());
-    this.closeSession(sessionId);
-    this.consensus.flushBeforeExit();
   }
 
   /** Ends a session without waiting for its timeout. The entry is void in any other term. */

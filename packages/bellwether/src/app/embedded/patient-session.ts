@@ -6,7 +6,7 @@ import type { EmbeddedServer } from './embedded-server.ts';
 export interface PatientSessionParts {
   readonly appName: string;
   /** A session of this process. Those of the process before it have lower ids. */
-  readonly firstSessionId: number;
+  readonly firstSessionId: () => number;
   readonly server: () => EmbeddedServer;
   readonly connect: (lease: Lease) => Client;
 }
@@ -72,7 +72,7 @@ export class PatientSession implements Lease {
     if (stat === null) await this.client.ensurePath(folder);
     else {
       const owner = stat.ephemeralOwnerHigh * 2 ** 32 + (stat.ephemeralOwnerLow >>> 0);
-      if (owner > 0 && owner < firstSessionId) server().closeSession(owner);
+      if (owner > 0 && owner < firstSessionId()) server().closeSession(owner);
     }
     await this.client.create(path, '', { kind: 'ephemeral' }).catch((error: unknown) => {
       if (!isClientError(error, 'nodeExists')) throw error;

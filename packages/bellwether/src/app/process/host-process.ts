@@ -4,20 +4,12 @@ import { realTime } from '@bellwether/basics';
 import type { HostProcess, ProcessEnd, Work } from '../../objects/crashes/host-process.ts';
 import { messageOf } from '../../objects/json.ts';
 import { JOB_ERROR_LENGTH_MAX } from '../../objects/limits.ts';
+import { onExit } from './exit-hooks.ts';
+import { hasStopSignal } from './stop-signals.ts';
 import { monitorUncaughtErrors } from './uncaught-errors.ts';
 
-/** An exit waits this long, for another thread or a server to read its last message. */
-const EXIT_DELAY_MS = 100;
 /** A close or an exit within this time of an uncaught error is the program's answer to it. */
 const ERROR_RECENT_MS = 10_000;
-
-/** One listener serves all applications of the process, so that an exit is delayed once. */
-const exitHooks = new Set<(code: number) => void>();
-
-function onProcessExit(code: number): void {
-  for (const hook of exitHooks) hook(code);
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_DELAY_MS);
-}
 
 const current = new AsyncLocalStorage<Work>();
 
@@ -37,28 +29,29 @@ function endByError(error: unknown): ProcessEnd {
 }
 
 function endByExit(code: number): ProcessEnd {
-  return { what: `exit code ${code}`, isOrderly: code === 0, culprit: runningWork() };
+  const what = `exit code ${code}`;
+  if (hasStopSignal()) return { what, isOrderly: true, culprit: undefined };
+  return { what, isOrderly: code === 0, culprit: runningWork() };
 }
 
 export const HOST_PROCESS: HostProcess = {
   runAs: (work, run) => current.run(work, run),
   continueAs: (work) => current.enterWith(work),
-  watch(onExit) {
+  watch(onEnd) {
     let last: { readonly end: ProcessEnd; readonly atMs: number } | undefined;
     const recentError = (): ProcessEnd | undefined =>
       last && realTime.nowMs() - last.atMs < ERROR_RECENT_MS ? last.end : undefined;
     const stopMonitoring = monitorUncaughtErrors((error) => {
       last = { end: endByError(error), atMs: realTime.nowMs() };
     });
-    const hook = (code: number): void => onExit(recentError() ?? endByExit(code));
-    if (exitHooks.add(hook).size === 1) process.on('exit', onProcessExit);
+    const removeHook = onExit('report', (code) => onEnd(recentError() ?? endByExit(code)));
     return {
       get recentError() {
         return recentError();
       },
       close() {
         stopMonitoring();
-        if (exitHooks.delete(hook) && exitHooks.size === 0) process.off('exit', onProcessExit);
+        removeHook();
       },
     };
   },

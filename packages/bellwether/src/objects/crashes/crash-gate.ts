@@ -18,8 +18,8 @@ export interface CrashBackend {
   readonly redundantSize?: number;
   /** Absent if the replica has no process of its own. */
   readonly process?: HostProcess | undefined;
-  /** Creates a znode and then ends the session, without the event loop. Default: by the client. */
-  signOff?(client: Client, path: string, data: string): void;
+  /** Creates a znode without the event loop. Default: by the client. */
+  createAtExit?(client: Client, path: string, data: string): void;
 }
 
 export interface CrashGateParts {
@@ -130,16 +130,15 @@ export class CrashGate {
     return { format: 1, what, isStop, culprit, lastJoinMs: this.lastJoinMs() };
   }
 
-  /** Each session writes the note before it ends, because their requests are not ordered. */
+  /** Each session writes the note before the exit ends it, because their requests are not ordered. */
   #onExit(end: ProcessEnd): void {
     const { backend, context } = this.#parts;
     const path = notePath(context.root, context.replica.id);
     const data = JSON.stringify(this.#ownNote ?? this.#noteOf(end));
     for (const client of [context.client, context.patience.opened]) {
       if (client?.state !== 'connected') continue;
-      if (backend.signOff === undefined) client.create(path, data).catch(() => undefined);
-      else backend.signOff(client, path, data);
-      client.closeBeforeExit();
+      if (backend.createAtExit === undefined) client.create(path, data).catch(() => undefined);
+      else backend.createAtExit(client, path, data);
     }
   }
 }

@@ -133,7 +133,7 @@ class TransientLock implements AppLock {
         await withDeadline(client.runtime, options, (signal) => patience.catchUp(signal));
       return hold;
     } catch (error) {
-      hold?.release().catch(ignore);
+      hold?.release().catch(() => undefined);
       throw error;
     } finally {
       if (hold === undefined) void this.#keeper.delete(this.#parents);

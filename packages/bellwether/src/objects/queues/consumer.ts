@@ -196,6 +196,9 @@ export class Consumer {
   }
 
   async #prepare(): Promise<void> {
+    const { startup } = this.#scope.context;
+    if (this.#seat === undefined && !startup.isDone)
+      return startup.beforeJobs(this.#closing.signal);
     await untilAdmitted(this.#scope.store.client, this.#closing.signal);
     if (this.isClosed) return;
     if (this.#watch.index === undefined) return this.#load();

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { retry } from '@bellwether/client/internal';
 import { findFreePortBlock } from '@bellwether/testbed';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
@@ -103,6 +104,8 @@ export async function expectContained(
   await arm(fault);
   for (const round of [0, 1]) {
     await until('HELD_BACK', (round + 1) * reports);
+    // The script may have been connected to a victim.
+    await retry(app.client, () => app.client.sync('/'));
     expect(await app.counter('c').add()).toBe(round + 1);
     expect(slotsOf('strikes')).toHaveLength(victims + round);
     if (round === 0) await replace(slotsOf('strikes').at(-1)!);

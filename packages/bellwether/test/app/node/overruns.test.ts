@@ -1,6 +1,7 @@
 /* Work that takes longer than the application allows for. */
 import { expect, it } from 'vitest';
 import { joinCluster } from '../../../src/app/index.ts';
+import { startTestServer } from '../../../src/testing.ts';
 import { PATIENT, untilEmpty } from '../queues/support.ts';
 import { gate, untilAborted } from '../replicas.ts';
 
@@ -32,7 +33,8 @@ it('an item whose function returns because of its signal is not done', async () 
 it('an item that blocks the event loop is done if no other worker has taken it', async () => {
   const lines: string[] = [];
   const log = { info() {}, error() {}, warn: (line: string) => void lines.push(line) };
-  await using app = await joinCluster({ closeOnSignals: false, log, sessionTimeoutMs: 1_000 });
+  await using server = await startTestServer();
+  await using app = await joinCluster({ servers: server.connectString, closeOnSignals: false, log, sessionTimeoutMs: 1_000, patienceMs: 1_000 });
   const [queue, attempts] = [app.queue('q'), [] as number[]];
   await queue.put(1);
   queue.work(({ attempt }) => {

@@ -90,6 +90,8 @@ export class ConsensusClient implements Consensus {
   #isStopping = false;
   #isAlone = false;
   readonly #openChanges = new Set<RequestId>();
+  /** The transfer that `transferAtExit` waits for. */
+  #exitTransfer: RequestId | undefined;
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
   #missedVoters: MissedVoterWatch | undefined;
@@ -128,6 +130,7 @@ export class ConsensusClient implements Consensus {
       const inbox = service.durable && this.#inboxOf(service.durable, dispatch);
       this.#channel.open({
         onMessage: inbox === undefined ? dispatch : (message) => inbox.take(message),
+        onMessageAtExit: (message) => this.#onMessageAtExit(message),
         onError: (error) => this.#onFatal(service, error),
         onExit: () => this.#onExit(),
       });
@@ -175,11 +178,6 @@ export class ConsensusClient implements Consensus {
     this.#outgoing.set(payload, at);
     this.#outgoingBytes += size;
     return this.#sequence;
-  }
-
-  /** Sends the proposals of this turn of the event loop, whose end an exiting process never sees. */
-  flushBeforeExit(): void {
-    this.#flushCommands();
   }
 
   readIndex(basis: ReadBasis = 'lease'): RequestId {
@@ -310,6 +308,23 @@ export class ConsensusClient implements Consensus {
     return this.#channel.every(intervalMs, action);
   }
 
+  /** Keeps `status` current while the process exits. Nothing is applied from then on. */
+  pollAtExit(): void {
+    this.#flushCommands();
+    this.#channel.pollAtExit?.();
+  }
+
+  /** Yields until another node leads, or none can. Call `pollAtExit` in between. */
+  *transferAtExit(): Generator<void> {
+    this.#exitTransfer = this.transferLeadership();
+    while (this.#exitTransfer !== undefined) yield;
+  }
+
+  /** Likewise, until the latest proposal is committed. */
+  *commitAtExit(): Generator<void> {
+    while (this.pendingBytes > 0) yield;
+  }
+
   async stop(): Promise<void> {
     this.#witness?.stop.abort();
     if (!this.#isStopping) this.#post({ type: 'stop' });
@@ -427,6 +442,18 @@ export class ConsensusClient implements Consensus {
     this.#missedVoters?.onStatus(status);
     service.onStatus?.();
     this.onStatus?.();
+  }
+
+  #onMessageAtExit(message: ToService): void {
+    if (message.type === 'status') this.#status = message.status;
+    else if (message.type === 'leadership') this.reportedLeadership = message.leadership;
+    else if (message.type === 'askForAnswer') this.#post({ type: 'answer' });
+    else if (message.type === 'transferOutcome' && message.requestId === this.#exitTransfer) {
+      this.#exitTransfer = undefined;
+    } else if (message.type === 'committed') {
+      const batch = this.#batchOf(message);
+      while (batch.next()) this.#unseen.onSeen(batch.ownSequenceMax);
+    }
   }
 
   #onStarted(): void {

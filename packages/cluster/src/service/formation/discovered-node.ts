@@ -5,6 +5,7 @@ import { assert } from '../../shared/assert.ts';
 import { ClusterError } from '../../shared/errors.ts';
 import { SecureSockets } from '../../shared/transport/secure-socket.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
+import { requireNodeJs } from '../node-runtime.ts';
 import { checkedLookUp } from './address-warnings.ts';
 import type { Address } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
@@ -116,6 +117,8 @@ export class DiscoveredNode {
   /** @throws ClusterError BAD_OPTIONS if the certificates are unusable */
   constructor(options: DiscoveredNodeOptions) {
     const { discovery, port, secret, tls, witness } = options.options;
+    if ((discovery ?? options.dataDir) !== undefined)
+      requireNodeJs('a replica with `discovery` or `dataDir`');
     const parsed = discovery === undefined ? undefined : parseDiscovery(discovery, port);
     assert(typeof parsed !== 'string', 'the options have been checked');
     this.#options = options;
@@ -145,6 +148,11 @@ export class DiscoveredNode {
     if (this.#failure !== undefined) return this.#failure.message;
     if (this.#formation === undefined) return 'this replica is starting';
     return this.#formation.problem ?? this.#node?.missingCopy();
+  }
+
+  /** See `Formation.isLeftOut`. */
+  get isLeftOut(): boolean {
+    return this.#formation?.isLeftOut === true;
   }
 
   /**
@@ -180,6 +188,12 @@ export class DiscoveredNode {
     }
     this.#close();
     await this.#starting;
+  }
+
+  /** Like `leave`, between calls of `ConsensusClient.pollAtExit`. */
+  *leaveAtExit(): Generator<void> {
+    if (this.#formation === undefined || this.#isClosed) return;
+    yield* this.#formation.leaveAtExit(this.#directories?.storedIds());
   }
 
   /** Lets another replica use this one's directory. Call it after the node has stopped. */

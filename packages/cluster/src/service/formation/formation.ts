@@ -20,6 +20,7 @@ import type {
   ManagedNode,
   ReplicaRecord,
 } from './environment.ts';
+import { leaveWithoutProbes } from './exit-leave.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { MemberManager } from './member-manager.ts';
 import { PeerTable } from './peer-table.ts';
@@ -67,6 +68,8 @@ interface Run {
   votersMin: number;
   manager?: { readonly term: number; readonly members: MemberManager } | undefined;
   leaderlessSinceMs?: number | undefined;
+  /** Set while another replica of its cluster has a leader, and this one has none. */
+  othersLedSinceMs?: number | undefined;
   /** Set while a replica without a disk knows of no leader. */
   survivors?: Survivors | undefined;
   /** When its node first caught up with a leader. */
@@ -139,6 +142,14 @@ export class Formation {
     return this.#problem;
   }
 
+  /** True if this replica is not ready for lack of a leader, although another replica has one. */
+  get isLeftOut(): boolean {
+    const { othersLedSinceMs = Infinity, retreat } = this.#run ?? {};
+    // By then, the announcements from before a common outage no longer count.
+    const { announcementMs } = FORMATION_LIMITS;
+    return retreat?.isSuspended === true || this.#nowMs - othersLedSinceMs > 2 * announcementMs;
+  }
+
   /** True if the next tick can wait for a new status of the node, or for a probe. */
   get isAtRest(): boolean {
     const status = this.#run?.node.status;
@@ -165,6 +176,24 @@ export class Formation {
     if (this.#cluster === undefined) this.#hasLeft = true;
   }
 
+  /** Takes the place of `leave` and `tick` in a process that exits. */
+  *leaveAtExit(neighbours: readonly NodeId[] = []): Generator<void> {
+    const run = this.#run;
+    if (run === undefined || run.isProvisional || this.#hasLeft) return;
+    yield* leaveWithoutProbes({
+      node: run.node,
+      own: { ...this.#announce(), isLeaving: true },
+      needs: { votersAwaited: run.votersMin, neighbours },
+      managerOf: (node) => new MemberManager(node, this.#table, this.#settings, run.uptimes),
+      tick: () => {
+        this.#advanceTime();
+        this.#table.prune();
+        run.uptimes.update(run.node.status, this.#nowMs);
+        return this.#nowMs;
+      },
+    });
+  }
+
   /** Answers another replica's probe. */
   onProbe(request: Announcement): Announcement {
     this.#table.hear(request);
@@ -173,15 +202,19 @@ export class Formation {
 
   /** Call it every `FORMATION_LIMITS.tickMs`, unless `isAtRest`. */
   tick(): void {
-    const clockMs = this.#environment.nowMs();
-    this.#nowMs += Math.min(clockMs - this.#tickedMs, this.#tickGapMsMax);
-    this.#tickedMs = clockMs;
+    this.#advanceTime();
     if (this.#hasLeft) return;
     this.#table.prune();
     this.#witness?.tick(this.#nowMs);
     if (this.#cluster === undefined) this.#seek();
     else if (this.#run !== undefined) this.#maintain(this.#run, this.#cluster);
     this.#witness?.request();
+  }
+
+  #advanceTime(): void {
+    const clockMs = this.#environment.nowMs();
+    this.#nowMs += Math.min(clockMs - this.#tickedMs, this.#tickGapMsMax);
+    this.#tickedMs = clockMs;
   }
 
   /** In a rolling restart that does not wait for readiness, the successors are still starting. */
@@ -333,6 +366,7 @@ export class Formation {
     run.leaderlessSinceMs = hasLeader ? undefined : (run.leaderlessSinceMs ?? this.#nowMs);
     const fellows = this.#table.announcements.filter((it) => it.cluster?.id === cluster.id);
     const isLed = fellows.some(({ leader }) => leader !== undefined);
+    run.othersLedSinceMs = isLed && !hasLeader ? (run.othersLedSinceMs ?? this.#nowMs) : undefined;
     if (hasLeader || isLed) [run.survivors, run.isRestartNear] = [undefined, false];
     if (status.leadership.isServing) run.caughtUpMs ??= this.#nowMs;
     run.uptimes.update(status, this.#nowMs);

@@ -81,6 +81,7 @@ export class AppProgram implements Program {
       ...simulatedPlatform(replica),
       process,
     });
+    process.endSessions = () => backend.endSessionsAtExit();
     const app = await openApp(backend, {
       name: NAME,
       log,

@@ -6,6 +6,8 @@ export class SimulatedProcess implements HostProcess {
   readonly replica: SimulatedReplica;
   /** The work that has started last. */
   latest: Work | undefined;
+  /** The part of the hand-over that needs no waiting. */
+  endSessions: (() => void) | undefined;
   #onExit: ((end: ProcessEnd) => void) | undefined;
 
   constructor(replica: SimulatedReplica) {
@@ -30,6 +32,7 @@ export class SimulatedProcess implements HostProcess {
   fail(culprit: string | undefined): void {
     this.replica.thread.post(0, () => {
       this.#onExit?.({ what: 'an uncaught error', isOrderly: false, culprit });
+      this.endSessions?.();
       this.replica.pause('loop');
     });
   }
