@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
-import { minifyModules } from './compact.mjs';
+import { minifyModules, SHORT_LINKS } from './compact.mjs';
 import { HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import { COMMENTS, filesBeside, INLINE_MANIFEST } from './plugins.mjs';
 import { SQL_PROGRAM } from './sql-program.mjs';
@@ -44,7 +44,8 @@ export async function buildCommonJs(home) {
     dynamicImportInCjs: false,
     paths: { '#start-thread': '../bundle/start-thread.cjs' },
     comments: COMMENTS,
-    plugins: home === HOME ? [minifyModules('')] : [],
+    plugins: home === HOME ? [minifyModules(''), SHORT_LINKS] : [],
+    minifyInternalExports: home === HOME,
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].chunk.cjs',
   });
