@@ -8,8 +8,9 @@ services:
       # The service's name resolves to all of its containers.
       BELLWETHER_DISCOVERY: app
       BELLWETHER_SECRET: ${SHOP_SECRET:?set it to a random string}
+      BELLWETHER_DRAIN_TIMEOUT_MS: 30000
     ports:
       - 127.0.0.1::3000
     read_only: true
     restart: unless-stopped
-    stop_grace_period: 30s
+    stop_grace_period: 55s

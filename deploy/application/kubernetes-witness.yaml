@@ -27,13 +27,13 @@ spec:
         # sidecar starts beside the program, and ends five seconds into the shutdown.
         proxy.istio.io/config: |
           holdApplicationUntilProxyStarts: true
-          terminationDrainDuration: 38s
+          terminationDrainDuration: 58s
     spec:
       # For the witness.
       serviceAccountName: shop
       automountServiceAccountToken: true
-      # The preStop hook, the end of requests and singletons, and the hand-over.
-      terminationGracePeriodSeconds: 40
+      # The preStop hook, the end of requests and jobs, and the hand-over.
+      terminationGracePeriodSeconds: 60
       # The loss of one machine must not take both replicas with it.
       topologySpreadConstraints:
         - maxSkew: 1
@@ -44,6 +44,8 @@ spec:
           # Counts only the pods of this revision, because the others are about to stop.
           matchLabelKeys: [pod-template-hash]
           nodeTaintsPolicy: Honor
+      volumes:
+        - { name: run, emptyDir: {} }
       containers:
         - name: shop
           image: shop
@@ -52,11 +54,17 @@ spec:
             - { name: BELLWETHER_DISCOVERY, value: shop-replicas }
             - { name: BELLWETHER_EXPECTED_REPLICAS, value: '2' }
             - { name: BELLWETHER_WITNESS, value: kubernetes }
+            # The time for running jobs at a stop. Keep the grace period 30 s above it.
+            - { name: BELLWETHER_DRAIN_TIMEOUT_MS, value: '30000' }
+            # Keeps a pod in the Service if it restarts while the cluster has no majority.
+            - { name: BELLWETHER_SERVED_FILE, value: /run/bellwether/served }
             - name: BELLWETHER_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: secret }
           ports:
             - { name: http, containerPort: 3000 }
+          volumeMounts:
+            - { name: run, mountPath: /run/bellwether }
           # Without startWaitMs, the program listens only once it has found the other pods.
           startupProbe:
             httpGet: { path: /ops/live, port: http }

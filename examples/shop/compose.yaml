@@ -4,9 +4,10 @@ x-replica: &replica
   environment:
     BELLWETHER_DISCOVERY: shop1,shop2,shop3
     BELLWETHER_SECRET: ${SHOP_SECRET:?set it to a random string}
+    BELLWETHER_DRAIN_TIMEOUT_MS: 30000
   read_only: true
   restart: unless-stopped
-  stop_grace_period: 30s
+  stop_grace_period: 55s
 
 services:
   shop1:

@@ -26,7 +26,7 @@ spec:
       serviceAccountName: shop
       automountServiceAccountToken: true
       # The preStop hook, the end of requests and jobs, and the hand-over.
-      terminationGracePeriodSeconds: 40
+      terminationGracePeriodSeconds: 60
       # The loss of one machine must not take both replicas with it.
       topologySpreadConstraints:
         - maxSkew: 1
@@ -36,6 +36,8 @@ spec:
             matchLabels: { app: shop }
           nodeTaintsPolicy: Honor
       securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
+      volumes:
+        - { name: run, emptyDir: {} }
       containers:
         - name: shop
           image: shop
@@ -44,6 +46,10 @@ spec:
             - { name: BELLWETHER_DISCOVERY, value: shop-replicas }
             - { name: BELLWETHER_EXPECTED_REPLICAS, value: '2' }
             - { name: BELLWETHER_WITNESS, value: kubernetes }
+            # The time for running jobs at a stop. Keep the grace period 30 s above it.
+            - { name: BELLWETHER_DRAIN_TIMEOUT_MS, value: '30000' }
+            # Keeps a pod in the Service if it restarts while the cluster has no majority.
+            - { name: BELLWETHER_SERVED_FILE, value: /run/bellwether/served }
             - name: BELLWETHER_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: secret }
@@ -51,6 +57,7 @@ spec:
             - { name: http, containerPort: 3000 }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: run, mountPath: /run/bellwether }
           # Without startWaitMs, the program listens only once it has found the other pods.
           startupProbe:
             httpGet: { path: /ops/live, port: http }

@@ -146,7 +146,7 @@ export const EVENTS = {
     },
   },
   'stop-short-job': { run: stopDuringJob(25_000) },
-  'stop-long-job': { run: stopDuringJob(45_000) },
+  'stop-long-job': { run: stopDuringJob(65_000) },
   'stop-by-exit': {
     async run({ pods: [pod] }) {
       await pod!.ask('batches');

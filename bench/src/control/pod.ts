@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,17 +13,20 @@ export const WAIT_MS_MAX = 120_000;
 /** The kubelet restarts a container at once, and then after a delay that doubles. */
 const backOffMs = (restarts: number): number => (restarts === 0 ? 0 : 5_000 * 2 ** restarts);
 
+/** `servedFile` stands for the manifest's `emptyDir`, which a new pod does not inherit. */
+type OwnSettings = PodSettings & { readonly servedFile: string };
+
 /** A process of the website, which is probed, restarted and stopped as by a kubelet. */
 export class Pod {
   readonly id: number;
   readonly #host: string;
   readonly #process: ManagedProcess;
-  readonly #settings: PodSettings;
+  readonly #settings: OwnSettings;
   /** Aborts when the pod is deleted. */
   #life = new AbortController();
   #isReady = false;
 
-  constructor(id: number, host: string, process: ManagedProcess, settings: PodSettings) {
+  constructor(id: number, host: string, process: ManagedProcess, settings: OwnSettings) {
     this.id = id;
     this.#host = host;
     this.#process = process;
@@ -35,6 +39,7 @@ export class Pod {
   }
 
   start(): void {
+    rmSync(this.#settings.servedFile, { force: true });
     this.#life = new AbortController();
     this.#supervise(this.#life.signal).catch(ignoreAbort);
   }

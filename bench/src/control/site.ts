@@ -135,10 +135,12 @@ export class Site {
       (inner, cgroup) => cgroup.commandIn(inner),
       ['nsenter', `--net=/run/netns/${namespace}`, process.execPath, ...flags, WEBSITE],
     );
+    const servedFile = join(this.#directory, `served-${id}`);
     const cluster = {
       ...settings.environment,
       BELLWETHER_DISCOVERY: [1, 2, 3].map((host) => network.addressOf(host)).join(','),
       BELLWETHER_SECRET: this.#secret,
+      BELLWETHER_SERVED_FILE: servedFile,
     };
     const managed = this.#newProcess(`pod-${id}`, [...command, JSON.stringify(plan)], {
       ...(isAlone ? {} : cluster),
@@ -146,7 +148,7 @@ export class Site {
       NODE_ENV: 'production',
       TZ: 'UTC',
     });
-    return new Pod(id, network.addressOf(id), managed, settings);
+    return new Pod(id, network.addressOf(id), managed, { ...settings, servedFile });
   }
 
   #newProcess(name: string, command: Command, environment: NodeJS.ProcessEnv = {}): ManagedProcess {

@@ -9,10 +9,15 @@ export interface Application {
   readonly wallMs: () => number;
   readonly context?: {
     readonly outages: {
-refusal(source: string, options: object): Error | undefined;
-follow<T>(source: string, kind: 'read' | 'write', options: object, call: Promise<T>): Promise<T>;
-};
-readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
+      refusal(source: string, options: object): Error | undefined;
+      follow<T>(
+        source: string,
+        kind: 'read' | 'write',
+        options: object,
+        call: Promise<T>,
+      ): Promise<T>;
+    };
+    readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
     reportError(error: unknown, source: string): void;
     onClose(hook: () => void): () => void;
   };

@@ -82,6 +82,7 @@ export interface OpenAppOptions extends PatienceOptions {
   readonly dashboard?: DashboardOptions | undefined;
   readonly drainTimeoutMs?: number | undefined;
   readonly failFast?: boolean | undefined;
+  readonly servedFile?: string | undefined;
   readonly startWaitMs?: number | undefined;
   /** True if queues would have no disk, and the program has not accepted that. */
   readonly warnsOfQueues?: boolean | undefined;
@@ -158,6 +159,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       backend,
       context,
       dashboard: options.dashboard,
+      servedFile: options.servedFile,
       isClosing: () => this.#closing !== undefined,
       startFailure: () => this.#startFailure,
       counts: () => ({ members: members.size, errors: countErrors() }),

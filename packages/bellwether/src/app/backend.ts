@@ -34,6 +34,8 @@ export interface Backend extends CrashBackend {
   readonly problem: string | undefined;
   /** A problem that other replicas do not have, so that they should get this one's requests. */
   readonly ownProblem?: string | undefined;
+  /** Default: true while the client is connected. */
+  readonly hasLeader?: boolean;
   /** Why a database or a group that the program has asked for is not open yet. */
   readonly unopened?: string | undefined;
   /** Resolves with the client's first session. Absent if the backend has waited for that. */

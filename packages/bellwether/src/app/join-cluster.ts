@@ -118,7 +118,7 @@ async function start<Metadata>(
         onClosing,
         warnsOfQueues,
       });
-return app;
+      return app;
     } catch (error) {
       cancel.abort();
       await Promise.allSettled([backend.joining, backend.close()]);

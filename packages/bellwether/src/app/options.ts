@@ -99,6 +99,11 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    * reject with NO_MAJORITY: see `app.ready`. May be 0. Default: Infinity.
    */
   readonly startWaitMs?: number | undefined;
+  /**
+   * A file that outlasts a restart but not a deploy, as in an `emptyDir`. It records that this pod
+   * has served. With `startWaitMs`, it then passes `serving` even if it restarts without a majority.
+   */
+  readonly servedFile?: string | undefined;
   /** This replica's failure domain, such as an availability zone. Votes are spread over the zones. */
   readonly zone?: string | undefined;
   /** Adds the dashboard to `app.handler`. With `servers`, use theirs instead. Default: none. */
@@ -139,6 +144,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   restartTimeoutMs: 'positive',
   failFast: 'flag',
   startWaitMs: true,
+  servedFile: 'text',
   zone: 'text',
   dashboard: true,
   log: true,
@@ -149,6 +155,12 @@ const SESSION_TIMEOUT_MS = 5_000;
 const REPLICA_NAME_CHARACTERS_MAX = 255;
 
 const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS', message);
+
+/** These describe the platform, whichever kind of cluster runs on it. */
+const HOST_VARIABLES: Variables<JoinOptions> = {
+  drainTimeoutMs: ['BELLWETHER_DRAIN_TIMEOUT_MS', 'integer'],
+  servedFile: ['BELLWETHER_SERVED_FILE', 'text'],
+};
 
 const EMBEDDED_VARIABLES: Variables<JoinOptions> = {
   ...NODE_VARIABLES,
@@ -175,7 +187,11 @@ export function settingsOf<Metadata>(
   const wrongKind = problemInOptions(given, JOIN_OPTIONS);
   if (wrongKind !== undefined) throw refusal(wrongKind);
   const own = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-  const merged: JoinOptions<Metadata> = { ...fromEnvironment(given, environment), ...own };
+  const merged: JoinOptions<Metadata> = {
+    ...readVariables(HOST_VARIABLES, given, environment),
+    ...fromEnvironment(given, environment),
+    ...own,
+  };
   const settings = {
     name: 'app',
     sessionTimeoutMs: SESSION_TIMEOUT_MS,

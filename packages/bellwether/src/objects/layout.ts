@@ -50,6 +50,8 @@ export const APP_FOLDERS = {
   locks: 'coordination',
   semaphores: 'coordination',
   'map-guards': 'coordination',
+  // It must not draw on any reserve.
+  'quota-probe': () => undefined,
   counters: 'bookkeeping',
   'rate-limits': 'bookkeeping',
   maps: (names) => (names.length <= 1 ? 'bookkeeping' : 'contents'),

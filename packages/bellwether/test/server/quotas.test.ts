@@ -248,7 +248,7 @@ it('derives the quota from the memory, unless it is configured or off', () => {
   });
   expect(serverBudgets(limits, 0, 'tls')).toMatchObject({ data: Infinity, descriptors: 864 });
   expect([undefined, MIB].map((given) => replicaBudgets(limits, given).data)).toEqual([
-    16 * MIB,
+    Math.floor((1024 * MIB) / 9),
     MIB,
   ]);
 });

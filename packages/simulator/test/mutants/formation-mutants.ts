@@ -69,7 +69,13 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
     what: 'a holder relies on its session timeout, although the leader ends sessions early',
     application: 'replicas',
     nodes: 3,
-    patches: [patch('bellwether/src/app/embedded/embedded-backend.ts', '        lease,\n', 'lease: lease === this.#lease ? undefined : lease,')],
+    patches: [
+      patch(
+        'bellwether/src/app/embedded/embedded-backend.ts',
+        '        lease,\n',
+        'lease: lease === this.#lease ? undefined : lease,',
+      ),
+    ],
     seedsMax: 100,
   },
   {

@@ -238,11 +238,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     nodes: 1,
     plan: { start: 'calm', steps: ['zombie-cluster'], settings: { sessionTimeoutMs: 15_000 } },
     patches: [
-      patch(
-        `${FORMATION}/witness/formation-witness.ts`,
-        'CLOSE_MS_MAX + heldMs',
-        '0 * heldMs',
-      ),
+      patch(`${FORMATION}/witness/formation-witness.ts`, 'CLOSE_MS_MAX + heldMs', '0 * heldMs'),
     ],
     seedsMax: 100,
   },

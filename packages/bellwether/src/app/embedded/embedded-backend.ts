@@ -200,6 +200,10 @@ export class EmbeddedBackend implements Backend {
     return this.#majority.isLost;
   }
 
+  get hasLeader(): boolean {
+    return this.#server?.replica.status?.leadership.isServing === true;
+  }
+
   get isVoterMissing(): boolean {
     const { raft, peers = [] } = this.#server?.replica.status ?? {};
     return peers.some(

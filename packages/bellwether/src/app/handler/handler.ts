@@ -6,6 +6,7 @@ import type { AppContext } from '../../objects/context.ts';
 import type { DashboardOptions } from './options.ts';
 import { REPLICA_METRICS } from './replica-metrics.ts';
 import { WORK_METRICS } from './work-metrics.ts';
+import { ServedFile } from './served-file.ts';
 import { WorkReader } from './work-reader.ts';
 
 /** Serves `live`, `ready`, `serving`, `metrics` and `dashboard/` of one replica. */
@@ -15,6 +16,7 @@ interface AppParts {
   readonly backend: Backend;
   readonly context: AppContext;
   readonly dashboard: DashboardOptions | undefined;
+  readonly servedFile: string | undefined;
   readonly isClosing: () => boolean;
   /** The error with which the start has failed in the background. */
   readonly startFailure: () => Error | undefined;
@@ -30,11 +32,15 @@ export function createHandler(parts: AppParts): AppHandler {
       ? backend.unopened
       : (backend.problem ?? 'this replica is starting');
   const problem = () => parts.startFailure()?.message ?? leaving() ?? backend.problem ?? starting();
+  const served = new ServedFile(parts.servedFile);
   // A database that is opened later must not take a replica out of service.
   let hasStarted = false;
   const whyNotServing = (): string | undefined => {
     hasStarted ||= starting() === undefined;
-    return leaving() ?? (hasStarted ? backend.ownProblem : starting());
+    if (hasStarted) served.write((text) => parts.context.warn?.(text));
+    const hasLeader = backend.hasLeader ?? backend.client.state === 'connected';
+    const isProven = hasStarted || (served.wasThere && !hasLeader);
+    return leaving() ?? (isProven ? backend.ownProblem : starting());
   };
   const work = new WorkReader(parts.context);
   return handlerOf({

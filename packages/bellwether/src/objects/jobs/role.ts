@@ -1,6 +1,13 @@
 import { onceAborted, realTime } from '@bellwether/basics';
 import { type Client, isClientError } from '@bellwether/client';
-import { Alarm, isStop, pause, retry, untilAdmitted, withDeadline } from '@bellwether/client/internal';
+import {
+  Alarm,
+  isStop,
+  pause,
+  retry,
+  untilAdmitted,
+  withDeadline,
+} from '@bellwether/client/internal';
 import { Lock, type Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext, ReplicaIdentity } from '../context.ts';

@@ -34,7 +34,13 @@ it('an item that blocks the event loop is done if no other worker has taken it',
   const lines: string[] = [];
   const log = { info() {}, error() {}, warn: (line: string) => void lines.push(line) };
   await using server = await startTestServer();
-  await using app = await joinCluster({ servers: server.connectString, closeOnSignals: false, log, sessionTimeoutMs: 1_000, patienceMs: 1_000 });
+  await using app = await joinCluster({
+    servers: server.connectString,
+    closeOnSignals: false,
+    log,
+    sessionTimeoutMs: 1_000,
+    patienceMs: 1_000,
+  });
   const [queue, attempts] = [app.queue('q'), [] as number[]];
   await queue.put(1);
   queue.work(({ attempt }) => {

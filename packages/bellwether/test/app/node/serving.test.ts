@@ -45,6 +45,19 @@ describe('a website', { timeout: 120_000 }, () => {
     }
   });
 
+  it('returns to service if it restarts without a majority, but not as a new pod', async () => {
+    const place = await placesFor(2, 'disk');
+    const pod = (name: string) => ({ ...place(0), servedFile: `${place(0).dataDir}-${name}` });
+    const sites = await Promise.all([startWebsite(pod('old')), startWebsite(place(1))]);
+    await expect.poll(sites[0].probes, SOON).toBe(ALL);
+    await Promise.all(sites.map(({ kill }) => kill('SIGKILL')));
+    for (const [name, probes] of Object.entries({ old: 'live serving', new: 'live' })) {
+      const site = await startWebsite({ ...pod(name), ...EARLY });
+      expect(await site.probes()).toBe(probes);
+      await site.kill('SIGKILL');
+    }
+  });
+
   it('listens before its servers run, and stays in service when they stop', async () => {
     const servers = await startTestServer({ nodes: 1 });
     onTestFinished(() => servers.stop());
