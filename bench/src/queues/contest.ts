@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { poll } from '@bellwether/testbed';
 import { type Voters, withVoters } from '../app/replicas.ts';
 import { withRedis } from '../app/rivals.ts';
+import type { Checkout } from '../checkout.ts';
 import { findRedis } from '../locks/redis.ts';
 import { say } from '../program.ts';
 import { whole } from '../table.ts';
@@ -13,6 +14,7 @@ const WAIT_MS_MAX = 120_000;
 const POLL_MS = 10;
 
 export interface Settings {
+  readonly against?: Checkout | undefined;
   readonly rounds: number;
   readonly roundMs: number;
   readonly backlogs: readonly number[];
@@ -21,6 +23,8 @@ export interface Settings {
 export interface Contestant {
   readonly name: string;
   readonly spec: SubjectSpec;
+  /** Another checkout has its own cluster. */
+  readonly voters?: Voters;
 }
 
 export function bullMqName(redisVersion: string): string {

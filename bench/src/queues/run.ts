@@ -1,5 +1,6 @@
 // Measures an application's queue on three replicas.
 import { parseArgs } from 'node:util';
+import { checkoutsWith } from '../checkout.ts';
 import { parseNumber, select, splitList } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram } from '../program.ts';
@@ -22,6 +23,7 @@ const USAGE = `Measures app.queue on three replicas, and BullMQ if redis-server 
 
 usage: npm run bench -- queues [options]
   --only PART,...   of: ${PARTS.join(', ')} (default: all)
+  --against DIR     in throughput, also measure another built checkout
   --seconds N       of each round (default 2)
   --rounds N        after a warm-up; the tables have medians (default 3)
   --backlogs N,...  the lengths of the queue (default ${BACKLOGS})
@@ -32,6 +34,7 @@ await runProgram(async () => {
   const { values } = parseArgs({
     options: {
       only: { type: 'string' },
+      against: { type: 'string' },
       seconds: { type: 'string', default: '2' },
       rounds: { type: 'string', default: '3' },
       backlogs: { type: 'string', default: BACKLOGS },
@@ -42,6 +45,7 @@ await runProgram(async () => {
   if (values.help) return console.log(USAGE);
   const backlogs = splitList(values.backlogs).map((it) => parseNumber('--backlogs', it, 100, 1e6));
   const settings: Settings = {
+    against: checkoutsWith(values.against)[1],
     roundMs: parseNumber('--seconds', values.seconds, 1, 30) * 1000,
     rounds: parseNumber('--rounds', values.rounds, 1, 100),
     backlogs: backlogs.sort((a, b) => a - b),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Voters } from '../app/replicas.ts';
+import { type Voters, withVoters } from '../app/replicas.ts';
 import { say } from '../program.ts';
 import { median, mediansOf } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
@@ -37,11 +37,12 @@ interface Turn {
 }
 
 async function runTurn(
-  voters: Voters,
+  shared: Voters,
   contestant: Contestant,
   load: Load,
   itemsEach: number,
 ): Promise<Turn> {
+  const { voters = shared } = contestant;
   await Promise.all(voters.map((it) => it.ask('selectQueue', contestant.spec)));
   await Promise.all(voters.map((it) => it.ask('startWorkers', load.concurrency, 'empty')));
   await sleep(SETTLE_MS);
@@ -59,8 +60,16 @@ async function runTurn(
   return { contestant, rate, runs };
 }
 
-export function measureThroughput({ rounds, roundMs }: Settings): Promise<string> {
-  return withContestants(async (voters, contestants) => {
+export function measureThroughput(settings: Settings): Promise<string> {
+  const { against } = settings;
+  if (against === undefined) return measureBeside([], settings);
+  const other = { name: against.name, spec: { kind: 'work' } } as const;
+  return withVoters((voters) => measureBeside([{ ...other, voters }], settings), {}, against);
+}
+
+function measureBeside(others: Contestant[], { rounds, roundMs }: Settings): Promise<string> {
+  return withContestants(async (voters, usual) => {
+    const contestants = [...usual, ...others];
     const headings = contestants.flatMap(({ name }) => [name, '% by replica']);
     const rows = [['jobs per second, put and done', ...headings]];
     for (const it of contestants) await runTurn(voters, it, LOADS[1]!, WARM_UP_ITEMS_EACH);
