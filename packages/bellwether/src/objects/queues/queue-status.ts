@@ -27,7 +27,7 @@ export interface QueueStatus {
   readonly running: number;
   /** Items that wait for the end of their delay or back-off. */
   readonly delayed: number;
-  /** Items that are held back because their process died while they ran. */
+  /** Items that are held back because they are blamed for the death of their process. */
   readonly suspects: number;
   /** Items in the failed set. */
   readonly failed: number;
