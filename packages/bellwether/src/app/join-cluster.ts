@@ -23,8 +23,8 @@ import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/option
 import { settlesWithin } from '../objects/within.ts';
 
 const SLOW_START_MS = 10_000;
-/** An exit waits this long, for a server or another thread to read its last messages. */
-const LAST_MESSAGE_MS = 20;
+/** An exit waits this long, for another thread or a server to read its last messages. */
+const LAST_MESSAGE_MS = { thread: 20, server: 100 };
 
 type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 
@@ -141,7 +141,7 @@ function endSessionsAtExit(client: Client, patient: () => Client | undefined): v
   const remove = onExit('handOver', () => {
     client.closeBeforeExit();
     patient()?.closeBeforeExit();
-    return waitMs(LAST_MESSAGE_MS);
+    return waitMs(LAST_MESSAGE_MS[client.runtime.hasOneServer === true ? 'thread' : 'server']);
   });
   client.once('closed', remove);
 }
