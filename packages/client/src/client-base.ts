@@ -234,6 +234,14 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     this.session.closeBeforeExit();
   }
 
+  /**
+   * @internal With a server in this process, the writes that `send` makes at once get their outcomes
+   * even if the connection is lost. The session may have ended by then, so this is not for holds.
+   */
+  outlasting<Result>(send: () => Result): Result {
+    return this.session.queue.acceptingLateReplies(send);
+  }
+
   /** @internal For a new client with a longer timeout: it keeps in touch as often as `other`. */
   follow(other: this): void {
     this.session.follow(other.session);

@@ -20,6 +20,8 @@ export interface Transport {
   write(bytes: Uint8Array, onWritten: () => void): void;
   /** Closes the connection immediately, without calling `onClosed`. */
   destroy(): void;
+  /** @internal By xid, the replies to writes that a server in this process applied after the close. */
+  readonly lateReplies?: ReadonlyMap<number, Uint8Array> | undefined;
 }
 
 /** The host and port to connect to. The name is resolved again on every attempt. */

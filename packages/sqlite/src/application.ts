@@ -18,6 +18,7 @@ export interface Application {
       ): Promise<T>;
     };
     readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
+    readonly crashGate: { readonly currentWork: object | undefined };
     reportError(error: unknown, source: string): void;
     onClose(hook: () => void): () => void;
   };

@@ -90,7 +90,7 @@ export function createQueries(
   callers: Callers,
   settings: QueryOptions = NO_OPTIONS,
   placement: Placement = {},
-  scope = new Scope(),
+  scope = new Scope(() => placement.app?.context?.crashGate.currentWork),
 ): Queries {
   const { failFast, ...others } = settings;
   const options = failFast === undefined ? settings : others;

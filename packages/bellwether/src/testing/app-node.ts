@@ -12,6 +12,7 @@ import { EmbeddedBackend } from '../app/embedded/embedded-backend.ts';
 import { type Platform, REAL_PLATFORM } from '../app/embedded/platform.ts';
 import { loggerFor } from '../app/log.ts';
 import { type JoinOptions, settingsOf } from '../app/options.ts';
+import { HOST_PROCESS } from '../app/process/host-process.ts';
 import { type NodePlan, type RunningNode, WAIT_MS_MAX } from './ensemble.ts';
 import { partitionedWitness } from './witness-link.ts';
 
@@ -126,7 +127,8 @@ function platformOf(plan: NodePlan, onConsensus: (created: ConsensusClient) => v
   });
   return {
     ...REAL_PLATFORM,
-    process: undefined,
+    // The end of the test's process is no crash of this replica.
+    process: { ...HOST_PROCESS, watch: () => ({ recentError: undefined, close() {} }) },
     createNode: (options) => REAL_PLATFORM.createNode({ ...options, adapt }),
     createConsensus(options, onEvent) {
       const created = REAL_PLATFORM.createConsensus({ ...options, partitionTable }, onEvent);

@@ -74,8 +74,9 @@ export class EntryApplier {
     if (own?.connection !== undefined) {
       return this.#applyOwn(own, own.connection, entry, payload);
     }
-    if (own !== undefined) this.#order.requests.release(own);
-    this.#admission.apply(entry.index, entry.timeMs, payload, 'none');
+    const wanted = own?.lateReplies === undefined ? 'none' : 'outcome';
+    const outcome = this.#admission.apply(entry.index, entry.timeMs, payload, wanted);
+    if (own !== undefined) this.#order.onAppliedLate(own, outcome);
   }
 
   /** The entry may be one of several steps towards the same membership. */
@@ -102,7 +103,7 @@ export class EntryApplier {
     if (own.kind === WaitKind.write)
       this.#audit?.onRequest(connection, payload, own.opCode, outcome);
     // The request's own watch events may have overflowed the connection and closed it.
-    if (own.connection === undefined) return this.#order.requests.release(own);
+    if (own.connection === undefined) return this.#order.onAppliedLate(own, outcome);
     const { zxid } = this.#order;
     if (own.kind !== WaitKind.write) {
       this.#handshake.onApplied(own, zxid, outcome);

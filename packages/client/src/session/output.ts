@@ -32,6 +32,10 @@ export class Output {
     return this.writer.length;
   }
 
+  get lateReplies(): Transport['lateReplies'] {
+    return this.#transport.lateReplies;
+  }
+
   /** Discards the frame that begins at `start`, and releases the buffer if it has grown large. */
   takeBack(start: number): void {
     this.writer.truncate(start);

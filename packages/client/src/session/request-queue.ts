@@ -1,4 +1,10 @@
-import { ErrorCode, ProtocolError, type JuteReader, type ReplyHeader } from '@bellwether/protocol';
+import {
+  ErrorCode,
+  ProtocolError,
+  JuteReader,
+  readReplyHeader,
+  type ReplyHeader,
+} from '@bellwether/protocol';
 import { ClientError, type ClientErrorCode } from '../errors.ts';
 import { OUTGOING_BYTES_MAX } from '../limits.ts';
 import type { Chroot } from '../paths.ts';
@@ -33,6 +39,10 @@ export class RequestQueue {
   readonly #options: RequestQueueOptions;
   readonly #inFlight = new Deque<SessionRequest>();
   readonly #waiting = new Deque<SessionRequest>();
+  /** Writes that were in flight on the last connection, and where their replies may appear. */
+  readonly #cutOff = new Deque<SessionRequest>();
+  #lateReplies: Output['lateReplies'];
+  #acceptsLateReplies = false;
   /** Undefined while there is no connection to send on. */
   #output: Output | undefined;
   readonly #pauses = new Set<Pause>();
@@ -67,13 +77,25 @@ export class RequestQueue {
     if (this.length >= this.#options.requestsMax || this.#isOutputFull()) {
       return request.failWith('tooMany');
     }
+    request.acceptsLateReply = this.#acceptsLateReplies;
     if (request.deadlineMs < this.#timerMs) this.#setTimer(request.deadlineMs);
     if (this.#output === undefined || this.#pauses.size > 0) this.#waiting.push(request);
     else this.#send(request, this.#output);
   }
 
+  acceptingLateReplies<Result>(submit: () => Result): Result {
+    this.#acceptsLateReplies = true;
+    try {
+      return submit();
+    } finally {
+      this.#acceptsLateReplies = false;
+    }
+  }
+
   /** Sends the waiting requests. */
   onConnected(output: Output): void {
+    this.#settleCutOff();
+    this.#lateReplies = output.lateReplies;
     this.#output = output;
     this.#pauses.clear();
     for (const request of this.#waiting.drain()) {
@@ -100,6 +122,7 @@ export class RequestQueue {
     for (const request of inFlight) {
       if (request.bytes >= suspectBytes) this.#onSuspect(request);
       else if (request.isRead) this.#requeue(request);
+      else if (request.acceptsLateReply && this.#lateReplies) this.#cutOff.push(request);
       else request.failWith('connectionLoss');
     }
     for (const request of waiting) this.#waiting.push(request);
@@ -121,6 +144,7 @@ export class RequestQueue {
   }
 
   failAll(code: ClientErrorCode, cause?: unknown): void {
+    this.#settleCutOff();
     for (const request of this.#inFlight.drain()) request.failWith(code, cause);
     for (const request of this.#waiting.drain()) request.failWith(code, cause);
     this.#timer.clear();
@@ -133,6 +157,16 @@ export class RequestQueue {
       for (const request of queue) if (request.watchedPath === path) return true;
     }
     return false;
+  }
+
+  /** A server answers a handshake after the writes that it had received before. */
+  #settleCutOff(): void {
+    for (const request of this.#cutOff.drain()) {
+      const reply = this.#lateReplies?.get(request.xid);
+      const reader = reply && new JuteReader(reply);
+      if (reader === undefined) request.failWith('connectionLoss');
+      else request.answer(readReplyHeader(reader).error, reader, this.#options.chroot);
+    }
   }
 
   #suspectBytes(inFlight: readonly SessionRequest[]): number {
@@ -181,7 +215,7 @@ export class RequestQueue {
     this.#timerMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#options.runtime.nowMs();
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const queue of [this.#inFlight, this.#waiting]) {
+    for (const queue of [this.#cutOff, this.#inFlight, this.#waiting]) {
       for (const request of queue) {
         if (request.isSettled) continue;
         if (request.deadlineMs <= nowMs) request.failWith('operationTimeout');

@@ -51,6 +51,8 @@ export interface SessionRequest {
   sentMs: number;
   /** Encoded size. */
   bytes: number;
+  /** If its connection is lost, it waits for the next one to learn its outcome. */
+  acceptsLateReply: boolean;
   readonly isSettled: boolean;
   /** Reads can be sent again. */
   readonly isRead: boolean;
@@ -70,6 +72,7 @@ export class Request<Query, Result> implements SessionRequest {
   xid = 0;
   sentMs = 0;
   bytes = 0;
+  acceptsLateReply = false;
   isSettled = false;
   readonly #subject: RequestSubject<Query, Result>;
   readonly #resolve: (result: Result) => void;

@@ -4,10 +4,16 @@ import { misused } from '../sql/transaction.ts';
 /** Notices a call on a database from inside its own transaction, for which a write would wait. */
 export class Scope {
   readonly #storage = new AsyncLocalStorage<readonly object[]>();
-  readonly #open = new Set<object>();
+  /** With the application's job that has begun each. */
+  readonly #open = new Map<object, object | undefined>();
+  readonly #currentJob: () => object | undefined;
+
+  constructor(currentJob: () => object | undefined) {
+    this.#currentJob = currentJob;
+  }
 
   run<T>(transaction: object, work: () => T): T {
-    this.#open.add(transaction);
+    this.#open.set(transaction, this.#currentJob());
     return this.#storage.run([...this.#current, transaction], work);
   }
 
@@ -27,7 +33,9 @@ export class Scope {
 
   /** @throws SqlError TRANSACTION_MISUSED */
   checkOutside(): void {
-    if (this.#open.size === 0 || this.#current.length === 0) return;
+    if (this.#open.size === 0) return;
+    // The jobs of a worker that was started in a callback inherit its context, but not its wait.
+    if (!this.#current.some((it) => this.#open.get(it) === this.#currentJob())) return;
     throw misused(
       'the database was used inside its own transaction, where a write would wait for ever and a ' +
         "query would miss the transaction's writes: use the callback's argument, tx",

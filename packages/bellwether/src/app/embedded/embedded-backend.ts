@@ -453,6 +453,9 @@ function laterTransport(start: Promise<unknown>, dial: () => Transport): Transpo
   void start.then(() => isOpen && (transport = dial()));
   return {
     write: (bytes, onWritten) => transport!.write(bytes, onWritten),
+    get lateReplies() {
+      return transport?.lateReplies;
+    },
     destroy() {
       isOpen = false;
       transport?.destroy();

@@ -29,7 +29,6 @@ export interface Platform {
   readonly processNowMs: () => number;
   /** Without it, the replica has no quotas. */
   readonly processLimits?: () => ProcessLimits;
-  /** Absent if several replicas share a test's process. */
   readonly process?: HostProcess | undefined;
   readonly saveState: typeof saveAbandonedState;
   /** Names the znodes of the replica's locks. */

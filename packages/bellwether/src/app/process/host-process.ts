@@ -35,6 +35,7 @@ function endByExit(code: number): ProcessEnd {
 }
 
 export const HOST_PROCESS: HostProcess = {
+  currentWork: () => current.getStore(),
   runAs: (work, run) => current.run(work, run),
   continueAs: (work) => current.enterWith(work),
   watch(onEnd) {

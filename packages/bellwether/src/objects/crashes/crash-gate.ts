@@ -78,6 +78,10 @@ export class CrashGate {
     await this.#prepared.done;
   }
 
+  get currentWork(): Work | undefined {
+    return this.#parts.backend.process?.currentWork?.();
+  }
+
   runAs<Result>(work: Work, run: () => Result): Result {
     const { process } = this.#parts.backend;
     return process === undefined ? run() : process.runAs(work, run);

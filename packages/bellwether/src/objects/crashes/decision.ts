@@ -104,7 +104,9 @@ export function whyWait(
   const isReplaced = lastJoinMs > startedMs || (count === 1 && hasSpare);
   if (!isReplaced) return { untilMs, because: 'replacement' };
   if (weakness !== undefined) return { untilMs, because: 'majority' };
-  const restedMs = noticedMs + Math.min(BACKOFF_MS * 2 ** (count - 1), BACKOFF_MS_MAX);
+  const backoffMs = Math.min(BACKOFF_MS * 2 ** (count - 1), BACKOFF_MS_MAX);
+  // A process that has just joined does not serve requests yet.
+  const restedMs = Math.max(noticedMs + backoffMs, lastJoinMs + BACKOFF_MS);
   return nowMs < restedMs
     ? { untilMs: Math.min(restedMs, untilMs), because: 'backoff' }
     : undefined;

@@ -22,6 +22,8 @@ export interface ProcessWatch {
 
 /** What jobs need to know of the user's process. The simulator has its own. */
 export interface HostProcess {
+  /** The work in whose asynchronous context the caller runs. */
+  currentWork?(): Work | undefined;
   runAs<Result>(work: Work, run: () => Result): Result;
   /** The rest of the caller's asynchronous context belongs to `work`. */
   continueAs(work: Work): void;

@@ -112,9 +112,10 @@ export class Counters {
 
   /** Returns the value before the addition. */
   async #append(path: string, amount: bigint | 'reset'): Promise<bigint> {
+    const client = this.#client;
     const [created, listed] = await Promise.allSettled([
-      this.#client.create(`${path}/${amount}_`, '', { sequential: true }),
-      this.#client.getChildren(path),
+      client.outlasting(() => client.create(`${path}/${amount}_`, '', { sequential: true })),
+      inAnySession(() => client.getChildren(path)),
     ]);
     if (created.status === 'rejected') {
       if (!isClientError(created.reason, 'noNode')) throw created.reason;

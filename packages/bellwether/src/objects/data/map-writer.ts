@@ -143,7 +143,10 @@ export class MapWriter {
       return this.#split(batch);
     }
     const transaction = buildTransaction(client, changes, this.#guardsPath, plan.guards);
-    await this.#copy.written(transaction.commit(), changes);
+    await this.#copy.written(
+      client.outlasting(() => transaction.commit()),
+      changes,
+    );
     for (const change of changes) this.#succeed(change);
   }
 

@@ -38,7 +38,7 @@ export class RateWindow {
       // A reset may have made room.
       if (isFull) void this.#countKeys();
       try {
-        const stat = await this.#client.setData(path, '');
+        const stat = await this.#client.outlasting(() => this.#client.setData(path, ''));
         // The caller's next key must meet the new count.
         if (creation !== undefined) await creation;
         return Math.max(1, hitsOf(stat));
@@ -64,7 +64,7 @@ export class RateWindow {
 
   async refund(path: string): Promise<void> {
     try {
-      const stat = await this.#client.setAcl(path, OPEN_ACL);
+      const stat = await this.#client.outlasting(() => this.#client.setAcl(path, OPEN_ACL));
       // There was no hit to take back, so cancel the refund.
       if (hitsOf(stat) < 0) await inAnySession(() => this.#client.setData(path, ''));
     } catch (error) {
@@ -75,7 +75,7 @@ export class RateWindow {
   async reset(path: string): Promise<void> {
     this.#created.delete(path);
     try {
-      await this.#client.delete(path);
+      await this.#client.outlasting(() => this.#client.delete(path));
     } catch (error) {
       if (!isClientError(error, 'noNode')) throw error;
     }

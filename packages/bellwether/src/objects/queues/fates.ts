@@ -76,11 +76,11 @@ export function fateOf(
 ): Fate {
   const { reason, verdict } = failure;
   const nowMs = Math.round(context.wallMs());
-  const isExcused = isExcusedFor(before, failure);
+  const limit = before.attemptsMax ?? policy.attempts;
+  const isExcused = isExcusedFor(before, failure, limit);
   const facts = factsAfter(before, failure, isExcused);
   const { attempts = 0, crashes = 0 } = facts;
   const used = attemptsUsed(facts);
-  const limit = facts.attemptsMax ?? policy.attempts;
   const record = recordOf(failure, nowMs, context.replica.name);
   const fate = (next: string, step: Step): Fate => {
     const item = facts.key === undefined ? facts.id : `${facts.id} (${JSON.stringify(facts.key)})`;
@@ -117,8 +117,11 @@ export function fateOf(
 export const attemptsUsed = ({ attempts = 0, excused = 0 }: ItemFacts): number =>
   attempts - excused;
 
-function isExcusedFor({ deaths = 0 }: ItemFacts, { reason, verdict }: Failure): boolean {
-  if (verdict !== undefined) return !verdict.isProven;
+function isExcusedFor(facts: ItemFacts, { reason, verdict }: Failure, limit = Infinity): boolean {
+  const { deaths = 0 } = facts;
+  // One death never ends an item: a request may have failed on a socket that the item had opened.
+  const isSpared = deaths === 0 && attemptsUsed(facts) + 1 >= limit;
+  if (verdict !== undefined) return !verdict.isProven || isSpared;
   return reason === 'stopped' || (reason === 'lost' && deaths < EXCUSED_LOSSES_MAX);
 }
 

@@ -196,7 +196,7 @@ export class Producer {
     let outcomes = await store.apply(changes);
     const hadNoEffect = (it: Outcome): boolean => isClientError(it, 'noNode') || missedSession(it);
     if (outcomes.length > 0 && outcomes.every(hadNoEffect)) {
-      await store.open();
+      await inAnySession(() => store.open());
       outcomes = await store.apply(changes);
     }
     let at = 0;

@@ -45,8 +45,11 @@ export function* chunksOf<Item>(items: readonly Item[], size: number): Generator
 export class QueueStore {
   readonly client: Client;
   readonly path: string;
+  readonly #use: 'claims' | 'items';
 
-  constructor(client: Client, path: string) {
+  /** @param use claims end with their session, so their writes must not wait for a late reply */
+  constructor(client: Client, path: string, use: 'claims' | 'items' = 'items') {
+    this.#use = use;
     this.client = client;
     this.path = path;
   }
@@ -110,7 +113,8 @@ export class QueueStore {
         if (op === 'create') transaction.create(this.pathOf(path), data, options);
         else transaction[op](this.pathOf(path));
       }
-      await transaction.commit();
+      const commit = () => transaction.commit();
+      await (this.#use === 'items' ? this.client.outlasting(commit) : commit());
       return undefined;
     } catch (error) {
       return error as Error;

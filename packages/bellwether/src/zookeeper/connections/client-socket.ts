@@ -10,6 +10,8 @@ export interface ClientSocket {
   readonly writable: boolean;
   /** Unsent bytes. */
   readonly writableLength: number;
+  /** Of a client in this process. It receives the replies to writes that apply after the close. */
+  readonly lateReplies?: Map<number, Uint8Array>;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
   on(event: 'drain' | 'close', listener: () => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;

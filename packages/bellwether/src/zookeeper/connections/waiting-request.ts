@@ -57,6 +57,8 @@ export class WaitingRequest {
   /** When it arrived, monotonic. */
   arrivedMs = 0;
   connection: Connection | undefined;
+  /** Where the reply to a write goes once its connection has closed. */
+  lateReplies: Map<number, Uint8Array> | undefined;
   /** The next one of the same connection. */
   next: WaitingRequest | undefined;
 
@@ -84,6 +86,7 @@ export class WaitingRequestPool {
 
   release(request: WaitingRequest): void {
     request.connection = undefined;
+    request.lateReplies = undefined;
     request.next = undefined;
     request.frame = NO_BYTES;
     request.sequence = 0;

@@ -63,5 +63,6 @@ export function connectInProcess(
   return {
     write: (bytes, onWritten) => socket.receive(bytes, onWritten),
     destroy: () => socket.destroy(),
+    lateReplies: socket.lateReplies,
   };
 }

@@ -11,6 +11,7 @@ export class InnerSocket extends EventEmitter implements ClientSocket {
   readonly remoteAddress: string;
   readonly remotePort = 0;
   readonly writableLength = 0;
+  readonly lateReplies = new Map<number, Uint8Array>();
   writable = true;
   readonly #client: TransportHandlers;
   #unread: Buffer[] = [];

@@ -8,6 +8,7 @@ import {
 import {
   ErrorCode,
   JuteReader,
+  JuteWriter,
   ProtocolError,
   readSyncRequest,
   SpecialXid,
@@ -167,4 +168,11 @@ export class Answers {
 /** @param end of the request's body, whose last byte may be the flag that asks for a watch */
 function asksForWatch({ mayWatch }: ReadOperation, bytes: Uint8Array, end: number): boolean {
   return mayWatch === 'ifAsked' ? (bytes[end - 1] ?? 0) !== 0 : mayWatch === 'always';
+}
+
+/** The reply to a write, without its length. */
+export function lateReplyOf(xid: number, opCode: number, zxid: number, outcome: Outcome): Buffer {
+  const writer = new JuteWriter();
+  writeOutcomeReply(writer, xid, zxid, opCode, outcome);
+  return Buffer.from(writer.view());
 }

@@ -12,7 +12,7 @@ import {
 } from '../connections/waiting-request.ts';
 import { SERVER_LIMITS } from '../limits.ts';
 import type { ZookeeperServerOptions } from '../zookeeper-server-options.ts';
-import type { Answers } from './answers.ts';
+import { type Answers, lateReplyOf } from './answers.ts';
 import { PendingSyncs } from './pending-syncs.ts';
 import { ReadRounds } from './read-rounds.ts';
 
@@ -149,6 +149,13 @@ export class ReplyOrder {
     this.drain(connection);
   }
 
+  /** The write was applied after its connection had closed. */
+  onAppliedLate(write: WaitingRequest, outcome: Outcome | undefined): void {
+    const { lateReplies, xid, opCode } = write;
+    if (outcome !== undefined) lateReplies?.set(xid, lateReplyOf(xid, opCode, this.zxid, outcome));
+    this.requests.release(write);
+  }
+
   /** Removes the request, which must be the first, from its connection's queue. */
   finish(request: WaitingRequest): void {
     const { connection } = request;
@@ -236,6 +243,7 @@ export class ReplyOrder {
       if (request === undefined) return;
       this.#outstanding--;
       request.connection = undefined;
+      if (request.kind === WaitKind.write) request.lateReplies = connection.socket.lateReplies;
       // Other kinds are released when their entry or read index arrives.
       if (request.kind !== WaitKind.read) continue;
       this.#stats.requestsDropped++;

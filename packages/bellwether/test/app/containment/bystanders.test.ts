@@ -112,3 +112,20 @@ it(
     expect(slotsOf('ITEM_FAILED')).toEqual([]);
   },
 );
+
+it(
+  'one error in the context of an item does not take its only attempt',
+  { timeout: 120_000 },
+  async () => {
+    const { app, until, slotsOf, replace } = await deploy('servers', 'queue');
+    await app.queue('q').put('throwInTimer', { attempts: 1 });
+    await expect
+      .poll(() => app.queue('q').status(), SLOW)
+      .toMatchObject({ suspects: 1, failed: 0 });
+    await replace(slotsOf('strikes')[0]!);
+    await until('strikes', 2);
+    await expect
+      .poll(() => app.queue('q').status(), SLOW)
+      .toMatchObject({ suspects: 0, failed: 1 });
+  },
+);

@@ -34,6 +34,16 @@ const leader = () =>
   );
 
 describe('the outbox', { timeout: 120_000 }, () => {
+  it('does not take the jobs of a worker that a transaction has started for a part of it', async () => {
+    const { db, app } = await leader();
+    await app.queue('lazy').put(1);
+    const row = await db.transaction(
+      () =>
+        new Promise((resolve) => app.queue('lazy').work(() => resolve(db.get('SELECT 1 AS n')))),
+    );
+    expect(row).toEqual({ n: 1 });
+  });
+
   it.each(['first', 'later'])(
     'ignores a relay that resumes after the %s item is done',
     async (item) => {
