@@ -148,14 +148,18 @@ export function createQueries(
     }),
     begin: rejecting(() => begin().then((handle) => handle.open())),
     with(more: QueryOptions): Queries {
-      checkCall(more, QUERY_OPTIONS);
-      if (more.failFast === true && !outages) throw new ClusterError('BAD_OPTIONS', NO_APP);
-      const given = Object.entries(more).filter(([, value]) => value !== undefined);
-      const merged = { ...settings, ...Object.fromEntries(given) };
-      return createQueries(callers, merged, placement, scope);
+      const all = merged(settings, more, outages !== undefined);
+      return createQueries(callers, all, placement, scope);
     },
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
+}
+
+function merged(settings: QueryOptions, more: QueryOptions, hasApp: boolean): QueryOptions {
+  checkCall(more, QUERY_OPTIONS);
+  if (more.failFast === true && !hasApp) throw new ClusterError('BAD_OPTIONS', NO_APP);
+  const given = Object.entries(more).filter(([, value]) => value !== undefined);
+  return { ...settings, ...Object.fromEntries(given) };
 }
 
 /** Turns an exception into a rejection. An async function would add turns to every call. */
