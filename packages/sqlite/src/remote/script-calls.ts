@@ -79,7 +79,7 @@ export class ScriptCalls {
       case 'rollback':
       case 'alive':
       case 'abandon':
-        return this.#reply(call, { value: await this.#sessions.serve(request, signal) });
+        return this.#reply(call, { value: await this.#sessions.serve(request, call) });
       case 'load':
         return this.#reply(call, { value: await proposeLoadStep(this.#replica, request.step) });
       case 'change':

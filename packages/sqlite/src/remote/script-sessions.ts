@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { realTime } from '@bellwether/basics';
-import { ClusterError } from '@bellwether/cluster';
+import { onceAborted, realTime } from '@bellwether/basics';
+import { ClusterError, type IncomingCall } from '@bellwether/cluster/internal';
 import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
-import type { Replica } from '../replica.ts';
+import { ignore, type Replica } from '../replica.ts';
 import { unbound } from '../sql/reader.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { isSavepoint } from '../sql/steps.ts';
@@ -14,6 +14,7 @@ import type { Begun, SessionRequest } from './messages.ts';
 interface Open {
   readonly id: string;
   readonly session: LocalSession;
+  readonly release: () => void;
   /** A script that is frozen or cut off must not hold the lock until a long time limit. */
   readonly silence: NodeJS.Timeout;
 }
@@ -27,17 +28,19 @@ export class ScriptSessions {
     this.#replica = replica;
   }
 
-  async serve(request: SessionRequest, connection: AbortSignal): Promise<unknown> {
+  async serve(request: SessionRequest, call: IncomingCall): Promise<unknown> {
+    const connection = call.signal;
     if (request.type === 'begin') {
       const options = { ...request.limits, timeoutMs: request.timeoutMs, signal: connection };
       const { counters } = request;
       const session = await LocalSession.begin(this.#replica, options, counters && { counters });
+      const release = holdFor(session, call);
       const id = randomUUID();
       const silence = realTime.setTimeout(
         () => session.abort(lost()),
         TRANSACTION_LIMITS.scriptSilenceMsMax,
       );
-      this.#open.set(connection, { id, session, silence: silence.unref() });
+      this.#open.set(connection, { id, session, release, silence: silence.unref() });
       const timeoutMs = this.#replica.machine.timing.transactionLimitMs(options);
       return { id, timeMs: session.timeMs, timeoutMs } satisfies Begun;
     }
@@ -49,9 +52,22 @@ export class ScriptSessions {
     if (request.type === 'steps') return session.run(request.steps.map(checked));
     if (request.type === 'extend') return session.extend(request.timeoutMs);
     this.#open.delete(connection);
+    open.release();
     realTime.clearTimeout(silence);
     if (request.type !== 'abandon') return session.finish(request.type);
     return session.abort(new ClusterError('ABORTED', 'the transaction: aborted'));
+  }
+}
+
+/** Lets the transaction finish if its replica is stopped. */
+function holdFor(session: LocalSession, call: IncomingCall): () => void {
+  try {
+    const release = call.hold?.() ?? ignore;
+    onceAborted(session.signal, release);
+    return release;
+  } catch (error) {
+    session.abort(error);
+    throw error;
   }
 }
 

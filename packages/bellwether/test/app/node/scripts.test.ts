@@ -263,6 +263,15 @@ describe('a script that loses its replica', SLOW, () => {
     expect(await during(stop, () => app.client.setData(`${app.root}/locks`, ''))).toEqual([]);
   });
 
+  it('finishes its open transaction if the replica stops gracefully', async () => {
+    const stop = (id: number) => shop.node(id).app.close();
+    const transact = () =>
+      db.transaction(async (tx) => {
+        for (let step = 0; step < 20; step++) await tx.run('UPDATE orders SET item = item');
+      });
+    expect(await during(stop, transact)).toEqual([]);
+  });
+
   it('repeats its reads after a crash, but not the write in flight', async () => {
     const errors = await during((id) => shop.kill(id));
     expect(errors.length).toBeGreaterThan(0);

@@ -15,6 +15,12 @@ export interface ScriptHost {
 
 /** A script's call, on the replica that runs it. Values are those of `valueCodec`. */
 export interface IncomingCall {
+  /**
+   * A replica that leaves keeps serving this connection for a while, until the result is called.
+   *
+   * @throws ClusterError STOPPED if it is leaving already
+   */
+  hold?(): () => void;
   /** Aborts when the script no longer waits. */
   readonly signal: AbortSignal;
   /** False while so many replies are unsent that no further result should be computed. */

@@ -1,6 +1,11 @@
 import type { Duplex } from 'node:stream';
 import { realTime } from '@bellwether/basics';
-import { type CallHandler, type IncomingCall, isClusterError } from '@bellwether/cluster/internal';
+import {
+  type CallHandler,
+  ClusterError,
+  type IncomingCall,
+  isClusterError,
+} from '@bellwether/cluster/internal';
 import { messageOf } from '../../../objects/json.ts';
 import { FrameReader } from '../frame-reader.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
@@ -27,6 +32,8 @@ export class ServedCalls {
   #isInBody = false;
   #backloggedMs = 0;
   #leavingSinceMs: number | undefined;
+  /** Open transactions, whose further calls are served even after `leave`. */
+  readonly #holds = new Set<object>();
 
   constructor(stream: Duplex, service: CallService, memory: CallMemory) {
     this.#stream = stream;
@@ -42,10 +49,10 @@ export class ServedCalls {
     this.#readCalls().catch(() => stream.destroy());
   }
 
-  /** Starts no further call, and says goodbye when the running writes have finished. */
+  /** Says goodbye when the open transactions and running writes have finished. */
   leave(): void {
     this.#leavingSinceMs ??= realTime.nowMs();
-    if (this.#writes.size === 0) this.#sayGoodbye();
+    if (this.#writes.size === 0 && this.#holds.size === 0) this.#sayGoodbye();
   }
 
   tick(): void {
@@ -91,15 +98,20 @@ export class ServedCalls {
   }
 
   async #run({ type, id }: FrameHeader, request: unknown): Promise<void> {
-    if (this.#leavingSinceMs !== undefined || this.#stream.destroyed) return;
+    if (this.#stream.destroyed || (this.#leavingSinceMs !== undefined && this.#holds.size === 0))
+      return;
     this.#running += 1;
     if (type === FRAME.write) this.#writes.add(id);
     try {
       await this.#service.handle(request, this.#callOf(id));
     } catch (error) {
       const failure = failureOf(error, type);
-      if (!failure.indeterminate && !this.#service.isUsable()) this.leave();
-      else this.#write(FRAME.failure, id, bodyCodec.encode(failure));
+      const isLeaving = this.#leavingSinceMs !== undefined || !this.#service.isUsable();
+      if (!failure.indeterminate && isLeaving) {
+        // The script repeats this call elsewhere, so no later one may run here.
+        this.#holds.clear();
+        this.leave();
+      } else this.#write(FRAME.failure, id, bodyCodec.encode(failure));
     }
     this.#running -= 1;
     this.#writes.delete(id);
@@ -119,6 +131,7 @@ export class ServedCalls {
         return hasRoom();
       },
       untilRoom,
+      hold: () => this.#hold(),
       // A source may reuse its buffer.
       send: (chunk) => untilRoom().then(() => this.#write(FRAME.chunk, id, Buffer.from(chunk))),
       reply: (value) => {
@@ -128,12 +141,22 @@ export class ServedCalls {
     };
   }
 
+  /** @throws ClusterError STOPPED if calls may have been skipped, which the script must repeat */
+  #hold(): () => void {
+    if (this.#leavingSinceMs !== undefined)
+      throw new ClusterError('STOPPED', 'this replica is leaving');
+    const hold = {};
+    this.#holds.add(hold);
+    return () => void this.#holds.delete(hold);
+  }
+
   #write(type: number, id: number, body: Uint8Array): void {
     writeFrame(this.#stream, type, id, body);
     this.#memory.onWritten(this.#stream);
   }
 
   #sayGoodbye(): void {
+    this.#holds.clear();
     this.#write(FRAME.goodbye, 0, bodyCodec.encode([...this.#writes]));
     this.#stream.end();
     this.#ended.abort();
