@@ -77,7 +77,7 @@ export class ClientError extends Error {
   constructor(code: ClientErrorCode, details: ClientErrorDetails = {}) {
     const { operation, path, indeterminate = false, number = 0, cause, message } = details;
     const { tlsFailure } = details;
-    const advice = code === 'quotaExceeded' ? QUOTA_ADVICE : '';
+    const advice = code === 'quotaExceeded' && !message?.endsWith(QUOTA_ADVICE) ? QUOTA_ADVICE : '';
     super(
       (message ?? describe(code, details)) + advice,
       cause === undefined ? undefined : { cause },

@@ -54,7 +54,7 @@ import {
   type AppLockOptions,
 } from '../objects/locks/lock.ts';
 import { AppMembers } from '../objects/members.ts';
-import { DRAIN_MS, LATE_RUNS_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
+import { DRAIN_MS, LATE_RUNS_MS, OVERTIME_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
 import { checkName } from '../objects/object-path.ts';
 import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
 import { warnOfMemoryOnly } from './memory-only.ts';
@@ -392,13 +392,13 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   async #close(): Promise<void> {
     this.#options.onClosing?.();
     if (!this.hasJoined) await Promise.allSettled([this.client.close(), this.#joining]);
-    const { drainTimeoutMs, crashGate } = this.#context;
+    const { drainTimeoutMs, overtimeMs = 0, crashGate } = this.#context;
     crashGate.onClosing();
     const deadlineMs = realTime.nowMs() + drainTimeoutMs;
     const hasDisk = this.#backend.groups !== undefined && !this.replica.isScript;
     const untilOthersDrained =
       hasDisk && this.hasJoined && this.members.size > 1
-        ? beginJointDrain(this.#context, deadlineMs + LATE_RUNS_MS)
+        ? beginJointDrain(this.#context, deadlineMs + overtimeMs + LATE_RUNS_MS)
         : undefined;
     // Jobs may still use locks and queues while they finish.
     await Promise.all([this.#singletons.close(), this.#crons.close(), this.#queues.stopWorkers()]);
@@ -461,7 +461,7 @@ export async function openApp<Metadata = unknown>(
     const timed = { ...local, patience, wallMs: () => (clock ?? local).wallMs() };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
-    const context = { ...timed, crashGate, drainTimeoutMs: options.drainTimeoutMs ?? DRAIN_MS };
+    const context = { ...timed, crashGate, ...drainOf(backend, options) };
     const maps = createMaps(context);
     const join = async (): Promise<void> => {
       await openFolders(backend, root);
@@ -484,6 +484,13 @@ export async function openApp<Metadata = unknown>(
   } finally {
     stopListening?.();
   }
+}
+
+/** A replica whose state is in its memory must not risk being killed before its hand-over. */
+function drainOf({ groups, hasServers, replica }: Backend, { drainTimeoutMs }: OpenAppOptions) {
+  if (drainTimeoutMs !== undefined) return { drainTimeoutMs };
+  const mayBeKilled = groups !== undefined || hasServers === true || replica.isScript === true;
+  return { drainTimeoutMs: DRAIN_MS, overtimeMs: mayBeKilled ? OVERTIME_MS : 0 };
 }
 
 async function openFolders({ client, joining }: Backend, root: string): Promise<void> {

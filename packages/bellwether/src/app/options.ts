@@ -79,7 +79,8 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   readonly patienceMs?: number | undefined;
   /**
    * The time that queue items, cron runs and held locks get to finish when the application closes.
-   * Keep it below the time after which your platform kills the process. Default: 10,000.
+   * Keep it below the time after which your platform kills the process. Default: 10,000; with `dataDir`
+   * or `servers`, workers and cron runs that continue despite their signal then get 15 s more.
    */
   readonly drainTimeoutMs?: number | undefined;
   /**

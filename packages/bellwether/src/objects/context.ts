@@ -55,6 +55,8 @@ export interface AppContext {
 export interface JobContext extends AppContext {
   /** The time that running work gets when the application closes. */
   readonly drainTimeoutMs: number;
+  /** The further time for runs that continue after that, unless they have a `stopTimeoutMs`. */
+  readonly overtimeMs?: number;
   readonly crashGate: CrashGate;
   readonly patience: Patience;
 }

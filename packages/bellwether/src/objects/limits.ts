@@ -1,5 +1,7 @@
 /** The default of `drainTimeoutMs`. */
 export const DRAIN_MS = 10_000;
+/** After the default drain, runs that continue get this long. Most platforms kill after 30 s. */
+export const OVERTIME_MS = 15_000;
 /** The default of `restartTimeoutMs`. */
 export const RESTART_TIMEOUT_MS = 60_000;
 /** Time after the drain in which other replicas abort their runs, and record that. */

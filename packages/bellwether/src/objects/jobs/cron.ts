@@ -137,6 +137,7 @@ export class CronJob {
     const source = `cron "${name}"`;
     checkFunction(work, source);
     checkOptions(options, OPTIONS, source);
+    const { overtimeMs = 0 } = options.stopTimeoutMs === undefined ? roles.context : {};
     const defaults = { ...DEFAULTS, stopTimeoutMs: roles.context.drainTimeoutMs };
     const { timeZone, timeoutMs, stopTimeoutMs, ...rules } = withDefaults(defaults, options);
     if (rules.catchUpMs < CATCH_UP_MS_MIN) {
@@ -164,7 +165,7 @@ export class CronJob {
     this.#role = roles.add({
       ...SINGLETON_DEFAULTS,
       name,
-      stopTimeoutMs: stopTimeoutMs + CRON_CLEAN_UP_MS,
+      stopTimeoutMs: stopTimeoutMs + Math.max(CRON_CLEAN_UP_MS, overtimeMs),
       work: (hold, stopping) => {
         scheduler = new CronScheduler(roles.context, job, hold);
         return scheduler.run(stopping);

@@ -160,11 +160,12 @@ export interface WorkSettings extends RetryPolicy {
   readonly retryIf?: ((error: unknown) => boolean) | undefined;
   readonly timeoutMs: number;
   readonly stopTimeoutMs: number;
+  readonly overtimeMs: number;
 }
 
 export function workSettingsOf(
   options: QueueWorkOptions,
-  drainTimeoutMs: number,
+  { drainTimeoutMs, overtimeMs = 0 }: { drainTimeoutMs: number; overtimeMs?: number },
   source: string,
 ): WorkSettings {
   checkOptions(options, WORK_OPTIONS, source);
@@ -180,6 +181,7 @@ export function workSettingsOf(
     backoffMaxMs: Math.max(TAKE_POLICY.backoffMaxMs, options.backoffMs ?? 0),
     timeoutMs: HOUR_MS / 4,
     stopTimeoutMs: drainTimeoutMs,
+    overtimeMs: options.stopTimeoutMs === undefined ? overtimeMs : 0,
   };
   return withDefaults(defaults, options);
 }

@@ -124,8 +124,9 @@ export class AppQueue<T = unknown> {
   /** Adds all items, in order, if the transaction commits. Duplicates are dropped only then. */
   putMany(items: readonly NewQueueItem<T>[], options: QueueTransactionOptions): Promise<void>;
   /**
-   * Adds up to 100,000 items, in order. If one is invalid, or the queue has no room for all, it adds
-   * none. After an `indeterminate` error, some may have been added: keys make a repetition safe.
+   * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax`, it adds
+   * none. After an `indeterminate` error, as at the memory quota, some may have been added: keys make
+   * a repetition safe.
    */
   putMany(
     items: readonly NewQueueItem<T>[],
@@ -147,7 +148,7 @@ export class AppQueue<T = unknown> {
     const scope = this.#scope;
     const { workers, isClosing } = this.#owner;
     checkFunction(work, scope.source);
-    const settings = workSettingsOf(options, scope.context.drainTimeoutMs, scope.source);
+    const settings = workSettingsOf(options, scope.context, scope.source);
     if (isClosing) throw new ClusterError('STOPPED', `${scope.source}: the app is closed`);
     const onStopped = (): void => void workers.delete(worker);
     const worker = new QueueWorker({ scope, consumer: this.#consume(), work, settings, onStopped });

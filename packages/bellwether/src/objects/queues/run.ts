@@ -86,7 +86,9 @@ export class Run {
     const failure = { reason, error };
     this.#interruption = failure;
     clearTimer(this.#timer);
-    this.#timer = setTimer(() => this.#end(failure), QUEUE_LIMITS.cleanUpMs);
+    const { overtimeMs, timeoutMs } = this.#settings;
+    const extraMs = reason === 'stopped' ? Math.min(overtimeMs, timeoutMs) : 0;
+    this.#timer = setTimer(() => this.#end(failure), Math.max(QUEUE_LIMITS.cleanUpMs, extraMs));
     this.#claim.abort(error);
   }
 

@@ -7,7 +7,7 @@ import { linkedHosts } from './linked-replicas.ts';
 /** Each result is the number of calls that have taken effect. */
 function writeAll(app: App): Promise<unknown[]> {
   const queue = app.queue('q');
-  const limit = app.rateLimit('r', { limit: 9, windowMs: 86_400_000 });
+  const limit = app.rateLimit('r', { limit: 9, windowMs: 1e12 });
   return Promise.all([
     queue.put(1).then(() => queue.size()),
     app.map<number>('m').update('k', (count = 0) => count + 1),

@@ -53,3 +53,28 @@ it('an item that blocks the event loop is done if no other worker has taken it',
   expect(attempts).toEqual([1]);
   await expect.poll(() => lines.join(), PATIENT).toContain('the event loop was blocked');
 });
+
+it(
+  'jobs that continue after the default drain finish, and count as done',
+  { timeout: 60_000 },
+  async () => {
+    await using server = await startTestServer();
+    const options = { servers: server.connectString, closeOnSignals: false, log: false } as const;
+    await using app = await joinCluster(options);
+    const end = gate();
+    let runs = 0;
+    const work = () => (runs++, end.opened);
+    app.queue('long').work(work);
+    // This worker gives its run up well after the others' drain, and so marks that time.
+    const marker = app.queue('marker').work(work, { stopTimeoutMs: 11_000 });
+    await app.cron('c', '@yearly', work).runNow();
+    await Promise.all([app.queue('long').put(1), app.queue('marker').put(1)]);
+    await expect.poll(() => runs, PATIENT).toBe(3);
+    await Promise.all([app.close(), marker.stop().then(() => end.open())]);
+    await using next = await joinCluster(options);
+    expect(await next.queue('long').status()).toMatchObject({ totals: { done: 1, failedRuns: 0 } });
+    expect(await next.cron('c', '@yearly', work).status()).toMatchObject({
+      totals: { succeeded: 1 },
+    });
+  },
+);
