@@ -23,7 +23,7 @@ export interface Settings {
 export interface Contestant {
   readonly name: string;
   readonly spec: SubjectSpec;
-  /** Another checkout has its own cluster. */
+  /** Its own processes, if it has any. */
   readonly voters?: Voters;
 }
 

@@ -67,8 +67,16 @@ export function measureThroughput(settings: Settings): Promise<string> {
   return withVoters((voters) => measureBeside([{ ...other, voters }], settings), {}, against);
 }
 
+/** In one process, each library would slow the other down with its heap and its hooks. */
+const withOwnProcesses: typeof withContestants = (body) =>
+  withContestants((shared, [ours, rival]) =>
+    rival === undefined
+      ? body(shared, [ours!])
+      : withVoters((voters) => body(shared, [ours!, { ...rival, voters }])),
+  );
+
 function measureBeside(others: Contestant[], { rounds, roundMs }: Settings): Promise<string> {
-  return withContestants(async (voters, usual) => {
+  return withOwnProcesses(async (voters, usual) => {
     const contestants = [...usual, ...others];
     const headings = contestants.flatMap(({ name }) => [name, '% by replica']);
     const rows = [['jobs per second, put and done', ...headings]];
