@@ -1,5 +1,5 @@
 import { isClientError, parentOf, type Client, type Stat } from '@bellwether/client';
-import { type Alarm, retry, withDeadline } from '@bellwether/client/internal';
+import { type Alarm, retry, untilAdmitted, withDeadline } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
 import { decodeKnown } from '../app-format.ts';
 import { cronControlPath, readCronControl, type VersionedControl } from './cron-control.ts';
@@ -43,6 +43,7 @@ export function decodeCronState(path: string, data: Buffer): CronState | undefin
 export function evictIfIdle(client: Client, { lockPath, candidatePath }: Absentee): Promise<void> {
   const path = parentOf(lockPath);
   return retry(client, async () => {
+    await untilAdmitted(client);
     const { data, stat } = await client.getData(path);
     if (decodeCronState(path, data)?.running.length) return;
     await client

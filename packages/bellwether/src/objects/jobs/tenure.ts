@@ -1,6 +1,6 @@
 import { realTime } from '@bellwether/basics';
 import { type Client, parentOf, type Stat } from '@bellwether/client';
-import { pause, retry, withDeadline } from '@bellwether/client/internal';
+import { pause, retry, untilAdmitted, withDeadline } from '@bellwether/client/internal';
 import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext } from '../context.ts';
@@ -91,6 +91,8 @@ export class Tenure implements Work {
     this.#isRunning = false;
     const { ownNote } = this.#parts.context.crashGate;
     if (ownNote !== undefined) await this.#onDeath(ownNote, ownNote.atMs, this.#parts.hold.signal);
+    // All roles lose their holds at the same moment.
+    if (this.#parts.hold.signal.aborted) await untilAdmitted(this.#parts.client);
     await this.#store.update({ holder: undefined });
   }
 
