@@ -13,6 +13,7 @@ const HELP: Readonly<Record<string, string>> = {
   'proof replicas': 'chaos/src/replicas/options.ts',
   'bench throughput': 'bench/src/options.ts',
   'bench clients': 'bench/src/clients/run.ts',
+  'bench control': 'bench/src/control/run.ts',
   'bench failover': 'bench/src/failover/options.ts',
   'bench gray': 'bench/src/gray/run.ts',
   'bench alarms': 'bench/src/alarms/run.ts',
