@@ -108,7 +108,7 @@ async function start<Metadata>(
   };
   const joining = open(signal).then(async (backend) => {
     let app: App<Metadata> | undefined;
-    endSessionsAtExit(backend.client, () => app?.context.patience.opened);
+    endSessionsAtExit(settings, backend.client, () => app?.context.patience.opened);
     const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
     try {
       app = await openApp<Metadata>(backend, {
@@ -137,13 +137,17 @@ async function start<Metadata>(
   }
 }
 
-function endSessionsAtExit(client: Client, patient: () => Client | undefined): void {
-  const remove = onExit('handOver', () => {
+function endSessionsAtExit(
+  settings: AppSettings,
+  client: Client,
+  patient: () => Client | undefined,
+): void {
+  const end = () => {
     client.closeBeforeExit();
     patient()?.closeBeforeExit();
     return waitMs(LAST_MESSAGE_MS[client.runtime.hasOneServer === true ? 'thread' : 'server']);
-  });
-  client.once('closed', remove);
+  };
+  client.once('closed', onExit('handOver', end, settings));
 }
 
 function newIdentity({ replicaName }: AppSettings): ReplicaIdentity {

@@ -372,7 +372,11 @@ export class EmbeddedBackend implements Backend {
 
   #addExitHook(server: EmbeddedServer): void {
     const replica = { node: this.#node, server, endSessions: () => this.endSessionsAtExit() };
-    this.#removeExitHook = onExit('handOver', (code) => handOverAtExit(replica, code));
+    this.#removeExitHook = onExit(
+      'handOver',
+      (code) => handOverAtExit(replica, code),
+      this.#settings,
+    );
   }
 
   #managed(server: EmbeddedServer): RunningNode {

@@ -17,9 +17,22 @@ const POLL_MS = 2;
  */
 export type ExitHook = (code: number) => Generator<void> | void;
 
-/** Runs `hook` when the process exits, unless the returned function has been called. */
-export function onExit(phase: Phase, hook: ExitHook): () => void {
-  return shared().add(phase, hook);
+interface Entry {
+  readonly phase: Phase;
+  readonly hook: ExitHook;
+  readonly mayListen: boolean;
+}
+
+/**
+ * Runs `hook` when the process exits, unless the returned function has been called. With
+ * `closeOnSignals: false`, it adds no listener, and so runs only beside another hook.
+ */
+export function onExit(
+  phase: Phase,
+  hook: ExitHook,
+  { closeOnSignals = true }: { readonly closeOnSignals?: boolean | undefined } = {},
+): () => void {
+  return shared().add({ phase, hook, mayListen: closeOnSignals });
 }
 
 /** For an end of the process without the event `exit`. Each hook runs at most once. */
@@ -37,11 +50,10 @@ const shared = () => processWide<Pick<ExitHooks, 'add' | 'run'>>('exitHooks', ne
 
 /** Serves all applications of the process, so that they share one wait. */
 class ExitHooks {
-  readonly #hooks = new Set<{ readonly phase: Phase; readonly hook: ExitHook }>();
+  readonly #hooks = new Set<Entry>();
   readonly #process: NodeJS.EventEmitter = process;
 
-  add(phase: Phase, hook: ExitHook): () => void {
-    const entry = { phase, hook };
+  add(entry: Entry): () => void {
     this.#hooks.add(entry);
     this.#listen();
     return () => void (this.#hooks.delete(entry) && this.#listen());
@@ -60,7 +72,7 @@ class ExitHooks {
   /** Listens last, so that the program's own clean-up still has its locks. */
   readonly #listen = (): void => {
     this.#process.off('newListener', this.#onNewListener).off('exit', this.run);
-    if (this.#hooks.size > 0)
+    if ([...this.#hooks].some(({ mayListen }) => mayListen))
       this.#process.on('exit', this.run).on('newListener', this.#onNewListener);
   };
 
