@@ -94,6 +94,7 @@ describe('blamed work', () => {
     [2, { nowMs: 1e9, weakness: 'voterMissing' }, 'majority', Infinity],
     [1, { ...replaced, nowMs: 2_500 }, 'backoff', 3_000],
     [1, { lastJoinMs: 9_500 }, 'backoff', 10_500],
+    [1, { lastJoinMs: 1e9 }],
     [9, replaced, 'backoff', 32_000],
   ])('after %i crashes and with %o, waits for: %s', (count, change, because, untilMs) => {
     expect(whyWait({ ...stored, count }, { ...calm, ...change })).toEqual(

@@ -105,8 +105,9 @@ export function whyWait(
   if (!isReplaced) return { untilMs, because: 'replacement' };
   if (weakness !== undefined) return { untilMs, because: 'majority' };
   const backoffMs = Math.min(BACKOFF_MS * 2 ** (count - 1), BACKOFF_MS_MAX);
-  // A process that has just joined does not serve requests yet.
-  const restedMs = Math.max(noticedMs + backoffMs, lastJoinMs + BACKOFF_MS);
+  // A process that has just joined does not serve requests yet. The log's clock may be far ahead.
+  const servingMs = lastJoinMs < nowMs + BACKOFF_MS ? lastJoinMs + BACKOFF_MS : 0;
+  const restedMs = Math.max(noticedMs + backoffMs, servingMs);
   return nowMs < restedMs
     ? { untilMs: Math.min(restedMs, untilMs), because: 'backoff' }
     : undefined;
