@@ -471,7 +471,7 @@ export async function openApp<Metadata = unknown>(
       hasJoined = true;
     };
     const joining = join();
-    await startup.run('cluster', joining);
+    await startup.run('cluster', joining, backend.whenAlone);
     signal?.throwIfAborted();
     app = new App({ backend, context, options, members, maps, joining, countErrors: () => errors });
     return app;

@@ -40,6 +40,8 @@ export interface Backend extends CrashBackend {
   readonly unopened?: string | undefined;
   /** Resolves with the client's first session. Absent if the backend has waited for that. */
   readonly joining?: Promise<void> | undefined;
+  /** Resolves if waiting for `joining` would only keep the last pod out of service. */
+  readonly whenAlone?: Promise<void> | undefined;
   /** An error after which this replica never serves again, so that its process should restart. */
   readonly failure?: Error | undefined;
   /** True while an embedded node knows that it cannot reach a majority. */

@@ -102,7 +102,8 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   readonly startWaitMs?: number | undefined;
   /**
    * A file that outlasts a restart but not a deploy, as in an `emptyDir`. It records that this pod
-   * has served. With `startWaitMs`, it then passes `serving` even if it restarts without a majority.
+   * has served. With `startWaitMs`, it then passes `serving` even if it restarts without a majority,
+   * and does not wait at all if no other replica runs.
    */
   readonly servedFile?: string | undefined;
   /** This replica's failure domain, such as an availability zone. Votes are spread over the zones. */

@@ -27,11 +27,11 @@ export class Startup {
     return this.#unfinished.values().next().value;
   }
 
-  /** Settles like `step`, or resolves when the time to wait is over. */
-  async run(source: string, step: Promise<unknown>): Promise<void> {
+  /** Settles like `step`, or resolves when the time to wait is over or `cutShort` resolves. */
+  async run(source: string, step: Promise<unknown>, cutShort?: Promise<void>): Promise<void> {
     if (this.#waitMs === Infinity) return void (await step);
     // One missing cluster delays the program once, however many databases it opens.
-    const isInTime = settlesWithin(step, this.#lateSteps > 0 ? 0 : this.#waitMs);
+    const isInTime = settlesWithin(step, this.#lateSteps > 0 ? 0 : this.#waitMs, cutShort);
     const finishing: Promise<void> = isInTime.then(async (hasSettled) => {
       if (!hasSettled) await this.#continue(step);
       return void this.#unfinished.delete(finishing);

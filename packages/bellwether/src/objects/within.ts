@@ -1,13 +1,21 @@
 import { clearTimer, setTimer } from '@bellwether/basics';
 
-/** Waits until `promise` settles, for at most `timeoutMs`. Returns false if the time ran out. */
-export function settlesWithin(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {
+/**
+ * Waits until `promise` settles, for at most `timeoutMs`, or until `cutShort` resolves. Returns false
+ * if the time ran out.
+ */
+export function settlesWithin(
+  promise: Promise<unknown>,
+  timeoutMs: number,
+  cutShort?: Promise<void>,
+): Promise<boolean> {
   return new Promise((resolve) => {
     const timer = setTimer(() => resolve(false), timeoutMs);
-    const onSettled = (): void => {
+    const end = (isInTime: boolean) => (): void => {
       clearTimer(timer);
-      resolve(true);
+      resolve(isInTime);
     };
-    promise.then(onSettled, onSettled);
+    promise.then(end(true), end(true));
+    void cutShort?.then(end(false));
   });
 }

@@ -24,6 +24,7 @@ import { onExit } from '../process/exit-hooks.ts';
 import { AppGroups, problemOf } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
+import { ServedFile } from '../handler/served-file.ts';
 import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
 import { patienceMsOf } from '../../objects/patience.ts';
 import type { AppSettings } from '../options.ts';
@@ -42,6 +43,7 @@ const LOCAL_USER = { address: '127.0.0.1', identities: [] };
 export class EmbeddedBackend implements Backend {
   readonly replica: ReplicaIdentity;
   readonly groups: AppGroups | undefined;
+  readonly whenAlone: Promise<void>;
   onError: ((error: Error, source?: string) => void) | undefined;
   /** Has the latest certificates. */
   #settings: AppSettings;
@@ -100,6 +102,8 @@ export class EmbeddedBackend implements Backend {
     );
     const cutOffMs = (): number =>
       this.#mayHaveScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
+    let onAlone: (() => void) | undefined;
+    this.whenAlone = new Promise((resolve) => (onAlone = resolve));
     this.#node = platform.createNode({
       name,
       options: settings,
@@ -113,6 +117,7 @@ export class EmbeddedBackend implements Backend {
           return cutOffMs();
         },
       },
+      onAlone: mayServeEarly(settings) ? onAlone : undefined,
       scripts: this.#scripts,
       startNode: (setup, voters, tokenFloor) => this.#startServer(setup, voters, tokenFloor),
       stopNode: () => this.#discardServer(),
@@ -449,6 +454,10 @@ export class EmbeddedBackend implements Backend {
     const service = isOpen ? this.#server?.replica.service : undefined;
     return service ? connectInProcess(service, LOCAL_USER, handlers) : refusedTransport(handlers);
   }
+}
+
+function mayServeEarly({ startWaitMs, servedFile }: AppSettings): boolean {
+  return Number.isFinite(startWaitMs) && new ServedFile(servedFile).wasThere;
 }
 
 function laterTransport(start: Promise<unknown>, dial: () => Transport): Transport {

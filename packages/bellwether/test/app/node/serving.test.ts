@@ -58,6 +58,25 @@ describe('a website', { timeout: 120_000 }, () => {
     }
   });
 
+  it('waits for its cluster after a restart only if another replica runs', async () => {
+    const place = await placesFor(2, 'disk');
+    const pod = { ...place(0), servedFile: `${place(0).dataDir}-served`, startWaitMs: 3_600_000 };
+    const [first, other] = await Promise.all([startWebsite(pod), startWebsite(place(1))]);
+    await expect.poll(first.probes, SOON).toBe(ALL);
+    await first.call('set');
+    await first.kill('SIGKILL');
+    const second = await startWebsite(pod);
+    expect(await second.call('get')).toBe(1);
+    await Promise.all([second.kill('SIGKILL'), other.kill('SIGKILL')]);
+    const third = await startWebsite(pod);
+    expect([await third.probes(), await third.call('get')]).toEqual([
+      'live serving',
+      'NO_MAJORITY',
+    ]);
+    await startWebsite(place(1));
+    expect([await third.call('started'), await third.call('get')]).toEqual(['ok', 1]);
+  });
+
   it('listens before its servers run, and stays in service when they stop', async () => {
     const servers = await startTestServer({ nodes: 1 });
     onTestFinished(() => servers.stop());

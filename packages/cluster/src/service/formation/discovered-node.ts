@@ -7,7 +7,7 @@ import { SecureSockets } from '../../shared/transport/secure-socket.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import { requireNodeJs } from '../node-runtime.ts';
 import { checkedLookUp } from './address-warnings.ts';
-import type { Address } from './announcement.ts';
+import { type Address, isSameAddress } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
 import { DirectoryWatch } from './directory-watch.ts';
 import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
@@ -22,6 +22,7 @@ import type {
 import { formationSettingsOf } from './formation-settings.ts';
 import { Formation } from './formation.ts';
 import { FORMATION_LIMITS } from './limits.ts';
+import { isAnyListening } from './listening.ts';
 import { LocalApplication } from './local-application.ts';
 import { listenOnOwnAddress } from './own-address.ts';
 import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories.ts';
@@ -73,6 +74,8 @@ export interface DiscoveredNodeOptions extends Pick<
   readonly onEvent: FormationEnvironment['onEvent'];
   /** Receives the problems that arise after the start. */
   readonly onError: (error: ClusterError) => void;
+  /** Called at the start if this replica needs others, and none of them seems to run. */
+  readonly onAlone?: (() => void) | undefined;
   readonly scripts?: ScriptHost;
   /** Lets `bellwether/testing` choose the ids and lose probes. */
   readonly adapt?: (real: FormationEnvironment) => FormationEnvironment;
@@ -275,6 +278,18 @@ export class DiscoveredNode {
       return formation.onProbe(request);
     };
     this.#tick();
+    this.#checkAlone(settings, environment);
+  }
+
+  #checkAlone(settings: FormationSettings, environment: FormationEnvironment): void {
+    const { onAlone } = this.#options;
+    const { address, expectedReplicas = 1 } = settings;
+    if (onAlone === undefined || expectedReplicas < 2 || this.#witness !== undefined) return;
+    environment.lookUp((found) => {
+      if (typeof found === 'string' || this.#isClosed) return;
+      const others = found.filter((it) => !isSameAddress(it, address));
+      void isAnyListening(others).then((isAny) => isAny || onAlone());
+    });
   }
 
   async #listen(discovery: Discovery): Promise<Address> {

@@ -19,6 +19,8 @@ export const FORMATION_LIMITS = {
   /** A longer gap between ticks is a pause of this process, and is not held against its peers. */
   tickGapMsMax: 250,
   probeTimeoutMs: 2_000,
+  /** A machine that accepts no connection in this time is probably down. That is only a hint. */
+  roundTripMsMax: 200,
   /** Interval between probes of the leader, by a replica that is joining or leaving. */
   leaderProbeMs: 150,
   /** Interval between lookups, and probes of all addresses, by a replica without a leader. */
