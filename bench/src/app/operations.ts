@@ -9,8 +9,10 @@ export interface RedisSender {
   readonly write: Send;
 }
 
-interface Operation {
+export interface Operation {
   readonly title: string;
+  /** Each turn begins with this long a load that is not counted. */
+  readonly leadInMs?: number;
   onApp(app: App, key: string, value: string): Promise<unknown>;
   onRedis(redis: RedisSender, key: string, value: string): Promise<unknown>;
 }
@@ -112,6 +114,8 @@ export const OPERATIONS = {
   },
   'lock-busy': {
     title: '`lock.use`, 1,000 names in constant use',
+    // The names have been idle during the turns of the other writers.
+    leadInMs: 1_000,
     onApp: (app, key) => app.lock(busyKey(key)).use(() => undefined),
     onRedis: (redis, key, value) => lockOnRedis(redis, busyKey(key), value),
   },

@@ -6,7 +6,7 @@ import { say } from '../program.ts';
 import { median } from '../report.ts';
 import { formatTable, whole } from '../table.ts';
 import { LOAD } from './load.ts';
-import { type OperationName, OPERATIONS } from './operations.ts';
+import { type Operation, type OperationName, OPERATIONS } from './operations.ts';
 import { type Replica, withVoters } from './replicas.ts';
 import { measurePySyncObj, withRedisWriters, type Writer } from './rivals.ts';
 
@@ -33,17 +33,19 @@ async function awaitEqualCopies(replicas: readonly Replica[]): Promise<void> {
 async function tableOf(writers: readonly Writer[], options: RateOptions): Promise<string> {
   const rows = [['calls per second, 100 in flight', ...writers.map(({ name }) => name)]];
   for (const operation of options.operations) {
+    const { title, leadInMs }: Operation = OPERATIONS[operation];
     const rates = writers.map((): number[] => []);
     for (let round = 0; round <= options.rounds; round++) {
       for (const turn of writers.keys()) {
         const at = (turn + round) % writers.length;
         const ms = round === 0 ? Math.min(LOAD.warmUpMs, 3 * options.ms) : options.ms;
+        if (leadInMs !== undefined) await writers[at]!.measure(operation, leadInMs);
         const { rate, p99Ms } = await writers[at]!.measure(operation, ms);
         say(`${operation}, ${writers[at]!.name}: ${whole(rate)}/s, p99 ${p99Ms.toFixed(1)} ms`);
         if (round > 0) rates[at]!.push(rate);
       }
     }
-    rows.push([OPERATIONS[operation].title, ...rates.map((each) => whole(median(each)))]);
+    rows.push([title, ...rates.map((each) => whole(median(each)))]);
   }
   return formatTable(rows);
 }

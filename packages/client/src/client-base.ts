@@ -63,6 +63,7 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
   #closing: Promise<void> | undefined;
   #sessionNumber = 1;
   #sessionOfLastConnect = '';
+  #formatted: { readonly key: object; readonly id: string } | undefined;
 
   /**
    * Connects in the background; requests wait until the client is connected. Throws `badArguments`
@@ -113,7 +114,9 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
 
   /** The session id as ZooKeeper logs it; `0x0` if there is no session. */
   get sessionId(): string {
-    return formatSessionId(this.session.key);
+    const { key } = this.session;
+    if (this.#formatted?.key !== key) this.#formatted = { key, id: formatSessionId(key) };
+    return this.#formatted.id;
   }
 
   /** The negotiated session timeout, or the requested one until a server has replied. */

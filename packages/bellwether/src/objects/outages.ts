@@ -43,6 +43,8 @@ const CHECK_MS = 100;
 export class Outages {
   readonly #options: OutageOptions;
   readonly #waiting = new Set<(problem: string) => void>();
+  /** Cancels the waiting calls that have no signal of their own, since one each is costly. */
+  #cancelAll = new AbortController();
   #timer: NodeJS.Timeout | undefined;
   #disconnectedMs: number | undefined;
   #abandoned = 0;
@@ -142,9 +144,13 @@ export class Outages {
   ): Promise<Result> {
     checkOptions(options, APP_CALL_OPTIONS, source);
     const { signal, timeoutMs } = options;
+    if (signal === undefined) {
+      const given = this.#failsFast(options) ? this.#cancelAll.signal : undefined;
+      return this.guard(source, kind, options, () => start({ signal: given, timeoutMs }));
+    }
     const cancel = new AbortController();
-    if (signal?.aborted === true) cancel.abort(signal.reason);
-    const stopListening = signal && onceAborted(signal, () => cancel.abort(signal.reason));
+    if (signal.aborted) cancel.abort(signal.reason);
+    const stopListening = onceAborted(signal, () => cancel.abort(signal.reason));
     try {
       return await this.guard(source, kind, options, () =>
         start({ signal: cancel.signal, timeoutMs }),
@@ -153,7 +159,7 @@ export class Outages {
       cancel.abort();
       throw error;
     } finally {
-      stopListening?.();
+      stopListening();
     }
   }
 
@@ -186,5 +192,8 @@ export class Outages {
     if (problem === undefined) return this.#checkLater();
     for (const fail of this.#waiting) fail(problem);
     this.#waiting.clear();
+    const cancel = this.#cancelAll;
+    this.#cancelAll = new AbortController();
+    cancel.abort();
   }
 }

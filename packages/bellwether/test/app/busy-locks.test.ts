@@ -62,6 +62,22 @@ describe.each([
   });
 });
 
+it('takes a free lock of an embedded server without a listing, and a busy one in turn', async () => {
+  await using app = await joinCluster({ log: false, closeOnSignals: false });
+  const lock = app.lock('door');
+  const getChildren = vi.spyOn(app.client, 'getChildren');
+  const hold = await lock.acquire();
+  expect(getChildren).not.toHaveBeenCalledWith(`${app.root}/locks/door`, expect.anything());
+  expect(await lock.tryAcquire()).toBeUndefined();
+  // More than 36, so that the id of one contender is the start of another's.
+  const order: number[] = [];
+  const uses = numbers(100).map((at) => lock.use(() => order.push(at)));
+  await expect.poll(() => znodesIn(app, 'locks/door'), PATIENT).toBe(101);
+  expect(order).toEqual([]);
+  await Promise.all([hold.release(), ...uses]);
+  expect(order).toEqual(numbers(100));
+});
+
 it('keeps no name that is used once, and deletes the others when their use ends', async () => {
   const app = await replicas.join('a');
   const useAll = () => Promise.all(numbers(300).map((at) => useOnce(app.lock(`name-${at}`))));

@@ -377,3 +377,16 @@ it("an instance's health check controls whether it receives calls", async () => 
   await registration.close();
   directory.close();
 });
+
+it('shares one listener among the holds of a client, and loses them all with it', async () => {
+  const listeners = client.listenerCount('state');
+  const acquiring = Promise.all(['/a', '/b', '/c'].map((path) => new Lock(client, path).acquire()));
+  await world.advance(100);
+  const [first, ...others] = await acquiring;
+  void first!.release();
+  expect(client.listenerCount('state')).toBe(listeners + 1);
+  void client.close();
+  await world.advance(100);
+  expect(others.map(({ signal }) => signal.aborted)).toEqual([true, true]);
+  expect(client.listenerCount('state')).toBe(listeners);
+});

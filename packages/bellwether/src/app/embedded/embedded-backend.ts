@@ -36,6 +36,7 @@ import { MajorityWatch } from './majority-watch.ts';
 import { PatientSession } from './patient-session.ts';
 import { REAL_PLATFORM, type Platform, type ReplicaNode } from './platform.ts';
 import { SessionLease } from './session-lease.ts';
+import { shortIds } from './short-ids.ts';
 
 const LOCAL_USER = { address: '127.0.0.1', identities: [] };
 
@@ -54,6 +55,7 @@ export class EmbeddedBackend implements Backend {
   readonly #leaseMs: number;
   readonly #lease: SessionLease;
   readonly #scripts: ScriptGate;
+  readonly #shortId: () => string;
   #patient: PatientSession | undefined;
   readonly #majority = new MajorityWatch();
   #client: Client | undefined;
@@ -84,6 +86,7 @@ export class EmbeddedBackend implements Backend {
     this.#settings = settings;
     this.#log = log;
     this.#platform = platform;
+    this.#shortId = shortIds(platform.uuid());
     this.groups =
       dataDir === undefined
         ? undefined
@@ -315,7 +318,12 @@ export class EmbeddedBackend implements Backend {
         ...innerRuntime((handlers) => this.#dial(handlers)),
         lease,
         uuid: this.#platform.uuid,
+        shortId: this.#shortId,
         isSessionAssured: () => this.#isAssured(client),
+        hasOnlyChild: (path, czxid) => {
+          const parent = this.localTree(client)?.getData(path);
+          return typeof parent === 'object' && parent.numChildren === 1 && parent.pzxid === czxid;
+        },
       },
     });
     return client.once('connected', () => (this.#firstSessionId ||= Number(client.sessionId)));

@@ -13,10 +13,16 @@ interface Held {
   release(): Promise<void>;
 }
 
+interface Use {
+  /** Called if it outlasts the drain. */
+  readonly interrupt: (() => void) | undefined;
+  readonly waiters: (() => void)[];
+}
+
 /** Tracks the locks, leases and queue items in use, so that `close` can wait for them. */
 export class Activity {
   readonly #draining = new AbortController();
-  readonly #inUse = new Map<Promise<unknown>, (() => void) | undefined>();
+  readonly #inUse = new Set<Use>();
   #isClosed = false;
 
   /** True once `drain` admits no more locks. */
@@ -28,14 +34,19 @@ export class Activity {
     return this.#inUse.size === 0;
   }
 
-  /** Counts `work` as in use until it settles. `interrupt` is called if it outlasts the drain. */
-  async track<T>(work: Promise<T>, interrupt?: () => void): Promise<T> {
-    this.#inUse.set(work, interrupt);
-    try {
-      return await work;
-    } finally {
-      this.#inUse.delete(work);
-    }
+  /** Begins a use, which the result ends. `interrupt` is called if it outlasts the drain. */
+  begin(interrupt?: () => void): () => void {
+    const use: Use = { interrupt, waiters: [] };
+    this.#inUse.add(use);
+    return () => {
+      this.#inUse.delete(use);
+      for (const wake of use.waiters) wake();
+    };
+  }
+
+  /** Like `begin`, until `work` settles. */
+  track<T>(work: Promise<T>, interrupt?: () => void): Promise<T> {
+    return work.finally(this.begin(interrupt));
   }
 
   /** Runs a wait that `drain` cancels with STOPPED. */
@@ -68,20 +79,27 @@ export class Activity {
 
   /** Tells the holders to stop, and gives them time to return before others get their locks. */
   async interrupt(): Promise<void> {
-    for (const interrupt of this.#inUse.values()) interrupt?.();
+    for (const { interrupt } of this.#inUse) interrupt?.();
     await settlesWithin(this.#untilIdle(), HOLD_CLEAN_UP_MS);
   }
 
   /** Work in progress may need further locks, but loops would keep taking them for ever. */
   async #finishWork(): Promise<void> {
-    await Promise.allSettled(this.#inUse.keys());
+    await this.#untilCurrentEnded();
     await settlesWithin(this.#untilIdle(), LATE_LOCKS_MS);
     this.#isClosed = true;
     await this.#untilIdle();
   }
 
   async #untilIdle(): Promise<void> {
-    while (!this.isIdle) await Promise.allSettled(this.#inUse.keys());
+    while (!this.isIdle) await this.#untilCurrentEnded();
+  }
+
+  #untilCurrentEnded(): Promise<unknown> {
+    const ends = [...this.#inUse].map(
+      ({ waiters }) => new Promise<void>((resolve) => waiters.push(resolve)),
+    );
+    return Promise.all(ends);
   }
 }
 

@@ -98,8 +98,15 @@ class TransientLock implements AppLock {
     options: AppCallOptions = NO_OPTIONS,
   ): Promise<T> {
     checkFunction(work, 'use()');
-    const taking = this.#wait(options, (given) => this.#recipe.acquire(given));
-    return this.#activity.track(taking.then((hold) => workWith(hold, work))).catch(rethrowPaced);
+    const end = this.#activity.begin();
+    try {
+      const hold = await this.#wait(options, (given) => this.#recipe.acquire(given));
+      return await workWith(hold, work);
+    } catch (error) {
+      return rethrowPaced(error);
+    } finally {
+      end();
+    }
   }
 
   acquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold> {
@@ -142,8 +149,11 @@ class TransientLock implements AppLock {
   }
 
   #track(hold: Hold): void {
-    const released = untilReleased(hold).then(() => this.#keeper.onReleased(this.#parents));
-    void this.#activity.track(released, () => Hold.askToStop(hold, 'the application is closing'));
+    const end = this.#activity.begin(() => Hold.askToStop(hold, 'the application is closing'));
+    Hold.onReleased(hold, () => {
+      this.#keeper.onReleased(this.#parents);
+      end();
+    });
   }
 
   #createParents(): void {
@@ -160,8 +170,4 @@ class TransientLock implements AppLock {
     this.#keeper.onMissing();
     this.#createParents();
   };
-}
-
-function untilReleased(hold: Hold): Promise<void> {
-  return new Promise((resolve) => Hold.onReleased(hold, resolve));
 }

@@ -7,6 +7,7 @@ import type { ConnectionState } from '../../session/session.ts';
 import type { Alarm } from './alarm.ts';
 import { LazySignal } from './lazy-signal.ts';
 import { leasePeriodOf } from './lease.ts';
+import { onState } from './state-listeners.ts';
 import { waitFor, type WaitOptions } from './wait.ts';
 import { ensureDeleted, pause, type Deletion } from './retry.ts';
 
@@ -48,7 +49,7 @@ export class Hold {
   readonly #whenSuspended: WhenSuspended;
   readonly #lease: LeasePeriod;
   readonly #stopping = new LazySignal();
-  readonly #onState = (state: ConnectionState): void => this.#onChange(state);
+  readonly #stopListening: () => void;
   #isOver = false;
   #timer: unknown;
   #stopConfirming: (() => void) | undefined;
@@ -68,7 +69,7 @@ export class Hold {
     this.#guard = guard;
     this.#whenSuspended = whenSuspended;
     this.#lease = leasePeriodOf(client);
-    client.on('state', this.#onState);
+    this.#stopListening = onState(client, (state) => this.#onChange(state));
     if (client.sessionNumber === token.sessionNumber) this.#onChange(client.state);
     else this.lose('the session was lost');
     if (this.#isOver) return;
@@ -125,7 +126,7 @@ export class Hold {
    */
   release(options: WaitOptions = NO_OPTIONS): Promise<void> {
     const released = this.#end('it was released', 'there');
-    const wait = async (): Promise<void> => void (await released);
+    const wait = (): Promise<void> => released.then(() => undefined);
     if (options === NO_OPTIONS) return wait();
     return waitFor(this.#client, options, wait, { path: this.path });
   }
@@ -157,7 +158,7 @@ export class Hold {
   #end(why: string, znode: 'there' | 'gone'): Promise<Deletion> {
     if (!this.#isOver) {
       this.#znode = znode;
-      this.#client.off('state', this.#onState);
+      this.#stopListening();
       if (this.#timer !== undefined) this.#client.runtime.clearTimer(this.#timer);
       this.#stopConfirming?.();
       this.#stopWatchingLease?.();
@@ -187,7 +188,7 @@ export class Hold {
       // Close only now: the deletion fires the watch, which saves a request to remove it.
       this.#guard.close();
     }
-    await this.#token.cleanUp?.();
+    if (this.#token.cleanUp !== undefined) await this.#token.cleanUp();
     return deletion;
   }
 

@@ -8,7 +8,6 @@ import {
   contenderName,
   sortAll,
   sortContenders,
-  uniquePrefix,
   type Contender,
   type Layout,
   type Role,
@@ -63,6 +62,7 @@ interface Seen {
   readonly isThere: boolean;
   readonly blocker: Contender | undefined;
 }
+const FIRST: Seen = { isThere: true, blocker: undefined };
 
 /**
  * A position in a queue of ephemeral sequential znodes, the basis of locks and elections. Each
@@ -72,7 +72,6 @@ interface Seen {
 class Place {
   readonly #client: Client;
   readonly #options: WaitQueueOptions;
-  readonly #prefix: string;
   readonly #name: string;
   /** Rings when our position should be checked again. */
   readonly #turn = new Alarm();
@@ -81,14 +80,14 @@ class Place {
   /** True if a create reply was lost, so that an unknown znode of ours may exist. */
   #isDoubtful = false;
   #token: Token | undefined;
-  /** The listing pipelined after the latest create, until used; undefined if it failed. */
-  #listing: Promise<readonly string[] | undefined> | undefined;
+  /** Our position right after the latest create, until used; undefined if it is unknown. */
+  #listed: Seen | undefined;
 
   constructor(client: Client, options: WaitQueueOptions) {
-    const id = client.runtime.uuid();
+    const { runtime } = client;
+    const id = (options.layout === 'kazoo' ? runtime.shortId?.() : undefined) ?? runtime.uuid();
     this.#client = client;
     this.#options = options;
-    this.#prefix = uniquePrefix(options.layout, id);
     this.#name = contenderName(options.layout, options.role, id);
   }
 
@@ -97,7 +96,9 @@ class Place {
     try {
       for (;;) {
         this.#token ??= await this.#create(signal);
-        const hold = await this.#waitAt(this.#token, signal);
+        const hold = this.#isFree(this.#token)
+          ? this.#take(this.#token)
+          : await this.#waitAt(this.#token, signal);
         if (hold !== undefined) return hold;
         this.#token = undefined;
         this.#guard.close();
@@ -117,7 +118,7 @@ class Place {
     try {
       const token = await this.#create(signal);
       this.#token = token;
-      const seen = await this.#see(token, {}, signal);
+      const seen = this.#isFree(token) ? FIRST : await this.#see(token, {}, signal);
       if (seen.isThere && seen.blocker === undefined) return this.#take(token);
       await this.leave();
       return undefined;
@@ -140,16 +141,19 @@ class Place {
     const { path, data, createParent } = this.#options;
     for (;;) {
       throwIfAborted(signal);
-      const { sessionNumber } = this.#client;
+      this.#listed = undefined;
+      const { sessionNumber, runtime } = this.#client;
       try {
         const kind = { kind: 'ephemeral', sequential: true, signal } as const;
         const creating = this.#client.create(joinPath(path, this.#name), data, kind);
         // Replies arrive in order, so pipelining this acquires a free lock in one round trip.
-        this.#listing = this.#client
-          .getChildren(path, { signal })
-          .then(childrenIn, () => undefined);
+        const listing = runtime.hasOnlyChild ? undefined : this.#tryList(signal);
         const created = await creating;
-        return { path: created.path, czxid: created.stat.czxid, sessionNumber };
+        const token = { path: created.path, czxid: created.stat.czxid, sessionNumber };
+        this.#listed = runtime.hasOnlyChild?.(path, token.czxid)
+          ? FIRST
+          : this.#positionIn(await (listing ?? this.#tryList(signal)), token);
+        return token;
       } catch (error) {
         if (isClientError(error) && error.indeterminate) this.#isDoubtful = true;
         if (isClientError(error, 'noNode')) {
@@ -192,7 +196,7 @@ class Place {
   }
 
   #isOurs(name: string): boolean {
-    return name.startsWith(this.#prefix);
+    return name.startsWith(this.#name);
   }
 
   /** Returns undefined if our znode is gone, because it expired or was deleted. */
@@ -232,19 +236,21 @@ class Place {
     );
   }
 
+  /** True if the create has made us first, and a hold can begin without another request. */
+  #isFree(token: Token): boolean {
+    if (this.#listed === undefined || this.#listed.blocker !== undefined) return false;
+    if (!this.#isOfSession(token) || !this.#isSessionConfirmed || !canHold(this.#client))
+      return false;
+    this.#listed = undefined;
+    // The hold watches our znode in the background.
+    this.#guard.ring();
+    return true;
+  }
+
   /** Checks the contenders ahead of us, and watches our own znode in case it is deleted. */
-  async #see(token: Token, watch: WatchOptions, signal?: AbortSignal): Promise<Seen> {
-    const listed = await this.#takeListing(token);
-    if (
-      listed !== undefined &&
-      listed.blocker === undefined &&
-      this.#isSessionConfirmed &&
-      canHold(this.#client)
-    ) {
-      // The hold sets that watch in the background.
-      this.#guard.ring();
-      return listed;
-    }
+  #see(token: Token, watch: WatchOptions, signal?: AbortSignal): Promise<Seen> {
+    const listed = this.#isOfSession(token) ? this.#listed : undefined;
+    this.#listed = undefined;
     const see = async (): Promise<Seen> => {
       const [own, seen] = await Promise.all([
         this.#client.exists(token.path, this.#guard.watch),
@@ -260,13 +266,16 @@ class Place {
     return retry(this.#client, see, signal);
   }
 
+  #tryList(signal?: AbortSignal): Promise<readonly string[] | undefined> {
+    const listing = this.#client.getChildren(this.#options.path, { signal });
+    return listing.then(childrenIn, () => undefined);
+  }
+
   /** Returns undefined if the listing lacks our znode or has a duplicate, to force a new one. */
-  async #takeListing(token: Token): Promise<Seen | undefined> {
-    const children = await this.#listing;
-    this.#listing = undefined;
+  #positionIn(children: readonly string[] | undefined, token: Token): Seen | undefined {
     if (children === undefined || this.#hasDuplicate(children, token)) return undefined;
     const seen = this.#seenIn(children, token);
-    return seen.isThere && this.#isOfSession(token) ? seen : undefined;
+    return seen.isThere ? seen : undefined;
   }
 
   async #list(token: Token, watch: WatchOptions): Promise<Seen> {
