@@ -7,6 +7,11 @@ import type { ReplicaNode } from './platform.ts';
 /** Together, these stay below the 10 s after which Docker kills a container. */
 const VOTE_MS_MAX = 8_000;
 const STEP_MS_MAX = 500;
+/**
+ * A process that has failed is about to be restarted, and its port takes requests that it will never
+ * answer. Its last commands need only be sent, and the others elect at once when its sockets close.
+ */
+const CRASH_MS_MAX = 200;
 
 interface ExitingReplica {
   readonly node: ReplicaNode;
@@ -28,14 +33,15 @@ export function* handOverAtExit(
       yield;
     }
   }
-  // A process that has failed is about to be restarted, which must not be delayed.
   const isStop = code === 0 || hasStopSignal();
   consensus.pollAtExit();
   consensus.announceStop(isStop ? 'shutdown' : 'crash');
-  if (isStop) yield* within(VOTE_MS_MAX, node.leaveAtExit?.());
-  yield* within(STEP_MS_MAX, server.node.groups.keeper.leaveAtExit());
-  yield* within(STEP_MS_MAX, consensus.transferAtExit());
+  if (isStop) {
+    yield* within(VOTE_MS_MAX, node.leaveAtExit?.());
+    yield* within(STEP_MS_MAX, server.node.groups.keeper.leaveAtExit());
+    yield* within(STEP_MS_MAX, consensus.transferAtExit());
+  }
   // Last, because the program's other threads may work under its locks until the process has ended.
   endSessions();
-  yield* within(STEP_MS_MAX, consensus.commitAtExit());
+  yield* within(isStop ? STEP_MS_MAX : CRASH_MS_MAX, consensus.commitAtExit());
 }
