@@ -19,3 +19,5 @@ export { CREATE_PARENT } from './recipes/support/wait-queue.ts';
 export { isStop, workWith } from './recipes/support/work.ts';
 export type { Lease, LeasePeriod } from './runtime.ts';
 export { MissedTime } from './session/missed-time.ts';
+export { Deque } from './session/deque.ts';
+export { ignoreError } from './errors.ts';

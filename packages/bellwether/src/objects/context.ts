@@ -1,6 +1,7 @@
 import type { Client } from '@bellwether/client';
 import type { Coordinator } from '@bellwether/coordination';
 import type { CrashGate } from './crashes/crash-gate.ts';
+import { Receipts } from './data/receipts.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 import type { Patience } from './patience.ts';
 import { Startup } from './startup.ts';
@@ -37,6 +38,7 @@ export interface AppContext {
   readonly root: string;
   readonly replica: ReplicaIdentity;
   readonly outages: Outages;
+  readonly receipts: Receipts;
   readonly startup: Startup;
   /** The application's time, in ms since 1970. See `AppClock`. */
   readonly wallMs: () => number;
@@ -61,7 +63,10 @@ export interface JobContext extends AppContext {
   readonly patience: Patience;
 }
 
-export type ContextOptions = Omit<AppContext, 'onClose' | 'wallMs' | 'outages' | 'startup'> &
+export type ContextOptions = Omit<
+  AppContext,
+  'onClose' | 'wallMs' | 'outages' | 'receipts' | 'startup'
+> &
   OutageOptions & { readonly startup?: Startup };
 
 /** A context, and the function that runs its close hooks. */
@@ -80,8 +85,10 @@ export function openContext(options: ContextOptions): OpenContext {
       options.reportError(error, 'close');
     }
   };
+  const receipts = new Receipts(options.client, options.root);
   return {
     ...options,
+    receipts,
     outages: new Outages(options),
     startup: options.startup ?? new Startup(),
     wallMs: () => options.client.runtime.wallMs(),
@@ -93,6 +100,7 @@ export function openContext(options: ContextOptions): OpenContext {
       const running = [...hooks];
       hooks.clear();
       await Promise.all(running.map(run));
+      receipts.close();
     },
   };
 }

@@ -52,8 +52,8 @@ describe('counter', () => {
     await apps[0]!.counter('c').add(0);
     const trace = traceRequests(apps[0]!.client);
     expect(await race(3, 100, (i) => apps[i]!.counter('c').add())).toEqual(upTo(300));
-    expect(trace.filter((name) => name === 'create')).toHaveLength(100);
-    expect(trace.join(' ').match(/create getChildren/g)).toHaveLength(100);
+    expect(trace.filter((name) => name === 'getChildren')).toHaveLength(100);
+    expect(trace.join(' ').match(/(create|multi) getChildren/g)).toHaveLength(100);
     expect(await apps[1]!.counter('c').read()).toBe(300);
     const stat = await apps[1]!.client.exists(`${apps[1]!.root}/counters/c`);
     expect(stat?.numChildren).toBeLessThan(30);
@@ -112,8 +112,8 @@ describe('rate limit', () => {
     await app.rateLimit('first', { limit: 1, windowMs }).consume('k');
     const trace = traceRequests(app.client);
     for (const expected of [
-      /^create create setData( reply)* exists( reply)+$/,
-      /^setData reply$/,
+      /^create create (setData|multi)( reply)* exists( reply)+$/,
+      /^(setData|multi) reply$/,
     ]) {
       await app.rateLimit('api', { limit: 1, windowMs }).consume('k');
 

@@ -293,11 +293,11 @@ describe.skipIf(IS_ZOOKEEPER)('faults', () => {
     await b.map('newer').set('k', 5);
   });
 
-  test('a write whose reply is lost is indeterminate, and is not repeated', async () => {
+  test('a write that times out is indeterminate, and is not repeated', async () => {
     const app = await replicas.join('a');
     const map = app.map<number>('m');
     await map.set('k', 70);
-    loseReply(app.client, /"71"/);
+    loseReply(app.client, /"71"/, undefined, 'operationTimeout');
     await expect(map.update('k', (n) => n! + 1)).rejects.toMatchObject({ indeterminate: true });
     expect(await map.read('k')).toBe(71);
   });

@@ -81,7 +81,12 @@ export function errorsOf(app: App): readonly string[] {
 }
 
 /** Makes the first write whose data matches take effect, and then fail as if its reply was lost. */
-export function loseReply(client: Client, matches: RegExp, onLost?: () => void): () => boolean {
+export function loseReply(
+  client: Client,
+  matches: RegExp,
+  onLost?: () => void,
+  code: ClientError['code'] = 'connectionLoss',
+): () => boolean {
   // Every operation goes through this protected method.
   const sender = client as unknown as { request(subject: { query: unknown }): Promise<unknown> };
   const request = sender.request.bind(client) as (...values: unknown[]) => Promise<unknown>;
@@ -94,7 +99,7 @@ export function loseReply(client: Client, matches: RegExp, onLost?: () => void):
     if (isLost || !matches.test(text)) return result;
     isLost = true;
     onLost?.();
-    throw new ClientError('connectionLoss', { indeterminate: true });
+    throw new ClientError(code, { indeterminate: true });
   });
   return () => isLost;
 }

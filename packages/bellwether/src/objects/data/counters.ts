@@ -7,7 +7,7 @@
  */
 import { kindOf, NO_OPTIONS } from '@bellwether/basics';
 import { type Client, isClientError, type Transaction } from '@bellwether/client';
-import { isTransient } from '@bellwether/client/internal';
+import { ignoreError, isTransient } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { unknownData } from '../app-format.ts';
 import type { AppContext } from '../context.ts';
@@ -16,6 +16,7 @@ import type { AppCallOptions } from '../outages.ts';
 import { settlesWithin } from '../within.ts';
 import { call, inAnySession, listChildren, nextTurn } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
+import type { Sign } from './receipts.ts';
 
 /** An integer that all replicas share. It starts at 0, and is exact within ±2^53. */
 export interface SharedCounter {
@@ -39,6 +40,13 @@ interface Term {
   readonly amount: string;
   /** -1 for the sum of older additions. */
   readonly sequence: number;
+}
+
+/** A counter's children after an addition. They are absent if its term could not be found. */
+interface Appended {
+  readonly names?: readonly string[];
+  readonly ownName?: string;
+  readonly cause?: unknown;
 }
 
 /** The additions of one event loop turn, which share a child. */
@@ -112,32 +120,64 @@ export class Counters {
 
   /** Returns the value before the addition. */
   async #append(path: string, amount: bigint | 'reset'): Promise<bigint> {
-    const client = this.#client;
-    const [created, listed] = await Promise.allSettled([
-      client.outlasting(() => client.create(`${path}/${amount}_`, '', { sequential: true })),
-      inAnySession(() => client.getChildren(path)),
-    ]);
-    if (created.status === 'rejected') {
-      if (!isClientError(created.reason, 'noNode')) throw created.reason;
+    const appended = await ignoreError(
+      'noNode',
+      this.#context.receipts.write({
+        send: (sign) => this.#send(path, amount, sign),
+        recover: (zxid) => this.#find(path, zxid).catch((cause: unknown) => ({ cause })),
+      }),
+    );
+    if (appended === undefined) {
       await this.#client.ensurePath(path);
       return this.#append(path, amount);
     }
-    // After a reconnect the list is read late. It may then be that of a replaced znode.
-    const isUsable =
-      listed.status === 'fulfilled' && listed.value.stat.czxid < created.value.stat.czxid;
-    const terms = isUsable ? parseTerms(listed.value.children) : [];
-    const ownName = created.value.path.slice(path.length + 1);
+    const { names = [], ownName, cause }: Appended = appended;
+    const terms = parseTerms(names);
     const own = terms.findLastIndex(({ name }) => name === ownName);
     if (own === -1) {
+      if (amount === 'reset') return 0n;
       const message = `the counter ${path} was changed, but its new value could not be read`;
-      const cause: unknown = listed.status === 'rejected' ? listed.reason : undefined;
       throw new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true, cause });
     }
-    if (isUsable && terms.length < listed.value.children.length) {
+    if (terms.length < names.length) {
       this.#report(path, unknownData(path, 'delete the children that the counter did not create'));
     }
-    this.#maintain(path, terms, terms[own]!.sequence);
+    // A sum could replace the term that a recovery is looking for.
+    if (!this.#context.receipts.isRecovering) this.#maintain(path, terms, terms[own]!.sequence);
     return sumOf(terms.slice(0, own));
+  }
+
+  async #send(path: string, amount: bigint | 'reset', sign: Sign | undefined): Promise<Appended> {
+    const client = this.#client;
+    const term = [`${path}/${amount}_`, '', { sequential: true }] as const;
+    // Some servers omit the stat of a create in a transaction.
+    const creation =
+      sign?.(client.multi().create(...term))
+        .commit()
+        .then(([it, receipt]) => ({ path: it.path, stat: { czxid: receipt.mzxid } })) ??
+      client.create(...term);
+    const listing = Promise.allSettled([inAnySession(() => client.getChildren(path))]);
+    const created = await creation;
+    const [listed] = await listing;
+    if (listed.status === 'rejected') return { cause: listed.reason };
+    // After a reconnect the list is read late. It may then be that of a replaced znode.
+    if (listed.value.stat.czxid >= created.stat.czxid) return {};
+    return { names: listed.value.children, ownName: created.path.slice(path.length + 1) };
+  }
+
+  /** Searches for the term that was created at `zxid`, by bisection. */
+  async #find(path: string, zxid: number): Promise<Appended> {
+    const client = this.#client;
+    const names = await inAnySession(() => listChildren(client, path));
+    let terms = parseTerms(names).filter(({ sequence }) => sequence >= 0);
+    while (terms.length > 0) {
+      const middle = terms.length >> 1;
+      const { name } = terms[middle]!;
+      const czxid = (await inAnySession(() => client.exists(`${path}/${name}`)))?.czxid ?? 0;
+      if (czxid === zxid) return { names, ownName: name };
+      terms = czxid < zxid ? terms.slice(middle + 1) : terms.slice(0, middle);
+    }
+    return {};
   }
 
   #maintain(path: string, terms: readonly Term[], sequence: number): void {

@@ -34,6 +34,14 @@ export const DATA_LIMITS = {
   failurePauseMs: 1_000,
   /** Time that `close` waits for unfinished writes. */
   closeMsMax: 2_000,
+  /** Writes that a process has in flight at a server in another process. Further ones wait. */
+  receiptsMax: 256,
+  /** A write that lost its connection and had no effect is sent again within this time. */
+  resendMsMax: 30_000,
+  /** The receipts of a process that did not close are deleted when unused for this long. */
+  receiptsKeptMs: 3_600_000,
+  /** The other processes whose receipts a process examines after its first write. */
+  receiptFoldersSweptMax: 16,
   /** A counter keeps this many additions apart, and sums up older ones this often. */
   additionsKept: 8,
   /** Additions that one transaction sums up. */

@@ -4,7 +4,7 @@ import { ClusterError } from '@bellwether/cluster';
 import { decodeName, encodeName } from '../app-znodes.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
-import { listChildren, nextTurn } from './calls.ts';
+import { inAnySession, listChildren, nextTurn } from './calls.ts';
 import { EntryTable, type ParsedValues } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, NOT_JSON, parseEntry } from './map-entry.ts';
@@ -82,13 +82,14 @@ export class MapCopy {
 
   /** Updates the copy when a write succeeds. Call it in the turn in which the write is sent. */
   written(commit: Promise<unknown>, changes: readonly Written[]): Promise<unknown> {
-    if (this.reader.isAheadOfReplies) return commit.then(() => this.#readWritten(changes));
+    if (this.reader.isAheadOfReplies) return commit.then(() => this.readWritten(changes));
     return this.reader.inOrder(commit, () => {
       for (const { key, after } of changes) this.#put(key, after, this.entries.peek(key));
     });
   }
 
-  async #readWritten(changes: readonly Written[]): Promise<void> {
+  /** Updates the copy after a write that later ones may have overtaken. */
+  async readWritten(changes: readonly Written[]): Promise<void> {
     const paths = changes.map(({ path }) => path);
     const apply = (znodes: readonly Stored[]): void =>
       changes.forEach(({ key, after }, i) => {
@@ -96,7 +97,7 @@ export class MapCopy {
         this.onRead(key, znodes[i], after);
       });
     try {
-      await this.reader.read(paths, 'server', apply);
+      await inAnySession(() => this.reader.read(paths, 'server', apply));
     } catch (cause) {
       // The write must neither be repeated, nor be acknowledged while the copy lacks it.
       const message = `${this.source} was changed, but the change could not be read`;

@@ -1,5 +1,5 @@
 import { realTime } from '@bellwether/basics';
-import { type Client, isClientError, TransactionError } from '@bellwether/client';
+import { type Client, ClientError, isClientError, TransactionError } from '@bellwether/client';
 import { pause } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import type { AppContext } from '../context.ts';
@@ -20,6 +20,7 @@ import {
   planChange,
   type Write,
 } from './map-transaction.ts';
+import type { Receipts } from './receipts.ts';
 
 /** Keys that are written together. */
 interface Batch {
@@ -46,6 +47,7 @@ interface Plan {
  */
 export class MapWriter {
   readonly #client: Client;
+  readonly #receipts: Receipts;
   readonly #copy: MapCopy;
   readonly #wallMs: () => number;
   readonly #guardsPath: string;
@@ -59,8 +61,9 @@ export class MapWriter {
   #onIdle: (() => void) | undefined;
   #hasParents = false;
 
-  constructor({ client, root, wallMs }: AppContext, copy: MapCopy) {
+  constructor({ client, receipts, root, wallMs }: AppContext, copy: MapCopy) {
     this.#client = client;
+    this.#receipts = receipts;
     this.#copy = copy;
     this.#wallMs = wallMs;
     this.#guardsPath = `${root}/map-guards`;
@@ -142,11 +145,14 @@ export class MapWriter {
     if (changes.length > 1 && bytesOf(changes) > DATA_LIMITS.batchBytesMax) {
       return this.#split(batch);
     }
-    const transaction = buildTransaction(client, changes, this.#guardsPath, plan.guards);
-    await this.#copy.written(
-      client.outlasting(() => transaction.commit()),
-      changes,
-    );
+    await this.#receipts.write({
+      send: async (sign) => {
+        if (client.sessionNumber !== sessionNumber) throw new ClientError('sessionExpired');
+        const transaction = buildTransaction(client, changes, this.#guardsPath, plan.guards);
+        await this.#copy.written((sign?.(transaction) ?? transaction).commit(), changes);
+      },
+      recover: () => this.#copy.readWritten(changes),
+    });
     for (const change of changes) this.#succeed(change);
   }
 

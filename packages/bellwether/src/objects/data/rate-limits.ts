@@ -133,7 +133,7 @@ export class RateLimits {
     if (window !== undefined) return window;
     // The first use also removes what replicas that have stopped left behind.
     this.#sweeper.schedule(this.#windows.size === 0 ? 0 : endMs + DATA_LIMITS.windowKeptMs);
-    window = new RateWindow(this.#client, path, endMs);
+    window = new RateWindow(this.#context, path, endMs);
     this.#windows.set(path, window);
     return window;
   }

@@ -5,15 +5,19 @@
  * hits never conflict, and a key takes one znode however often it is hit.
  */
 import { type Client, isClientError, OPEN_ACL, type Stat } from '@bellwether/client';
+import { ignoreError } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import type { AppContext } from '../context.ts';
 import { inAnySession, nextTurn } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
+import type { Receipts } from './receipts.ts';
 
 /** One window of one rate limit. Its methods take the path of a key. */
 export class RateWindow {
   readonly path: string;
   readonly endMs: number;
   readonly #client: Client;
+  readonly #receipts: Receipts;
   /** Keys that this replica has created or tried to. Later requests are executed after that. */
   readonly #created = new Set<string>();
   /** The number of keys when this replica last added one. Undefined: the znode may not exist. */
@@ -23,8 +27,9 @@ export class RateWindow {
   /** The count that follows the creations of this turn. */
   #nextCount: Promise<void> | undefined;
 
-  constructor(client: Client, path: string, endMs: number) {
+  constructor({ client, receipts }: AppContext, path: string, endMs: number) {
     this.#client = client;
+    this.#receipts = receipts;
     this.path = path;
     this.endMs = endMs;
   }
@@ -38,10 +43,10 @@ export class RateWindow {
       // A reset may have made room.
       if (isFull) void this.#countKeys();
       try {
-        const stat = await this.#client.outlasting(() => this.#client.setData(path, ''));
+        const hits = await this.#count(path);
         // The caller's next key must meet the new count.
         if (creation !== undefined) await creation;
-        return Math.max(1, hitsOf(stat));
+        return Math.max(1, hits);
       } catch (error) {
         if (!isClientError(error, 'noNode')) throw error;
         this.#created.delete(path);
@@ -62,11 +67,12 @@ export class RateWindow {
     return stat === null ? 0 : Math.max(0, hitsOf(stat));
   }
 
+  /** A transaction cannot hold a setAcl, so a refund has no receipt. */
   async refund(path: string): Promise<void> {
     try {
       const stat = await this.#client.outlasting(() => this.#client.setAcl(path, OPEN_ACL));
       // There was no hit to take back, so cancel the refund.
-      if (hitsOf(stat) < 0) await inAnySession(() => this.#client.setData(path, ''));
+      if (hitsOf(stat) < 0) await inAnySession(() => this.#count(path));
     } catch (error) {
       if (!isClientError(error, 'noNode')) throw error;
     }
@@ -74,11 +80,28 @@ export class RateWindow {
 
   async reset(path: string): Promise<void> {
     this.#created.delete(path);
-    try {
-      await this.#client.outlasting(() => this.#client.delete(path));
-    } catch (error) {
-      if (!isClientError(error, 'noNode')) throw error;
-    }
+    const client = this.#client;
+    const resetting = this.#receipts.write<unknown>({
+      send: (sign) => sign?.(client.multi().delete(path)).commit() ?? client.delete(path),
+      recover: async () => undefined,
+    });
+    await ignoreError('noNode', resetting);
+  }
+
+  /** After a lost reply, the result includes later hits, so it never allows too many. */
+  #count(path: string): Promise<number> {
+    const client = this.#client;
+    return this.#receipts.write({
+      async send(sign) {
+        if (sign === undefined) return hitsOf(await client.setData(path, ''));
+        return hitsOf((await sign(client.multi().setData(path, '')).commit())[0]);
+      },
+      recover: () =>
+        inAnySession(() => this.read(path)).catch((cause: unknown) => {
+          const message = `${path} has counted the hit, but its count could not be read`;
+          throw new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true, cause });
+        }),
+    });
   }
 
   /** Sends the requests that precede a key's first hit. Resolves with the error of its creation. */

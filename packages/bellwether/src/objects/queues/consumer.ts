@@ -67,7 +67,7 @@ export class Consumer {
   #surprises = 0;
 
   constructor(shared: QueueScope) {
-    const store = new QueueStore(shared.context.patience.client, shared.store.path, 'claims');
+    const store = new QueueStore(shared.context.patience.client, shared.store.path);
     const scope = { ...shared, store };
     const tally = new Tally(scope);
     const watch = new QueueWatch(scope.store, {

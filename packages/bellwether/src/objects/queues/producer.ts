@@ -5,7 +5,7 @@ import { ITEM_FOLDERS, PRIORITY_DEFAULT, timedName } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import type { Change, Outcome, Step } from './queue-store.ts';
 import { append, keyPath } from './steps.ts';
-import { inAnySession, missedSession } from '../data/calls.ts';
+import { inAnySession } from '../data/calls.ts';
 import { messageOf } from '../json.ts';
 import type { QueueItemOptions } from './options.ts';
 import type { QueueScope } from './scope.ts';
@@ -194,8 +194,7 @@ export class Producer {
     const { store } = this.#scope;
     const changes = puts.flatMap((put) => put.changes);
     let outcomes = await store.apply(changes);
-    const hadNoEffect = (it: Outcome): boolean => isClientError(it, 'noNode') || missedSession(it);
-    if (outcomes.length > 0 && outcomes.every(hadNoEffect)) {
+    if (outcomes.length > 0 && outcomes.every((it) => isClientError(it, 'noNode'))) {
       await inAnySession(() => store.open());
       outcomes = await store.apply(changes);
     }

@@ -1,5 +1,6 @@
 import type { Client } from '@bellwether/client';
 import { encodeName } from '../app-znodes.ts';
+import type { Receipts } from '../data/receipts.ts';
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
 import { decodeFailed, factsOf, type ItemFolder, PAUSED, timeOf } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
@@ -34,8 +35,8 @@ export class QueueAdmin {
   readonly #store: QueueStore;
   readonly #status: StatusReader;
 
-  constructor(client: Client, path: string, wallMs: () => number) {
-    this.#store = new QueueStore(client, path);
+  constructor(client: Client, path: string, wallMs: () => number, receipts?: Receipts) {
+    this.#store = new QueueStore(client, path, receipts);
     this.#status = new StatusReader(this.#store, wallMs);
   }
 

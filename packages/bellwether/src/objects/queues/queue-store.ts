@@ -7,6 +7,8 @@ import {
 } from '@bellwether/client';
 import { unknownData } from '../app-format.ts';
 import { decodeRecord } from '../app-znodes.ts';
+import { inAnySession } from '../data/calls.ts';
+import type { Receipts, Sign } from '../data/receipts.ts';
 import { QUEUE_FOLDERS, QUEUE_FORMAT, type QueueFolder, TOTALS } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 
@@ -45,11 +47,11 @@ export function* chunksOf<Item>(items: readonly Item[], size: number): Generator
 export class QueueStore {
   readonly client: Client;
   readonly path: string;
-  readonly #use: 'claims' | 'items';
+  readonly #receipts: Receipts | undefined;
 
-  /** @param use claims end with their session, so their writes must not wait for a late reply */
-  constructor(client: Client, path: string, use: 'claims' | 'items' = 'items') {
-    this.#use = use;
+  /** @param receipts lets writes outlast an outage. Not for claims, which end with their session */
+  constructor(client: Client, path: string, receipts?: Receipts) {
+    this.#receipts = receipts;
     this.client = client;
     this.path = path;
   }
@@ -106,16 +108,22 @@ export class QueueStore {
   }
 
   /** Sends one transaction. */
-  async commit(steps: readonly Step[]): Promise<Outcome> {
-    try {
+  async commit(steps: readonly Step[], veto?: Change['veto']): Promise<Outcome> {
+    const send = async (sign?: Sign): Promise<Outcome> => {
+      const refusal = veto?.();
+      if (refusal !== undefined) return refusal;
       const transaction = this.client.multi();
       for (const { op, path, data, options } of steps) {
         if (op === 'create') transaction.create(this.pathOf(path), data, options);
         else transaction[op](this.pathOf(path));
       }
-      const commit = () => transaction.commit();
-      await (this.#use === 'items' ? this.client.outlasting(commit) : commit());
+      await (sign?.(transaction) ?? transaction).commit();
       return undefined;
+    };
+    const receipts = this.#receipts;
+    try {
+      if (receipts === undefined) return await send();
+      return await inAnySession(() => receipts.write({ send, recover: async () => undefined }));
     } catch (error) {
       return error as Error;
     }
@@ -172,16 +180,21 @@ export class QueueStore {
   }
 
   async #applyBatch(batch: readonly Change[]): Promise<Outcome[]> {
-    if (batch.length > 1 && batch.every(({ veto }) => veto?.() === undefined)) {
-      const outcome = await this.commit(batch.flatMap(({ steps }) => steps));
+    if (batch.length > 1) {
+      let refusal: Outcome;
+      const veto = (): Outcome => batch.find((it) => (refusal = it.veto?.())) && refusal;
+      const outcome = await this.commit(
+        batch.flatMap(({ steps }) => steps),
+        veto,
+      );
       const isRefused = outcome instanceof TransactionError || isClientError(outcome, 'tooLarge');
-      if (!isRefused) return batch.map(() => outcome);
+      if (!isRefused && refusal === undefined) return batch.map(() => outcome);
     }
     return Promise.all(batch.map((change) => this.#applyAlone(change)));
   }
 
   async #applyAlone(change: Change): Promise<Outcome> {
-    const outcome = change.veto?.() ?? (await this.commit(change.steps));
+    const outcome = await this.commit(change.steps, change.veto);
     if (!(outcome instanceof TransactionError) || outcome.code !== 'noNode') return outcome;
     if (change.steps[outcome.failedIndex]?.isOptional !== true) return outcome;
     return this.#applyAlone({ ...change, steps: change.steps.toSpliced(outcome.failedIndex, 1) });

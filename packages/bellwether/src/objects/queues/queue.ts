@@ -90,7 +90,8 @@ export class AppQueue<T = unknown> {
     this.#lossWarning = new JsonLossWarning(scope.context.warn);
     this.#producer = new Producer(scope);
     this.inlet = new Inlet(scope, this.#producer);
-    this.#admin = new QueueAdmin(scope.store.client, scope.store.path, scope.context.wallMs);
+    const { client, wallMs, receipts } = scope.context;
+    this.#admin = new QueueAdmin(client, scope.store.path, wallMs, receipts);
   }
 
   /** @internal */

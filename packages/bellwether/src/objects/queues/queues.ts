@@ -68,7 +68,11 @@ export class Queues implements QueueOwner {
 
   #add(name: string): OpenQueue {
     const context = this.#context;
-    const store = new QueueStore(context.client, objectPath(context, 'queue', name));
+    const store = new QueueStore(
+      context.client,
+      objectPath(context, 'queue', name),
+      context.receipts,
+    );
     const settings = { ...QUEUE_DEFAULTS };
     const scope = {
       context,

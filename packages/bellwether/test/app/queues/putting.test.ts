@@ -90,12 +90,12 @@ describe('put', () => {
 });
 
 describe('a key', () => {
-  it('makes a repeated put harmless: at once, after a lost reply, and when done', async () => {
+  it('makes a repeated put harmless: at once, after a timeout, and when done', async () => {
     const [a, b] = [await replicas.join('a'), await replicas.join('b')];
     const items = numbers(20).map((value) => ({ value, key: `ü/${value}` }));
     const results = await Promise.all([a, b].map((app) => app.queue('q').putMany(items)));
     expect(results[0]!.added + results[1]!.added).toBe(20);
-    loseReply(a.client, /once/);
+    loseReply(a.client, /once/, undefined, 'operationTimeout');
     await expect(a.queue('q').put(20, { key: 'once' })).rejects.toMatchObject({
       indeterminate: true,
     });
