@@ -6,6 +6,7 @@ import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { PutMover } from '../outbox/format.ts';
 import { interrupted, type Limit, ProcessEnded } from '../process/sql-process.ts';
 import { type Classified, classify } from '../sql/classify.ts';
 import { isMaintenance } from '../sql/costs.ts';
@@ -186,10 +187,23 @@ export class Rehearsals {
     if (place === 'process') await this.#access.process.call('begin', draft.header);
     else this.#writer.rehearsal.begin(draft.header);
     if (place === 'process' && which === 'writes') return this.#repeatInProcess(job, draft);
+    if (which === 'all') return this.#moveToState(job, draft, place);
     for (const [at, step] of draft.steps.entries()) {
-      if (which === 'writes' && step.mode !== 'write') continue;
+      if (step.mode !== 'write') continue;
       const outcome = await this.#step(job, step, at, place);
       if (fingerprintOf(outcome) !== step.fingerprint) throw conflict();
+    }
+  }
+
+  /** On another state, only what the program has not seen may change. */
+  async #moveToState(job: Job, draft: Draft, place: Place): Promise<void> {
+    const puts = new PutMover();
+    draft.after = Number.NaN;
+    for (const [at, step] of draft.steps.entries()) {
+      step.values = puts.valuesOf(step);
+      const outcome = await this.#step(job, step, at, place);
+      const isPut = outcome.ok && !step.hasFailed && puts.onResult(step, outcome.value);
+      if (!isPut && !draft.adopt(step, outcome)) throw conflict();
     }
   }
 
@@ -244,9 +258,8 @@ export class Rehearsals {
   #record({ draft }: Job, step: Step, outcome: StepOutcome, beganMs: number): StepOutcome {
     if (!outcome.ok && outcome.hasEnded) throw outcome.error;
     const tookMs = realTime.nowMs() - beganMs;
-    draft.record(step, outcome, tookMs);
     if (!isSavepoint(step)) this.#timing.onRun(classify(step.sql), tookMs);
-    return outcome;
+    return draft.record(step, outcome, tookMs);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Step } from '../sql/rehearsal.ts';
 import { misused, type RunStatement, TransactionEnded } from '../sql/transaction.ts';
 import { type Session, stepOf } from '../transactions/session.ts';
 import type { ResultSet } from '../types.ts';
-import { encodeQueue, HAS_OUTBOX, LAST_POSITION, writesOf } from './format.ts';
+import { CREATE_OUTBOX, encodeQueue, HAS_OUTBOX, LAST_POSITION, writesOf } from './format.ts';
 
 /** The outbox of an application's database, on a replica or from a script. */
 export interface Outbox {
@@ -35,8 +35,9 @@ export function sessionWithPuts(session: Session, outbox: Outbox | undefined): S
   const add = async ({ values }: Step): Promise<ResultSet[]> => {
     const put = accept(values[0], outbox);
     await outbox?.checkRelay?.();
-    const hasTable = (await query(HAS_OUTBOX)).rows.length > 0;
-    const last = hasTable ? await query(LAST_POSITION, encodeQueue(put.queue)) : undefined;
+    if ((await query(HAS_OUTBOX)).rows.length === 0)
+      await session.run(CREATE_OUTBOX.map((it) => stepOf(it)));
+    const last = await query(LAST_POSITION, encodeQueue(put.queue));
     await session.run(writesOf(put, last).map((it) => stepOf(it)));
     return [DONE];
   };
@@ -56,8 +57,9 @@ export function statementsWithPuts(run: RunStatement, outbox: Outbox | undefined
     if (sql !== PUT_STATEMENT) return run(mode, sql, args);
     const put = accept(args[0], outbox);
     try {
-      const hasTable = run('first', HAS_OUTBOX, []).rows.length > 0;
-      const last = hasTable ? run('first', LAST_POSITION, [encodeQueue(put.queue)]) : undefined;
+      if (run('first', HAS_OUTBOX, []).rows.length === 0)
+        for (const it of CREATE_OUTBOX) run('execute', it.sql, []);
+      const last = run('first', LAST_POSITION, [encodeQueue(put.queue)]);
       for (const it of writesOf(put, last)) run('execute', it.sql, [it.params ?? []]);
       return DONE;
     } catch (cause) {

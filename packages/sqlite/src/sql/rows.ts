@@ -1,4 +1,5 @@
 /** Keeps a statement's rows within the limits, and gives them the shapes of the API. */
+import { inspect } from 'node:util';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
@@ -79,4 +80,21 @@ const ORDINARY_PROPERTY = { enumerable: true, writable: true, configurable: true
 
 export function toRunResult({ changes, lastInsertRowid, columns, rows }: ResultSet): RunResult {
   return { changes, lastInsertRowid, rows: rows.map((values) => toRow(columns, values)) };
+}
+
+/** Makes a result's `lastInsertRowid` call `read`, so that a transaction knows whether it is used. */
+export function withLazyRowid<Result extends ResultSet | RunResult>(
+  result: Result,
+  read: () => Result['lastInsertRowid'],
+): Result {
+  Object.defineProperty(result, 'lastInsertRowid', { get: read, set: assignRowid });
+  return Object.defineProperty(result, inspect.custom, { value: plainCopy });
+}
+
+function assignRowid(this: object, value: unknown): void {
+  Object.defineProperty(this, 'lastInsertRowid', { ...ORDINARY_PROPERTY, value });
+}
+
+function plainCopy(this: object): object {
+  return { ...this };
 }

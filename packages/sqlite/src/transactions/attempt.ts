@@ -53,7 +53,7 @@ export class Attempt {
     if (!use.mustKeep && use.wanted.every((counter) => counter in own)) return undefined;
     // The pragma sets both counters, and a later step may read the transaction's own changes().
     const wanted = 'changes' in own ? [...use.wanted, 'changes' as const] : use.wanted;
-    const sql = pragmaFor({ ...use, wanted }, { ...caller.counters, ...own });
+    const sql = pragmaFor({ ...use, wanted }, { ...caller.counters, ...this.draft.readCounters() });
     return { sql, values: [], mode: 'write' };
   }
 

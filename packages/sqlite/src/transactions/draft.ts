@@ -6,12 +6,17 @@ import type { TransactionHeader } from '../sql/command-codec.ts';
 import { newSeed } from '../sql/commands.ts';
 import type { Counters } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
+import { withLazyRowid } from '../sql/rows.ts';
 import { transactionId } from '../sql/write-lock.ts';
 import type { SqlValue } from '../types.ts';
 
 interface Recorded extends Step, LoggedStep {
-  /** What the caller has seen of it. */
+  values: Step['values'];
+  /** What the caller has seen of it, except for the rowid. */
   readonly fingerprint: string;
+  /** It follows the latest rehearsal until something has read it. */
+  rowid: number | bigint;
+  isRowidRead: boolean;
 }
 
 /** Small, so that the parts of a large transaction do not hold up heartbeats and renewals. */
@@ -29,6 +34,8 @@ export class Draft {
   writes = 0;
   writingMs = 0;
   readonly #measure = stepMeter();
+  /** The step that has set the counter `rowid`. */
+  #lastInsert: Recorded | undefined;
   #bytes = 0;
   #isFinal = true;
 
@@ -62,14 +69,45 @@ export class Draft {
     this.#bytes += bytes;
   }
 
-  record({ sql, values, mode }: Step, outcome: StepOutcome, tookMs: number): void {
+  /** Returns the outcome for the caller. */
+  record({ sql, values, mode }: Step, outcome: StepOutcome, tookMs: number): StepOutcome {
     const fingerprint = fingerprintOf(outcome);
-    this.steps.push({ sql, values, mode, hasFailed: !outcome.ok, fingerprint });
-    if (mode !== 'write') return;
-    Object.assign(this.counters, outcome.ok ? outcome.counters : { changes: 0 });
+    const rowid = outcome.ok ? outcome.value.lastInsertRowid : 0;
+    const hasFailed = !outcome.ok;
+    const step = { sql, values, mode, hasFailed, fingerprint, rowid, isRowidRead: rowid === 0 };
+    this.steps.push(step);
+    if (mode !== 'write') return outcome;
+    this.#count(step, outcome);
     this.writes += 1;
     this.writingMs += tookMs;
     this.#isFinal &&= outcome.isFinal;
+    if (!outcome.ok || step.isRowidRead) return outcome;
+    const read = (): number | bigint => {
+      step.isRowidRead = true;
+      return step.rowid;
+    };
+    return { ...outcome, value: withLazyRowid({ ...outcome.value }, read) };
+  }
+
+  /** Accepts a step's outcome on another state, unless the caller has seen a different one. */
+  adopt(step: Recorded, outcome: StepOutcome): boolean {
+    const rowid = outcome.ok ? outcome.value.lastInsertRowid : 0;
+    if (fingerprintOf(outcome) !== step.fingerprint) return false;
+    if (step.isRowidRead && rowid !== step.rowid) return false;
+    step.rowid = rowid;
+    if (step.mode === 'write') this.#count(step, outcome);
+    return true;
+  }
+
+  /** Returns the counters for a step that has them in its text. */
+  readCounters(): Partial<Counters> {
+    if (this.#lastInsert !== undefined) this.#lastInsert.isRowidRead = true;
+    return this.counters;
+  }
+
+  #count(step: Recorded, outcome: StepOutcome): void {
+    if (outcome.ok && outcome.counters?.rowid !== undefined) this.#lastInsert = step;
+    Object.assign(this.counters, outcome.ok ? outcome.counters : { changes: 0 });
   }
 
   /** An entry without statements only confirms that the results are still those of the database. */
@@ -99,8 +137,8 @@ const tooLarge = (what: string, limit: string): SqlError =>
 
 export function fingerprintOf(outcome: StepOutcome): string {
   if (!outcome.ok) return `${outcome.error.code} ${outcome.error.message}`;
-  const { changes, lastInsertRowid, columns, rows } = outcome.value;
-  let text = `${changes} ${lastInsertRowid} ${columns.join()}`;
+  const { changes, columns, rows } = outcome.value;
+  let text = `${changes} ${columns.join()}`;
   for (const row of rows) for (const value of row) text += textOf(value);
   return text.length < HASHED_FROM_CHARS ? text : hashOf(text);
 }

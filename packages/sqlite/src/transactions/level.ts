@@ -3,10 +3,16 @@ import { kindOf, onceAborted, rethrowLater } from '@bellwether/basics';
 import { atStatement } from '../sql/failures.ts';
 import { badArgument, parametersOf } from '../sql/parameters.ts';
 import type { Step } from '../sql/rehearsal.ts';
-import { toRunResult } from '../sql/rows.ts';
+import { toRow, withLazyRowid } from '../sql/rows.ts';
 import { classifyScript, forProposal } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
-import type { InteractiveTransaction, ResultSet, SqlArguments, Statement } from '../types.ts';
+import type {
+  InteractiveTransaction,
+  ResultSet,
+  RunResult,
+  SqlArguments,
+  Statement,
+} from '../types.ts';
 import type { Scope } from './scope.ts';
 import { stepOf } from './session.ts';
 
@@ -131,6 +137,14 @@ function runChecked(transaction: Transaction, toSteps: () => Steps): Promise<Res
   }
 }
 
+const rowsOf = ({ columns, rows }: ResultSet) => rows.map((values) => toRow(columns, values));
+
+/** Does not read the rowid on the program's behalf. */
+function toRunResult(set: ResultSet): RunResult {
+  const result = { changes: set.changes, lastInsertRowid: 0, rows: rowsOf(set) } as RunResult;
+  return withLazyRowid(result, () => set.lastInsertRowid);
+}
+
 /** Each returns a promise of its own, so that a failure which the program ignores is reported. */
 function callsOf(
   timeMs: number,
@@ -138,13 +152,13 @@ function callsOf(
   nest: (callback: Callback) => Promise<unknown>,
 ): InteractiveTransaction {
   const one = async (rows: 'execute' | 'first', sql: string, args: SqlArguments) =>
-    toRunResult((await run(() => [stepOf({ sql, params: parametersOf(args) }, rows)]))[0]!);
+    (await run(() => [stepOf({ sql, params: parametersOf(args) }, rows)]))[0]!;
   const executeBatch = async (all: readonly (string | Statement)[]) => run(() => batchSteps(all));
   const calls = {
     timeMs,
-    run: (sql: string, ...args: SqlArguments) => one('execute', sql, args),
-    all: async (sql: string, ...args: SqlArguments) => (await one('execute', sql, args)).rows,
-    get: async (sql: string, ...args: SqlArguments) => (await one('first', sql, args)).rows[0],
+    run: async (sql: string, ...args: SqlArguments) => toRunResult(await one('execute', sql, args)),
+    all: async (sql: string, ...args: SqlArguments) => rowsOf(await one('execute', sql, args)),
+    get: async (sql: string, ...args: SqlArguments) => rowsOf(await one('first', sql, args))[0],
     execute: async (statement: Statement) => (await run(() => [stepOf(statement)]))[0]!,
     batch: async (all: readonly Statement[]) => (await executeBatch(all)).map(toRunResult),
     executeBatch,

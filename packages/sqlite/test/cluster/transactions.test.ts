@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import type { Database, InteractiveTransaction, Transaction } from '../../src/index.ts';
 import { countOf, layOutThree, NOTES, useHosts } from '../node/support.ts';
@@ -21,6 +22,12 @@ const bodiesOf = async (db: Pick<Database, 'all'>) =>
 function evict(by: Database, holder: Database): Promise<unknown> {
   const cluster = by.cluster as unknown as { propose(command: object): Promise<unknown> };
   return cluster.propose({ kind: 'lock', action: 'evict', value: holder.cluster.id });
+}
+
+/** Commits a write while a transaction of `holder` is open. */
+async function overtake(by: Database, holder: Database, sql: string): Promise<void> {
+  const timer = setInterval(() => void evict(by, holder), 10);
+  await by.transaction((it) => it.run(sql)).finally(() => clearInterval(timer));
 }
 
 describe('an interactive transaction', () => {
@@ -164,9 +171,7 @@ describe('an interactive transaction', () => {
     const interrupted = async (sql: string) => {
       const tx = await db.begin();
       await increment(tx);
-      const rival = other.transaction((it) => it.run(sql));
-      const timer = setInterval(() => void evict(other, db), 10);
-      await rival.finally(() => clearInterval(timer));
+      await overtake(other, db, sql);
       return tx;
     };
     await (await interrupted("INSERT INTO notes (body) VALUES ('a')")).commit();
@@ -175,6 +180,31 @@ describe('an interactive transaction', () => {
       await expect(tx[end]()).rejects.toMatchObject(code('TRANSACTION_CONFLICT'));
     }
     expect(await other.get('SELECT n FROM counter')).toEqual({ n: 21 });
+  });
+
+  it('survives a change of a rowid unless the program has read it', async () => {
+    const [db, other] = await newDatabase().startAll({ migrations });
+    const RIVAL = "INSERT INTO notes (body) VALUES ('rival')";
+    const tx = await db.begin();
+    const unread = await tx.run(ADD, 'unread');
+    await tx.run('UPDATE counter SET n = last_insert_rowid()');
+    await overtake(other, db, RIVAL);
+    await tx.commit();
+    expect(unread).toEqual({ changes: 1, lastInsertRowid: 2, rows: [] });
+    expect(inspect(unread)).toContain('lastInsertRowid: 2');
+    expect(await db.get('SELECT n FROM counter')).toEqual({ n: 2 });
+    const uses: ((it: InteractiveTransaction) => Promise<unknown>)[] = [
+      async (it) => (await it.run(ADD, 'read')).lastInsertRowid,
+      async (it) => ({ ...(await it.execute({ sql: ADD, params: ['copied'] })) }),
+      (it) => it.get(`${ADD} RETURNING id`, 'returned'),
+      (it) => it.run(ADD, 'selected').then(() => it.get('SELECT last_insert_rowid()')),
+    ];
+    for (const use of uses) {
+      const failing = await db.begin();
+      await use(failing);
+      await overtake(other, db, RIVAL);
+      await expect(failing.commit()).rejects.toMatchObject(code('TRANSACTION_CONFLICT'));
+    }
   });
 
   it('checks deferred foreign keys, and rebuilds a table without cascading', async () => {

@@ -34,6 +34,24 @@ const leader = () =>
   );
 
 describe('the outbox', { timeout: 120_000 }, () => {
+  // The first test must begin without the table.
+  it.each(['create', 'extend'])(
+    'lets a transaction commit after another was first to %s it',
+    async () => {
+      const [{ db, queue }, other] = [shop.node(1), shop.node(2)];
+      const cluster = other.db.cluster as unknown as { propose(command: object): Promise<unknown> };
+      const evict = () =>
+        void cluster.propose({ kind: 'lock', action: 'evict', value: db.cluster.id });
+      await db.transaction(async (transaction) => {
+        await queue.putMany([{ value: 3 }, { value: 4 }], { transaction });
+        const timer = setInterval(evict, 10);
+        await commit(other.db, other.queue, 1, 2).finally(() => clearInterval(timer));
+        await queue.put(5, { transaction });
+      });
+      expect(await takeAll(queue)).toEqual([1, 2, 3, 4, 5]);
+    },
+  );
+
   it('does not take the jobs of a worker that a transaction has started for a part of it', async () => {
     const { db, app } = await leader();
     await app.queue('lazy').put(1);
