@@ -54,7 +54,14 @@ function bellwether(args: readonly string[], input: string | Buffer = '', more =
 beforeAll(async () => {
   const setup = async (app: App) => ({ db: await openDatabase({ app, ...SHOP }) });
   shop = await startTestApp({ name: 'store', setup });
-  app = await connect({ replicaName: 'worker\u001b[2J', dataDir: join(directory, 'unused') });
+  // By default, a lock is given up after about 2 s without a quorum. A busy machine can take longer
+  // for a failover, because the replicas share this event loop.
+  const sessionTimeoutMs = 60_000;
+  app = await connect({
+    replicaName: 'worker\u001b[2J',
+    dataDir: join(directory, 'unused'),
+    sessionTimeoutMs,
+  });
   db = await openDatabase({ app, ...SHOP });
 }, SLOW.timeout);
 
