@@ -40,7 +40,7 @@ export const DATA_LIMITS = {
   resendMsMax: 30_000,
   /** The receipts of a process that did not close are deleted when unused for this long. */
   receiptsKeptMs: 3_600_000,
-  /** The other processes whose receipts a process examines after its first write. */
+  /** The other processes whose receipts a process examines before its first write. */
   receiptFoldersSweptMax: 16,
   /** A counter keeps this many additions apart, and sums up older ones this often. */
   additionsKept: 8,

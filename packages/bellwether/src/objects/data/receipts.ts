@@ -167,8 +167,9 @@ export class Receipts {
       this.#refusedUntilMs = realTime.nowMs() + DATA_LIMITS.failurePauseMs;
       return;
     }
+    // Not in the background: over TLS, a request in the turn of an exit holds up the session's close.
+    await this.#sweep(path).catch(ignore);
     this.#folder = { path, slots: new Set([0]) };
-    this.#sweep(path).catch(ignore);
   }
 
   /** Each process leaves at most one folder behind, and examines several, by the servers' clock. */
@@ -182,6 +183,7 @@ export class Receipts {
     const sample = [...names.slice(start), ...names.slice(0, start)];
     const sweep = async (name: string): Promise<void> => {
       const path = `${this.#path}/${name}`;
+      if (path === ownPath) return;
       const used = (await client.exists(`${path}/0`)) ?? (await client.exists(path));
       if (!own || !used || own.ctime - used.mtime < DATA_LIMITS.receiptsKeptMs) return;
       await this.#delete(path, await listChildren(client, path));
