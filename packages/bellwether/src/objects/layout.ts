@@ -74,6 +74,19 @@ export function purposeOf(path: string): Purpose | undefined {
 export const ownerOf = (path: string): string | undefined =>
   purposeOf(path) === 'contents' ? path.split('/', 5).join('/') : undefined;
 
+/**
+ * A sync of this path fails with `quotaExceeded` unless the queue can grow by `bytes`.
+ * ZooKeeper and older releases treat it as any other sync.
+ */
+export const roomQuery = (owner: string, bytes: number): string => `${owner}/room-for-${bytes}`;
+
+const ROOM_QUERY = new RegExp(`^(${APPS_PATH}/[^/]+/queues/[^/]+)/room-for-(\\d+)$`);
+
+export function parseRoomQuery(path: string): { owner: string; bytes: number } | undefined {
+  const [, owner, bytes] = ROOM_QUERY.exec(path) ?? [];
+  return owner === undefined ? undefined : { owner, bytes: Number(bytes) };
+}
+
 function lookUp(
   folders: Readonly<Record<string, Purpose | PurposeOf>>,
   [folder = '', ...names]: readonly string[],

@@ -24,9 +24,11 @@ export interface EncodedItem {
 /** One call of `put` or `putMany`. */
 interface Put {
   readonly items: readonly EncodedItem[];
-  readonly changes: readonly Change[];
+  readonly changes: readonly { readonly steps: readonly Step[]; veto: () => Outcome }[];
   /** Only the first call has an effect. A number counts the added items. */
   settle(result: number | Error): void;
+  /** Rejects it, and keeps its remaining changes from being sent. */
+  abandon(error: Error): void;
 }
 
 /** Adds items in the order of the calls. Those that arrive during one write share the next. */
@@ -84,9 +86,10 @@ export class Producer {
       stopListening?.();
       end(result);
     };
-    const onAborted = (): void =>
-      settle((abandoned = new ClientError('aborted', { indeterminate: isSent })));
-    const put = { items, settle, changes: items.map((it) => ({ steps: this.stepsOf(it), veto })) };
+    const abandon = (error: Error): void => settle((abandoned = error));
+    const onAborted = (): void => abandon(new ClientError('aborted', { indeterminate: isSent }));
+    const changes = items.map((it) => ({ steps: this.stepsOf(it), veto }));
+    const put = { items, changes, settle, abandon };
     const stopListening = signal && onceAborted(signal, onAborted);
     this.#pendingItems += items.length;
     this.#queued.add(put);
@@ -170,17 +173,11 @@ export class Producer {
 
   async #admitSome(puts: readonly Put[]): Promise<readonly Put[]> {
     const { store, settings } = this.#scope;
-    const countNew = async ({ items }: Put): Promise<number> => {
-      const keys = items.flatMap(({ options: { key } }) =>
-        key === undefined ? [] : [keyPath(key)],
-      );
-      return items.length - (await store.read(keys)).filter(Boolean).length;
-    };
     await store.sync();
-    const needs = await Promise.all(puts.map(countNew));
+    const needs = await Promise.all(puts.map((put) => this.#newChangesOf(put)));
     let size = await store.count(ITEM_FOLDERS);
     return puts.filter((put, at) => {
-      const needed = needs[at]!;
+      const needed = needs[at]!.length;
       if (needed === 0 || size + needed <= settings.itemsMax) {
         size += needed;
         return true;
@@ -190,13 +187,44 @@ export class Producer {
     });
   }
 
+  /** Those whose keys the queue does not know. */
+  async #newChangesOf({ items, changes }: Put): Promise<Put['changes']> {
+    const keys = items.flatMap(({ options }) => options.key ?? []);
+    const znodes = await this.#scope.store.read(keys.map(keyPath));
+    const known = new Set<unknown>(keys.filter((_, at) => znodes[at] !== undefined));
+    return changes.filter((_, at) => !known.has(items[at]!.options.key));
+  }
+
+  /** Rejects the puts of which the memory quota might admit only a part. */
+  async #checkRoom(puts: readonly Put[]): Promise<void> {
+    const { store, source } = this.#scope;
+    const fit = (changes: readonly Change[]): Promise<boolean> =>
+      inAnySession(() => store.hasRoomFor(changes.flatMap(({ steps }) => steps)));
+    if (puts.every(({ items }) => items.length <= 1)) return;
+    if (await fit(puts.flatMap((put) => put.changes))) return;
+    const duplicate = new ClientError('nodeExists');
+    let admitted: readonly Change[] = [];
+    for (const put of puts) {
+      const needed = new Set(await inAnySession(() => this.#newChangesOf(put)));
+      // A server would check its quota before it finds the key.
+      for (const change of put.changes) if (!needed.has(change)) change.veto = () => duplicate;
+      const all = [...admitted, ...needed];
+      if (needed.size <= 1 || (await fit(all))) admitted = all;
+      else {
+        const message = `${source} has no room for ${needed.size} more items, and added none`;
+        put.abandon(new ClientError('quotaExceeded', { message, path: store.path }));
+      }
+    }
+  }
+
   async #write(puts: readonly Put[]): Promise<void> {
     const { store } = this.#scope;
     const changes = puts.flatMap((put) => put.changes);
-    let outcomes = await store.apply(changes);
+    const apply = (): Promise<Outcome[]> => store.apply(changes, () => this.#checkRoom(puts));
+    let outcomes = await apply();
     if (outcomes.length > 0 && outcomes.every((it) => isClientError(it, 'noNode'))) {
       await inAnySession(() => store.open());
-      outcomes = await store.apply(changes);
+      outcomes = await apply();
     }
     let at = 0;
     for (const put of puts)
@@ -205,15 +233,25 @@ export class Producer {
     if (isClientError(last, 'operationTimeout')) throw last;
   }
 
-  #resultOf(outcomes: readonly Outcome[]): number | Error {
-    const added = outcomes.filter((it) => it === undefined).length;
-    const errors = outcomes.filter((it) => it !== undefined && !isClientError(it, 'nodeExists'));
-    const cause = errors.find((it) => isClientError(it) && it.indeterminate) ?? errors[0];
-    if (cause === undefined || added === 0) return cause ?? added;
-    const message = `${this.#scope.source}: added ${added} of ${outcomes.length} items: ${messageOf(cause)}`;
+  #resultOf(all: readonly Outcome[]): number | Error {
+    const outcomes = all.map(nameOf);
+    const added = outcomes.filter((it) => it === 'added').length;
+    const indeterminate = outcomes.includes('unknown');
+    const cause = all[outcomes.indexOf(indeterminate ? 'unknown' : 'failed')];
+    if (cause === undefined) return added;
+    if (all.length === 1 || (added === 0 && !indeterminate)) return cause;
+    const message = `${this.#scope.source}: added ${added} of ${all.length} items: ${messageOf(cause)}`;
     const code = isClientError(cause) ? cause.code : 'unknown';
-    return new ClientError(code, { message, cause, indeterminate: true });
+    const error = new ClientError(code, { message, cause, indeterminate });
+    // The same call would add these items again.
+    return Object.assign(error, { outcomes }, indeterminate ? {} : { retryable: false });
   }
+}
+
+function nameOf(outcome: Outcome): 'added' | 'duplicate' | 'failed' | 'unknown' {
+  if (outcome === undefined) return 'added';
+  if (isClientError(outcome, 'nodeExists')) return 'duplicate';
+  return isClientError(outcome) && outcome.indeterminate ? 'unknown' : 'failed';
 }
 
 export function queueFull(

@@ -1,5 +1,6 @@
 import {
   type Client,
+  ClientError,
   type DataAndStat,
   isClientError,
   TransactionError,
@@ -9,6 +10,7 @@ import { unknownData } from '../app-format.ts';
 import { decodeRecord } from '../app-znodes.ts';
 import { inAnySession } from '../data/calls.ts';
 import type { Receipts, Sign } from '../data/receipts.ts';
+import { roomQuery } from '../layout.ts';
 import { QUEUE_FOLDERS, QUEUE_FORMAT, type QueueFolder, TOTALS } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 
@@ -34,6 +36,17 @@ export type Outcome = Error | undefined;
 
 /** Headers and the ACL. */
 const STEP_BYTES = 64;
+/** Upper bounds on what a Bellwether server charges to its quota, in bytes. */
+const MEMORY = {
+  /** Besides its path and data. */
+  znode: 96,
+  /** Longer data has its own array. The rest shares pages, whose free slots count half. */
+  pagedDataMax: 512,
+  array: 256,
+  freeSlotsMax: 2 ** 21,
+  /** For each znode of the last transaction, until that has been applied. */
+  inFlight: 1024,
+} as const;
 const CHILDREN = [...QUEUE_FOLDERS, TOTALS];
 
 /** True if a change has failed only because another client was faster. */
@@ -129,16 +142,47 @@ export class QueueStore {
     }
   }
 
-  /** Applies independent changes in order. They share transactions, but fail separately. */
-  async apply(changes: readonly Change[]): Promise<Outcome[]> {
+  /**
+   * Applies independent changes in order. They share transactions, but fail separately.
+   *
+   * @param beforeDividing runs before any has an effect, unless one transaction applies them all
+   */
+  async apply(
+    changes: readonly Change[],
+    beforeDividing?: () => Promise<void>,
+  ): Promise<Outcome[]> {
+    const batches = [...this.#batchesOf(changes)];
+    if (batches.length === 1) return this.#applyBatch(changes, beforeDividing);
+    if (beforeDividing !== undefined) await beforeDividing();
     const outcomes: Outcome[] = [];
     let outage: Outcome;
-    for (const batch of this.#batchesOf(changes)) {
+    for (const batch of batches) {
       outcomes.push(...(outage ? batch.map(() => outage) : await this.#applyBatch(batch)));
+      const cause = outcomes.at(-1);
       // Each further batch would wait as long again.
-      if (isClientError(outcomes.at(-1), 'operationTimeout')) outage = outcomes.at(-1);
+      if (isClientError(cause, 'operationTimeout'))
+        outage ??= new ClientError(cause.code, { operation: 'multi', path: this.path, cause });
     }
     return outcomes;
+  }
+
+  /** False if the memory quota would refuse some of these creations. */
+  async hasRoomFor(steps: readonly Step[]): Promise<boolean> {
+    let [paged, arrays] = [0, 0];
+    for (const { path, data: { length } = [] } of steps) {
+      paged += MEMORY.znode + this.path.length + path.length;
+      if (length > MEMORY.pagedDataMax) arrays += length + MEMORY.array;
+      else paged += length;
+    }
+    const freeSlots = Math.min(paged >>> 1, MEMORY.freeSlotsMax);
+    const inFlight = Math.min(steps.length, QUEUE_LIMITS.batchItemsMax) * MEMORY.inFlight;
+    try {
+      await this.client.sync(roomQuery(this.path, paged + arrays + freeSlots + inFlight));
+      return true;
+    } catch (error) {
+      if (isClientError(error, 'quotaExceeded')) return false;
+      throw error;
+    }
   }
 
   /** Returns whether each change took effect, and throws any failure other than a conflict. */
@@ -179,10 +223,13 @@ export class QueueStore {
     if (batch.length > 0) yield batch;
   }
 
-  async #applyBatch(batch: readonly Change[]): Promise<Outcome[]> {
-    if (batch.length > 1) {
-      let refusal: Outcome;
-      const veto = (): Outcome => batch.find((it) => (refusal = it.veto?.())) && refusal;
+  async #applyBatch(
+    batch: readonly Change[],
+    beforeDividing?: () => Promise<void>,
+  ): Promise<Outcome[]> {
+    let refusal: Outcome;
+    const veto = (): Outcome => batch.find((it) => (refusal = it.veto?.())) && refusal;
+    if (batch.length > 1 && veto() === undefined) {
       const outcome = await this.commit(
         batch.flatMap(({ steps }) => steps),
         veto,
@@ -190,11 +237,12 @@ export class QueueStore {
       const isRefused = outcome instanceof TransactionError || isClientError(outcome, 'tooLarge');
       if (!isRefused && refusal === undefined) return batch.map(() => outcome);
     }
+    if (beforeDividing !== undefined) await beforeDividing();
     return Promise.all(batch.map((change) => this.#applyAlone(change)));
   }
 
   async #applyAlone(change: Change): Promise<Outcome> {
-    const outcome = await this.commit(change.steps, change.veto);
+    const outcome = change.veto?.() ?? (await this.commit(change.steps, change.veto));
     if (!(outcome instanceof TransactionError) || outcome.code !== 'noNode') return outcome;
     if (change.steps[outcome.failedIndex]?.isOptional !== true) return outcome;
     return this.#applyAlone({ ...change, steps: change.steps.toSpliced(outcome.failedIndex, 1) });

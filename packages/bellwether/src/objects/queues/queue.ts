@@ -125,9 +125,10 @@ export class AppQueue<T = unknown> {
   /** Adds all items, in order, if the transaction commits. Duplicates are dropped only then. */
   putMany(items: readonly NewQueueItem<T>[], options: QueueTransactionOptions): Promise<void>;
   /**
-   * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax`, it adds
-   * none. After an `indeterminate` error, as at the memory quota, some may have been added: keys make
-   * a repetition safe.
+   * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax` or the
+   * memory quota, it adds none. If it fails midway, as when another writer takes the room, the
+   * error's `outcomes` has `'added'`, `'duplicate'`, `'failed'` or `'unknown'` for each item. After
+   * an `indeterminate` error, keys make a repetition safe.
    */
   putMany(
     items: readonly NewQueueItem<T>[],

@@ -15,7 +15,7 @@ import { ErrorCode, type JuteWriter, OpCode } from '@bellwether/protocol';
 import type { Replica } from '../../node/replica.ts';
 import type { GroupAccount } from '../../node/resources/group-account.ts';
 import type { NodeResources } from '../../node/resources/node-resources.ts';
-import { ownerOf, purposeOf } from '../../objects/layout.ts';
+import { ownerOf, parseRoomQuery, purposeOf } from '../../objects/layout.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { WaitingRequest } from '../connections/waiting-request.ts';
 import { SERVER_LIMITS } from '../limits.ts';
@@ -67,6 +67,16 @@ export class Admission {
       return this.#book(request, bytes, 0);
     this.#resources.onRefused(this.#account.scarcest, connection.remote);
     return refusal(opCode, growths, 1, ErrorCode.quotaExceeded);
+  }
+
+  /** False if the path asks for more room than a series of writes would get. It books nothing. */
+  admitsSync(connection: Connection, path: string): boolean {
+    const query = parseRoomQuery(path);
+    if (query === undefined) return true;
+    const excess = this.#resources.usage.pending + query.bytes - this.#account.room;
+    if (excess <= 0 || excess <= this.#headroomOf(query.owner, query.bytes)) return true;
+    this.#resources.onRefused(this.#account.scarcest, connection.remote);
+    return false;
   }
 
   /** The request's entry is being applied, or is lost. */
@@ -145,6 +155,10 @@ export class Admission {
     const paths = growths.filter((it) => it.bytes > 0).map(({ path }) => path);
     const [owner, another] = new Set(paths.flatMap((path) => ownerOf(path) ?? []));
     if (owner === undefined || another !== undefined || !paths.every(purposeOf)) return 0;
+    return this.#headroomOf(owner, bytes);
+  }
+
+  #headroomOf(owner: string, bytes: number): number {
     const { data, heap } = this.#resources.limits;
     return this.#headroom.of(owner, bytes, Math.min(data, heap));
   }

@@ -87,6 +87,9 @@ export class Answers {
     if (path === undefined) {
       return this.header(connection, xid, zxid, ErrorCode.marshallingError);
     }
+    if (!this.#admission.admitsSync(connection, path)) {
+      return this.header(connection, xid, zxid, ErrorCode.quotaExceeded);
+    }
     const { output } = connection;
     const frame = output.beginFrame();
     writeReplyHeader(output, xid, zxid, ErrorCode.ok);
