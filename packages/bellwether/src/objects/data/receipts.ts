@@ -15,7 +15,7 @@ export type Sign = <Results extends readonly unknown[]>(
   transaction: Transaction<Results>,
 ) => ReturnType<Transaction<Results>['setData']>;
 
-export interface Write<Result> {
+interface Write<Result> {
   /** Sends one write in this turn, and rejects with its error. It may be called again. */
   send(sign: Sign | undefined): Promise<Result>;
   /** Supplies the result of a write that took effect at `zxid`, but whose reply was lost. */

@@ -285,6 +285,23 @@ describe('a script that loses its replica', SLOW, () => {
     expect(errors.filter((error) => !isClusterError(error) || !error.indeterminate)).toEqual([]);
   });
 
+  it('has each put and each write of shared data take effect once, despite crashes', async () => {
+    const queue = app.queue('once');
+    const limit = app.rateLimit('once', { limit: Infinity, windowMs: 1e12 });
+    let rounds = 0;
+    const writeAll = async (): Promise<void> => {
+      const results = await Promise.all([
+        app.map<number>('once').update('k', (count = 0) => count + 1),
+        app.counter('once').add(),
+        limit.consume('k').then(({ hits }) => hits),
+        queue.put(++rounds),
+      ]);
+      expect(results).toEqual([rounds, rounds, rounds, undefined]);
+    };
+    await during((id) => shop.kill(id), writeAll);
+    expect(await queue.size()).toBe(rounds);
+  });
+
   it('gives up when no replica is left', async () => {
     for (const id of [1, 2, 3]) await shop.kill(id);
     await expect(connect({ connectTimeoutMs: 300 })).rejects.toMatchObject({ code: 'UNREACHABLE' });
