@@ -1,5 +1,6 @@
 import {
   type Client,
+  ClientError,
   type DataAndStat,
   isClientError,
   TransactionError,
@@ -7,6 +8,9 @@ import {
 } from '@bellwether/client';
 import { unknownData } from '../app-format.ts';
 import { decodeRecord } from '../app-znodes.ts';
+import { inAnySession } from '../data/calls.ts';
+import type { Receipts, Sign } from '../data/receipts.ts';
+import { roomQuery } from '../layout.ts';
 import { QUEUE_FOLDERS, QUEUE_FORMAT, type QueueFolder, TOTALS } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 
@@ -32,6 +36,17 @@ export type Outcome = Error | undefined;
 
 /** Headers and the ACL. */
 const STEP_BYTES = 64;
+/** Upper bounds on what a Bellwether server charges to its quota, in bytes. */
+const MEMORY = {
+  /** Besides its path and data. */
+  znode: 96,
+  /** Longer data has its own array. The rest shares pages, whose free slots count half. */
+  pagedDataMax: 512,
+  array: 256,
+  freeSlotsMax: 2 ** 21,
+  /** For each znode of the last transaction, until that has been applied. */
+  inFlight: 1024,
+} as const;
 const CHILDREN = [...QUEUE_FOLDERS, TOTALS];
 
 /** True if a change has failed only because another client was faster. */
@@ -45,11 +60,11 @@ export function* chunksOf<Item>(items: readonly Item[], size: number): Generator
 export class QueueStore {
   readonly client: Client;
   readonly path: string;
-  readonly #use: 'claims' | 'items';
+  readonly #receipts: Receipts | undefined;
 
-  /** @param use claims end with their session, so their writes must not wait for a late reply */
-  constructor(client: Client, path: string, use: 'claims' | 'items' = 'items') {
-    this.#use = use;
+  /** @param receipts lets writes outlast an outage. Not for claims, which end with their session */
+  constructor(client: Client, path: string, receipts?: Receipts) {
+    this.#receipts = receipts;
     this.client = client;
     this.path = path;
   }
@@ -106,31 +121,68 @@ export class QueueStore {
   }
 
   /** Sends one transaction. */
-  async commit(steps: readonly Step[]): Promise<Outcome> {
-    try {
+  async commit(steps: readonly Step[], veto?: Change['veto']): Promise<Outcome> {
+    const send = async (sign?: Sign): Promise<Outcome> => {
+      const refusal = veto?.();
+      if (refusal !== undefined) return refusal;
       const transaction = this.client.multi();
       for (const { op, path, data, options } of steps) {
         if (op === 'create') transaction.create(this.pathOf(path), data, options);
         else transaction[op](this.pathOf(path));
       }
-      const commit = () => transaction.commit();
-      await (this.#use === 'items' ? this.client.outlasting(commit) : commit());
+      await (sign?.(transaction) ?? transaction).commit();
       return undefined;
+    };
+    const receipts = this.#receipts;
+    try {
+      if (receipts === undefined) return await send();
+      return await inAnySession(() => receipts.write({ send, recover: async () => undefined }));
     } catch (error) {
       return error as Error;
     }
   }
 
-  /** Applies independent changes in order. They share transactions, but fail separately. */
-  async apply(changes: readonly Change[]): Promise<Outcome[]> {
+  /**
+   * Applies independent changes in order. They share transactions, but fail separately.
+   *
+   * @param beforeDividing runs before any has an effect, unless one transaction applies them all
+   */
+  async apply(
+    changes: readonly Change[],
+    beforeDividing?: () => Promise<void>,
+  ): Promise<Outcome[]> {
+    const batches = [...this.#batchesOf(changes)];
+    if (batches.length === 1) return this.#applyBatch(changes, beforeDividing);
+    if (beforeDividing !== undefined) await beforeDividing();
     const outcomes: Outcome[] = [];
     let outage: Outcome;
-    for (const batch of this.#batchesOf(changes)) {
+    for (const batch of batches) {
       outcomes.push(...(outage ? batch.map(() => outage) : await this.#applyBatch(batch)));
+      const cause = outcomes.at(-1);
       // Each further batch would wait as long again.
-      if (isClientError(outcomes.at(-1), 'operationTimeout')) outage = outcomes.at(-1);
+      if (isClientError(cause, 'operationTimeout'))
+        outage ??= new ClientError(cause.code, { operation: 'multi', path: this.path, cause });
     }
     return outcomes;
+  }
+
+  /** False if the memory quota would refuse some of these creations. */
+  async hasRoomFor(steps: readonly Step[]): Promise<boolean> {
+    let [paged, arrays] = [0, 0];
+    for (const { path, data: { length } = [] } of steps) {
+      paged += MEMORY.znode + this.path.length + path.length;
+      if (length > MEMORY.pagedDataMax) arrays += length + MEMORY.array;
+      else paged += length;
+    }
+    const freeSlots = Math.min(paged >>> 1, MEMORY.freeSlotsMax);
+    const inFlight = Math.min(steps.length, QUEUE_LIMITS.batchItemsMax) * MEMORY.inFlight;
+    try {
+      await this.client.sync(roomQuery(this.path, paged + arrays + freeSlots + inFlight));
+      return true;
+    } catch (error) {
+      if (isClientError(error, 'quotaExceeded')) return false;
+      throw error;
+    }
   }
 
   /** Returns whether each change took effect, and throws any failure other than a conflict. */
@@ -171,17 +223,26 @@ export class QueueStore {
     if (batch.length > 0) yield batch;
   }
 
-  async #applyBatch(batch: readonly Change[]): Promise<Outcome[]> {
-    if (batch.length > 1 && batch.every(({ veto }) => veto?.() === undefined)) {
-      const outcome = await this.commit(batch.flatMap(({ steps }) => steps));
+  async #applyBatch(
+    batch: readonly Change[],
+    beforeDividing?: () => Promise<void>,
+  ): Promise<Outcome[]> {
+    let refusal: Outcome;
+    const veto = (): Outcome => batch.find((it) => (refusal = it.veto?.())) && refusal;
+    if (batch.length > 1 && veto() === undefined) {
+      const outcome = await this.commit(
+        batch.flatMap(({ steps }) => steps),
+        veto,
+      );
       const isRefused = outcome instanceof TransactionError || isClientError(outcome, 'tooLarge');
-      if (!isRefused) return batch.map(() => outcome);
+      if (!isRefused && refusal === undefined) return batch.map(() => outcome);
     }
+    if (beforeDividing !== undefined) await beforeDividing();
     return Promise.all(batch.map((change) => this.#applyAlone(change)));
   }
 
   async #applyAlone(change: Change): Promise<Outcome> {
-    const outcome = change.veto?.() ?? (await this.commit(change.steps));
+    const outcome = change.veto?.() ?? (await this.commit(change.steps, change.veto));
     if (!(outcome instanceof TransactionError) || outcome.code !== 'noNode') return outcome;
     if (change.steps[outcome.failedIndex]?.isOptional !== true) return outcome;
     return this.#applyAlone({ ...change, steps: change.steps.toSpliced(outcome.failedIndex, 1) });

@@ -54,7 +54,14 @@ function bellwether(args: readonly string[], input: string | Buffer = '', more =
 beforeAll(async () => {
   const setup = async (app: App) => ({ db: await openDatabase({ app, ...SHOP }) });
   shop = await startTestApp({ name: 'store', setup });
-  app = await connect({ replicaName: 'worker\u001b[2J', dataDir: join(directory, 'unused') });
+  // By default, a lock is given up after about 2 s without a quorum. A busy machine can take longer
+  // for a failover, because the replicas share this event loop.
+  const sessionTimeoutMs = 60_000;
+  app = await connect({
+    replicaName: 'worker\u001b[2J',
+    dataDir: join(directory, 'unused'),
+    sessionTimeoutMs,
+  });
   db = await openDatabase({ app, ...SHOP });
 }, SLOW.timeout);
 
@@ -276,6 +283,23 @@ describe('a script that loses its replica', SLOW, () => {
     const errors = await during((id) => shop.kill(id));
     expect(errors.length).toBeGreaterThan(0);
     expect(errors.filter((error) => !isClusterError(error) || !error.indeterminate)).toEqual([]);
+  });
+
+  it('has each put and each write of shared data take effect once, despite crashes', async () => {
+    const queue = app.queue('once');
+    const limit = app.rateLimit('once', { limit: Infinity, windowMs: 1e12 });
+    let rounds = 0;
+    const writeAll = async (): Promise<void> => {
+      const results = await Promise.all([
+        app.map<number>('once').update('k', (count = 0) => count + 1),
+        app.counter('once').add(),
+        limit.consume('k').then(({ hits }) => hits),
+        queue.put(++rounds),
+      ]);
+      expect(results).toEqual([rounds, rounds, rounds, undefined]);
+    };
+    await during((id) => shop.kill(id), writeAll);
+    expect(await queue.size()).toBe(rounds);
   });
 
   it('gives up when no replica is left', async () => {
