@@ -14,8 +14,9 @@ const voterAt = (id: NodeId): Member => {
 };
 
 /** Node 1 leads nodes 2 and 3. Both are connected and active, and node 3 has an empty log. */
-function leaderBesideEmptyVoter() {
+function leaderBesideEmptyNode(membership = { voters: [1, 2, 3], learners: [] as NodeId[] }) {
   const empty = { nodeId: 3, match: 0, recentlyActive: true };
+  const connected = new Set([2, 3]);
   const steps: (readonly NodeId[])[] = [];
   const answers: unknown[] = [];
   const core = {
@@ -23,14 +24,14 @@ function leaderBesideEmptyVoter() {
     termStartIndex: TERM_START,
     lastIndex: TERM_START,
     commitIndex: TERM_START,
-    membership: { voters: [1, 2, 3], votersOutgoing: [], learners: [] },
+    membership: { ...membership, votersOutgoing: [] },
     status: () => ({ progress: [{ nodeId: 2, match: TERM_START, recentlyActive: true }, empty] }),
     changeMembership: ({ voters }: MembershipStep) => {
       steps.push(voters);
       return { outcome: 'accepted' };
     },
   } as unknown as RaftNode;
-  const transport = { isConnected: () => true } as unknown as Transport;
+  const transport = { isConnected: (id: NodeId) => connected.has(id) } as unknown as Transport;
   const members = [1, 2, 3].map(voterAt);
   const leader = new MembershipLeader(
     { id: 1, core, transport },
@@ -41,7 +42,7 @@ function leaderBesideEmptyVoter() {
       addresses: new OwnAddresses({ id: 1, core }, [], () => undefined),
       logTimeMs: () => 0,
       commitAllowanceMs: () => 0,
-      settings: {},
+      settings: { promotionChecks: 1 },
       onEvent: () => {},
     },
   );
@@ -49,12 +50,12 @@ function leaderBesideEmptyVoter() {
     const change = { changeId: 'a', ifVersion: 0, members: ids.map(voterAt) };
     leader.onRequest(2, { kind: 'change', requestId: 1, ...change });
   };
-  return { empty, steps, answers, ask };
+  return { leader, empty, connected, steps, answers, ask };
 }
 
 describe('a change of the members', () => {
   it.each([[[3]], [[1, 3]]])('to voters %j waits until the empty one has caught up', (ids) => {
-    const { empty, steps, answers, ask } = leaderBesideEmptyVoter();
+    const { empty, steps, answers, ask } = leaderBesideEmptyNode();
     ask(...ids);
     expect({ steps, answers }).toEqual({ steps: [], answers: [] });
     empty.match = TERM_START;
@@ -63,8 +64,20 @@ describe('a change of the members', () => {
   });
 
   it('does not wait for an empty voter that its quorum does not need', () => {
-    const { steps, ask } = leaderBesideEmptyVoter();
+    const { steps, ask } = leaderBesideEmptyNode();
     ask(1, 2);
     expect(steps).toEqual([[1, 2]]);
+  });
+
+  it('does not promote a learner that has kept up until its connection closed', () => {
+    const membership = { voters: [1, 2], learners: [3] };
+    const { leader, empty, connected, steps } = leaderBesideEmptyNode(membership);
+    empty.match = TERM_START;
+    connected.delete(3);
+    leader.tick();
+    expect(steps).toEqual([]);
+    connected.add(3);
+    leader.tick();
+    expect(steps).toEqual([[1, 2, 3]]);
   });
 });

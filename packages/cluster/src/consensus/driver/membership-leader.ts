@@ -118,11 +118,10 @@ export class MembershipLeader {
     const { core } = this.#owner;
     const members = this.#members();
     if (core.role !== 'leader' || members === undefined) return this.#reset();
-    const hasKeptUp = (id: NodeId): boolean => this.#catchUp.hasKeptUp(id);
     const lagMs = LIMITS.roundTripMsMax + this.#commitAllowanceMs();
     this.#catchUp.check(core.status().progress, core.commitIndex, this.#clock.nowMs(), lagMs);
     this.#deadVoters.check(core.membership.voters, this.#livenessOfVoters(), this.#clock.nowMs());
-    const step = nextStep(core.membership, members.members, hasKeptUp);
+    const step = nextStep(core.membership, members.members, (id) => this.#isReady(id));
     if (step === undefined) {
       this.#reportCompletion(members);
       return this.#remedyDead(members);
@@ -138,6 +137,11 @@ export class MembershipLeader {
     this.#catchUp.reset(this.#owner.core.lastIndex);
   }
 
+  /** A member that has just crashed is still within the allowed lag, and must not get a vote. */
+  #isReady(id: NodeId): boolean {
+    return this.#catchUp.hasKeptUp(id) && this.#owner.transport.isConnected(id);
+  }
+
   #reset(): void {
     this.#catchUp.reset();
     this.#deadVoters.reset();
@@ -147,8 +151,7 @@ export class MembershipLeader {
   #remedyDead(current: Members): void {
     const { membership } = this.#owner.core;
     if (!isReached(membership, current.members)) return;
-    const isAlive = this.#livenessOfVoters();
-    const isReady = (id: NodeId): boolean => isAlive(id) && this.#catchUp.hasKeptUp(id);
+    const isReady = (id: NodeId): boolean => this.#isReady(id);
     const remedy = this.#deadVoters.remedy(current.members, isReady, this.#clock.nowMs());
     if (remedy === undefined || problemsInMembers(remedy.members).length > 0) return;
     if (this.#harmsGroup(remedy, current.members)) return;
