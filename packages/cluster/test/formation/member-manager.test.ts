@@ -92,3 +92,40 @@ it('is only delayed by new members that never connect', () => {
   run(2_000, ...joining);
   expect(history.at(-1)?.split(',')).toHaveLength(16);
 });
+
+it('does not move the votes of leaving replicas to voters that have disconnected', () => {
+  const ids = [1, 2, 3, 4, 5];
+  const address = announcement(1);
+  const settings = { name: 'app', address, isDynamic: true, expectedReplicas: 3, isDurable: true };
+  const peers = ids.slice(1).map((nodeId) => ({ nodeId, connected: true }));
+  const members = ids.map((id) => memberOf({ ...announcement(id), port: 7401 }));
+  const status = {
+    members: { version: 0, members, leaving: [] },
+    peers,
+    raft: { id: 1, membership: { voters: ids, votersOutgoing: [], learners: [] } },
+    vitals: { loopDelayMs: 0 },
+  } as unknown as NodeStatus;
+  let nowMs = 0;
+  const table = new PeerTable({
+    settings,
+    nowMs: () => nowMs,
+    announce: () => address,
+    environment: { lookUp: () => undefined, probe: (_to, _request, onDone) => onDone('silent') },
+  });
+  const uptimes = new Uptimes();
+  const plans: (readonly Member[])[] = [];
+  const manager = new MemberManager(
+    { status, changeMembers: (change) => void plans.push(change.members) },
+    table,
+    { ...settings, maxVoters: 5, probationMs: 0 },
+    uptimes,
+  );
+  uptimes.update(status, nowMs);
+  for (const peer of peers.slice(2)) peer.connected = false;
+  for (; plans.length === 0 && nowMs < 5_000; nowMs += 50) {
+    uptimes.update(status, nowMs);
+    for (const id of [2, 3]) table.hear({ ...announcement(id), isLeaving: true });
+    manager.tick(address, { votersAwaited: 1, neighbours: [] }, nowMs);
+  }
+  expect(plans[0]?.filter(({ role }) => role === 'voter').map(({ id }) => id)).toEqual([1, 2, 3]);
+});

@@ -60,8 +60,8 @@ export const FORMATION_LIMITS = {
   /** A member that has been down for this long is removed. */
   removeMs: { diskless: 5_000, durable: 600_000 },
   /**
-   * A member whose connection has closed, and whose port refuses, counts as down after this long.
-   * Until then the membership stays as it is, because a change would delay the expiry of its lease.
+   * A member whose connection has closed counts as down after this long. Until then the membership
+   * stays as it is, because a change would delay the expiry of its lease.
    */
   crashMs: 1_500,
   /** An unanswered membership change is requested again after this long. */

@@ -108,6 +108,12 @@ export class MemberManager {
     );
   }
 
+  /** True from the end of that wait, so that no plan counts on the vote of a disconnected member. */
+  #isLost({ id }: Member, nowMs: number): boolean {
+    const lostAtMs = this.#uptimes.lostAtMs(id);
+    return lostAtMs > -Infinity && lostAtMs <= nowMs - FORMATION_LIMITS.crashMs;
+  }
+
   #observe({ peers, raft }: NodeStatus, { members, leaving }: Members, nowMs: number): void {
     const others = [...members, ...leaving].filter(({ id }) => id !== raft.id);
     for (const id of this.#presence.keys()) {
@@ -222,7 +228,8 @@ export class MemberManager {
     // One that announces itself would only be added again.
     const isOverdue = downMs >= (isDurable ? removeMs.durable : removeMs.diskless);
     if (isOverdue && !isAnnounced) return 'gone';
-    return hasCrashed || downMs >= replaceMs ? 'down' : 'up';
+    const isLost = this.#isLost(member, nowMs);
+    return hasCrashed || isLost || downMs >= replaceMs ? 'down' : 'up';
   }
 
   /** True while the status may not show the latest request yet. */
