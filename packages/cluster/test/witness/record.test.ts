@@ -58,7 +58,7 @@ describe("a user's witness", () => {
     for (const result of [read, written]) expect((result as Error).message).toContain(text);
   });
 
-  it('has a slow request cancelled for a claim, which is no failure', async () => {
+  it.for([0, 400])('has a slow request cancelled after answers in %i ms', async (answerMs) => {
     const signals: AbortSignal[] = [];
     const stop = new AbortController();
     onTestFinished(() => stop.abort());
@@ -70,6 +70,7 @@ describe("a user's witness", () => {
     const client = new RecordClient({ ...portOf(witness, stop.signal), nowMs: () => nowMs });
     while (!client.hasWritten) {
       client.replace(() => parseRecord(FORMAT_1) as WitnessRecord);
+      nowMs += answerMs;
       await new Promise<void>((done) => (client.onAnswer = done));
     }
     const read: Witness['read'] = ({ signal }) => new Promise(() => signals.push(signal));

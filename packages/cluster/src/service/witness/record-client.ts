@@ -49,7 +49,6 @@ export class RecordClient {
   /** Until when a compare-and-set is likely to succeed without a read before it. */
   #freshUntilMs = -Infinity;
   #conflicts = 0;
-  #fastestMs = Infinity;
   #cancel: (() => void) | undefined;
 
   constructor(port: WitnessPort) {
@@ -131,11 +130,12 @@ export class RecordClient {
     });
   }
 
-  /** Cancels an unusually slow request, whose connection may lead to a lost machine. True if it has. */
+  /**
+   * Cancels a slow request, whose connection may lead to a lost machine. True if it has. Earlier
+   * answers do not extend the wait: a follower asks so rarely that all may be from a slow period.
+   */
   hurry(): boolean {
-    const { msMin, factor } = WITNESS_LIMITS.hurry;
-    const patienceMs = Math.max(msMin, factor * this.#fastestMs);
-    if (!this.isBusy || this.port.nowMs() - this.askedMs < patienceMs) return false;
+    if (!this.isBusy || this.port.nowMs() - this.askedMs < WITNESS_LIMITS.hurryMs) return false;
     this.#cancel?.();
     this.isBusy = false;
     return true;
@@ -167,7 +167,6 @@ export class RecordClient {
     this.#sinceMs = Math.min(this.#sinceMs, this.port.nowMs());
     this.confirmedMs = this.askedMs;
     this.answers += 1;
-    this.#fastestMs = Math.min(this.#fastestMs, this.port.nowMs() - this.askedMs);
     this.#freshUntilMs = freshUntilMs;
     this.#end();
   }

@@ -22,8 +22,8 @@ export const WITNESS_LIMITS = {
   pollMs: 500,
   /** Interval at which the consensus repeats its request for a claim. */
   claimRetryMs: 200,
-  /** A failover gives up one request after this long, or this multiple of the fastest one. */
-  hurry: { msMin: 300, factor: 4 },
+  /** A failover gives up one request after this long. */
+  hurryMs: 300,
   /** A problem is reported once it has lasted this long. */
   reportAfterMs: 1_000,
   /** The silence of a lost partner, and the most that a busy node adds. A lease outlasts both. */
