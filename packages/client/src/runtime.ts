@@ -84,10 +84,10 @@ export interface Runtime {
   /** True while the session exists, and only a server on this very thread could end it. */
   isSessionAssured?(): boolean;
   /**
-   * Asks a server on this thread, without a request. True if the znode that `czxid` created is the
+   * @internal Asks a server on this thread. True if the znode that `czxid` created is the
    * only child of `path`, and no child has come or gone since.
    */
   hasOnlyChild?(path: string, czxid: number): boolean;
-  /** Returns a unique id for a lock's znode in kazoo's layout. Default: a UUID. */
+  /** @internal Returns a unique id for a lock's znode in kazoo's layout. Default: a UUID. */
   shortId?(): string;
 }

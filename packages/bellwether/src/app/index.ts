@@ -16,6 +16,7 @@ export type {
   QueuePutOptions,
   QueueWorkOptions,
 } from '../objects/queues/options.ts';
+export type { PartialPutError, PutOutcome } from '../objects/queues/producer.ts';
 export type { QueueFunction, QueueRun } from '../objects/queues/run.ts';
 export type { QueueWorker } from '../objects/queues/worker.ts';
 export type { FailedQueueItem } from '../objects/queues/queue-admin.ts';

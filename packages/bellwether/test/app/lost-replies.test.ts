@@ -166,7 +166,9 @@ describe('receipts', () => {
 
   it('that a process has left behind are deleted once they are old', async () => {
     const { app, other } = await joinBehindProxy();
-    const [old, recent] = ['old', 'recent'].map((it) => `${app.root}/candidates/receipts/${it}`);
+    const [old, recent] = ['1-old', '1-recent'].map(
+      (it) => `${app.root}/candidates/receipts/${it}`,
+    );
     for (const path of [old, recent]) await other.client.ensurePath(`${path}/0`);
     const exists = app.client.exists.bind(app.client);
     vi.spyOn(app.client, 'exists').mockImplementation(async (path) => {

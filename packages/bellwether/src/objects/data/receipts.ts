@@ -1,7 +1,7 @@
 /*
  * Finds out what became of a write whose reply was lost. A server in this process keeps the reply.
  * With any other, the write's transaction also stores a number in a receipt, the znode
- * `<root>/candidates/receipts/<random id>/<slot>`, which serves one write at a time. Receipts are
+ * `<root>/candidates/receipts/1-<uuid>/<slot>`, which serves one write at a time. Receipts are
  * persistent, because an outage may end the session. Only their own process reads their data.
  */
 import { realTime } from '@bellwether/basics';
@@ -9,6 +9,9 @@ import { type Client, ClientError, isClientError, type Transaction } from '@bell
 import { Deque, ignoreError, isTransient } from '@bellwether/client/internal';
 import { inAnySession, listChildren } from './calls.ts';
 import { DATA_LIMITS } from './limits.ts';
+
+/** Begins the name of a folder. Those of another format are not swept. */
+const FORMAT = '1-';
 
 /** Appends the receipt to a write's transaction. */
 export type Sign = <Results extends readonly unknown[]>(
@@ -159,7 +162,7 @@ export class Receipts {
 
   async #open(): Promise<void> {
     const client = this.#client;
-    const path = `${this.#path}/${client.runtime.uuid()}`;
+    const path = `${this.#path}/${FORMAT}${client.runtime.uuid()}`;
     try {
       await inAnySession(() => client.ensurePath(`${path}/0`));
     } catch (error) {
@@ -183,7 +186,7 @@ export class Receipts {
     const sample = [...names.slice(start), ...names.slice(0, start)];
     const sweep = async (name: string): Promise<void> => {
       const path = `${this.#path}/${name}`;
-      if (path === ownPath) return;
+      if (path === ownPath || !name.startsWith(FORMAT)) return;
       const used = (await client.exists(`${path}/0`)) ?? (await client.exists(path));
       if (!own || !used || own.ctime - used.mtime < DATA_LIMITS.receiptsKeptMs) return;
       await this.#delete(path, await listChildren(client, path));

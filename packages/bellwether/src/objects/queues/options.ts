@@ -108,8 +108,8 @@ export interface QueueWorkOptions {
   /** Items that all workers run at once. Give each the same number. Default: no limit. */
   readonly clusterConcurrency?: number | undefined;
   /**
-   * Runs of an item, however they end, before it enters the failed set. It may be Infinity.
-   * Default: 5.
+   * Failed runs of an item before it enters the failed set. A stop, or a crash that other code has
+   * caused, does not count. It may be Infinity. Default: 5.
    */
   readonly attempts?: number | undefined;
   /**

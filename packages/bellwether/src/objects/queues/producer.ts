@@ -21,6 +21,15 @@ export interface EncodedItem {
   readonly options: QueueItemOptions;
 }
 
+/** What became of one item of a `putMany`. */
+export type PutOutcome = 'added' | 'duplicate' | 'failed' | 'unknown';
+
+/** The error of a `putMany` that has failed midway. */
+export interface PartialPutError extends ClientError {
+  /** In the order of the items. */
+  readonly outcomes: readonly PutOutcome[];
+}
+
 /** One call of `put` or `putMany`. */
 interface Put {
   readonly items: readonly EncodedItem[];
@@ -242,13 +251,16 @@ export class Producer {
     if (all.length === 1 || (added === 0 && !indeterminate)) return cause;
     const message = `${this.#scope.source}: added ${added} of ${all.length} items: ${messageOf(cause)}`;
     const code = isClientError(cause) ? cause.code : 'unknown';
-    const error = new ClientError(code, { message, cause, indeterminate });
+    const error: PartialPutError = Object.assign(
+      new ClientError(code, { message, cause, indeterminate }),
+      { outcomes },
+    );
     // The same call would add these items again.
-    return Object.assign(error, { outcomes }, indeterminate ? {} : { retryable: false });
+    return indeterminate ? error : Object.assign(error, { retryable: false });
   }
 }
 
-function nameOf(outcome: Outcome): 'added' | 'duplicate' | 'failed' | 'unknown' {
+function nameOf(outcome: Outcome): PutOutcome {
   if (outcome === undefined) return 'added';
   if (isClientError(outcome, 'nodeExists')) return 'duplicate';
   return isClientError(outcome) && outcome.indeterminate ? 'unknown' : 'failed';

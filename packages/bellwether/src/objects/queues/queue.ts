@@ -126,9 +126,8 @@ export class AppQueue<T = unknown> {
   putMany(items: readonly NewQueueItem<T>[], options: QueueTransactionOptions): Promise<void>;
   /**
    * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax` or the
-   * memory quota, it adds none. If it fails midway, as when another writer takes the room, the
-   * error's `outcomes` has `'added'`, `'duplicate'`, `'failed'` or `'unknown'` for each item. After
-   * an `indeterminate` error, keys make a repetition safe.
+   * memory quota, it adds none. If it fails midway, as when another writer takes the room, it
+   * rejects with a `PartialPutError`. After an `indeterminate` error, keys make a repetition safe.
    */
   putMany(
     items: readonly NewQueueItem<T>[],
