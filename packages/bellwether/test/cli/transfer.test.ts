@@ -19,7 +19,9 @@ async function transfer(change: Partial<NodeView> | 'view refused', to?: number)
     return JSON.stringify(viewOf(1, { ...cluster, ...change }));
   });
   const wanted = to === undefined ? [] : ['--to', String(to)];
-  return await outcomeOf('transfer', '--server', nameOf(leader), '--timeout', '500', ...wanted);
+  // Without a view, the command keeps asking until its timeout.
+  const limit = change === 'view refused' ? ['--timeout', '500'] : [];
+  return await outcomeOf('transfer', '--server', nameOf(leader), ...limit, ...wanted);
 }
 
 describe('transfer explains why it is impossible, and what to do', () => {

@@ -283,7 +283,7 @@ export class DiscoveredNode {
 
   #checkAlone(settings: FormationSettings, environment: FormationEnvironment): void {
     const { onAlone } = this.#options;
-    const { address, expectedReplicas = 1 } = settings;
+    const { address, expectedReplicas } = settings;
     if (onAlone === undefined || expectedReplicas < 2 || this.#witness !== undefined) return;
     environment.lookUp((found) => {
       if (typeof found === 'string' || this.#isClosed) return;
