@@ -50,6 +50,26 @@ describe('the discovery option', () => {
   });
 });
 
+it('probes a recorded address after a move only if a replica has its leader there', () => {
+  const probed = new Set<string>();
+  const table = new PeerTable({
+    settings: { name: 'app', address: at(1) },
+    nowMs: () => 0,
+    announce: () => announcement(1),
+    isAbandoned: () => true,
+    environment: {
+      lookUp: (onDone) => onDone([at(1), at(2)]),
+      probe({ host }, _request, onDone) {
+        probed.add(host);
+        onDone(announcement(2, { leader: at(3), peers: [at(3), at(4)] }));
+      },
+    },
+  });
+  table.search(0);
+  table.search(0);
+  expect([...probed]).toEqual([at(2).host, at(3).host]);
+});
+
 describe('announcements', () => {
   it('keep fields of later releases out of the way', () => {
     const text = JSON.stringify({ ...announcement(1), later: [1] });

@@ -143,7 +143,9 @@ export class PeerTable {
   #isOfThisCluster({ address, isListed, announcement }: Sighting): boolean {
     const { settings, isAbandoned } = this.#options;
     if (isListed || announcement !== undefined || isAbandoned?.(address) !== true) return true;
-    return settings.siblings?.some((it) => isSameAddress(it, address)) === true;
+    if (settings.siblings?.some((it) => isSameAddress(it, address)) === true) return true;
+    // No replica announces a leader at an abandoned address, and discovery may not list its port.
+    return this.announcements.some(({ leader }) => leader && isSameAddress(leader, address));
   }
 
   /** Probes every address that it knows, and the further ports of hosts with several replicas. */
