@@ -157,7 +157,9 @@ const twoCopies: Step = {
     yield* throughout(4_000, () =>
       pods.some(leadsAlone) ? new Violation('writesKept', 'writes have one copy') : undefined,
     );
-    yield* untilReported(deployment, pods, /minCopies/);
+    // A replica that has left may keep a third vote, and the obstacle is then the majority.
+    const isPair = pods[0]!.replica.node?.process?.driver.core.membership.voters.length !== 3;
+    yield* untilReported(deployment, pods, isPair ? /minCopies/ : /2 of its 3 voters cannot be/);
     site.setFirewall(undefined);
   },
 };
