@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   isTrustedAgain,
   judge,
+  notAfter,
   reasonOf,
   type Situation,
   whyWait,
@@ -20,6 +21,13 @@ const NOTE_FORMAT_1 =
   '{"format":1,"what":"exit code 1","isStop":false,"culprit":"/apps/a/crons/bad","lastJoinMs":7}';
 
 const stored = decodeRoleRecord(Buffer.from(RECORD_FORMAT_1)).suspicion!;
+
+it('a clock that is set back moves a death to the present, with the time of its last sign of life', () => {
+  const ahead = { ...stored, startedMs: 28_801_000, noticedMs: 28_802_000 };
+  expect(notAfter(ahead, 5_000)).toEqual({ ...stored, startedMs: 4_000, noticedMs: 5_000 });
+  expect(notAfter(stored, 1_500)).toEqual({ ...stored, noticedMs: 1_500 });
+  expect(notAfter(stored, 2_000)).toBe(stored);
+});
 
 it('a note tells each piece of work what ended its process', () => {
   const note = JSON.parse(NOTE_FORMAT_1) as ExitNote;

@@ -76,6 +76,14 @@ export function isTrustedAgain(suspicion: Suspicion, ranMs: number, lastJoinMs: 
   return ranMs >= trialMs || (count === 0 && ranMs >= FIRST_MOMENTS_MS && lastJoinMs > startedMs);
 }
 
+/** Moves a death that lies in the future to the present, so that a clock set back prolongs no wait. */
+export function notAfter(suspicion: Suspicion, nowMs: number): Suspicion {
+  const { startedMs, noticedMs } = suspicion;
+  if (noticedMs <= nowMs) return suspicion;
+  const shiftMs = startedMs > nowMs ? noticedMs - nowMs : 0;
+  return { ...suspicion, startedMs: startedMs - shiftMs, noticedMs: nowMs };
+}
+
 export interface Situation {
   readonly nowMs: number;
   readonly restartTimeoutMs: number;

@@ -4,7 +4,7 @@ import { pause, retry, untilAdmitted, withDeadline } from '@bellwether/client/in
 import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { JobContext } from '../context.ts';
-import { isTrustedAgain, judge, reasonOf, TRIAL_MS_MIN } from '../crashes/decision.ts';
+import { isTrustedAgain, judge, notAfter, reasonOf, TRIAL_MS_MIN } from '../crashes/decision.ts';
 import { causeFor, evidenceOf, type StoredNote } from '../crashes/exit-notes.ts';
 import type { Work } from '../crashes/host-process.ts';
 import { messageOf } from '../json.ts';
@@ -136,11 +136,11 @@ export class Tenure implements Work {
     const { client, crashGate } = context;
     const { suspicion: stored, lastFailure } = this.#store.record;
     if (stored === undefined || !this.isHeldBack) return;
-    // The wait must not grow if the clock has been set back.
-    const suspicion = { ...stored, noticedMs: Math.min(stored.noticedMs, context.wallMs()) };
+    let suspicion = stored;
     const startsAlone = suspicion.count > 1;
     for (let published: string | undefined; ; await pause(client, signal, CHECK_MS)) {
       signal.throwIfAborted();
+      suspicion = notAfter(suspicion, context.wallMs());
       const wait = crashGate.whyWait(suspicion, placement.runnersOf(name));
       if (wait === undefined && (!startsAlone || crashGate.probation.isFree)) break;
       const reason = wait && reasonOf(lastFailure?.message ?? 'it crashed', suspicion, wait);

@@ -1,4 +1,5 @@
 import { realTime } from '@bellwether/basics';
+import { notAfter, type Suspicion } from '../crashes/decision.ts';
 import { entryName, factsOf } from './layout.ts';
 import type { Candidate } from './claims.ts';
 import { suspicionOf } from './deaths.ts';
@@ -16,7 +17,7 @@ const FIRST_PROBATION_MS = 500;
 export class Suspects {
   readonly #scope: QueueScope;
   /** Replaces times that lay in the future, because the application's time was set back. */
-  readonly #noticedMs = new Map<string, number>();
+  readonly #corrected = new Map<string, Suspicion>();
   #checkAtMs = 0;
 
   constructor(scope: QueueScope) {
@@ -32,15 +33,14 @@ export class Suspects {
     const { context, probation } = this.#scope;
     if (suspects.size === 0 || !probation.isFree || realTime.nowMs() < this.#checkAtMs) return;
     const wallMs = context.wallMs();
-    for (const name of this.#noticedMs.keys())
-      if (!suspects.has(name)) this.#noticedMs.delete(name);
+    for (const name of this.#corrected.keys())
+      if (!suspects.has(name)) this.#corrected.delete(name);
     for (const [name] of suspects.from()) {
       const stored = suspicionOf(factsOf(name), context.crashGate);
       if (stored === undefined) return name;
-      const noticedMs = Math.min(this.#noticedMs.get(name) ?? stored.noticedMs, wallMs);
-      if (noticedMs < stored.noticedMs) this.#noticedMs.set(name, noticedMs);
-      if (!context.crashGate.whyWait({ ...stored, noticedMs }, { count: workers.size }))
-        return name;
+      const suspicion = notAfter(this.#corrected.get(name) ?? stored, wallMs);
+      if (suspicion !== stored) this.#corrected.set(name, suspicion);
+      if (!context.crashGate.whyWait(suspicion, { count: workers.size })) return name;
     }
     this.#checkAtMs = realTime.nowMs() + CHECK_MS / 2;
     return undefined;
