@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { CrashGate, type CrashGateParts } from '../../src/objects/crashes/crash-gate.ts';
 import {
   isTrustedAgain,
   judge,
@@ -27,6 +28,19 @@ it('a clock that is set back moves a death to the present, with the time of its 
   expect(notAfter(ahead, 5_000)).toEqual({ ...stored, startedMs: 4_000, noticedMs: 5_000 });
   expect(notAfter(stored, 1_500)).toEqual({ ...stored, noticedMs: 1_500 });
   expect(notAfter(stored, 2_000)).toBe(stored);
+});
+
+it.each([
+  [2, 'replacement'],
+  [3, undefined],
+])('three workers are a spare only if their replicas live: %i members', (length, because) => {
+  const gate = new CrashGate({
+    context: { client: { on: () => undefined }, replica: {}, wallMs: () => 10_000 },
+    members: { list: () => Array.from({ length }, () => ({ joinedAt: new Date(0) })) },
+    backend: { failuresTolerated: 1 },
+    restartTimeoutMs: 60_000,
+  } as unknown as CrashGateParts);
+  expect(gate.whyWait(stored, { count: 3 })?.because).toBe(because);
 });
 
 it('a note tells each piece of work what ended its process', () => {

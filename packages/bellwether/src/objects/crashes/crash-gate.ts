@@ -118,11 +118,13 @@ export class CrashGate {
     const { failuresTolerated = 1, isVoterMissing = false, redundantSize = 3 } = backend;
     const size = members.list().length;
     const isWeak = failuresTolerated < 1 && (isVoterMissing || size >= redundantSize);
+    // A worker of a lost machine is listed until its patient session ends, but its member is not.
+    const livingMax = backend.failuresTolerated === undefined ? Infinity : size;
     return whyWait(suspicion, {
       nowMs: context.wallMs(),
       restartTimeoutMs,
       lastJoinMs: this.lastJoinMs(runners),
-      hasSpare: (runners?.count ?? 0) >= redundantSize,
+      hasSpare: Math.min(runners?.count ?? 0, livingMax) >= redundantSize,
       weakness: isWeak ? (isVoterMissing ? 'voterMissing' : 'voterJoining') : undefined,
     });
   }
