@@ -3,7 +3,7 @@ import type { DeploymentSettings } from '../settings.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
 import type { Program } from '../workload.ts';
 import { pause } from './pause.ts';
-import type { Held, ObjectName, Promises } from './promises.ts';
+import { type Held, isLost, type ObjectName, type Promises } from './promises.ts';
 import { QueueProgram, type QueueProgramParts } from './queue-program.ts';
 import { simulatedPlatform } from './simulated-platform.ts';
 
@@ -133,9 +133,8 @@ export class AppProgram implements Program {
     const { thread } = this.#replica;
     const { disturbedMs } = thread;
     await pause(durationMs, held.signal);
-    const { code } = (held.signal.reason ?? {}) as { readonly code?: string };
     // A long pause can cost a hold a little later, in the next step.
-    if (code === 'lost' && thread.disturbedMs === disturbedMs)
+    if (isLost(held) && thread.disturbedMs === disturbedMs)
       this.#promises.onLost(this.#replica, object);
     onStopped();
   }

@@ -23,10 +23,16 @@ const RESUME_MS = 10;
 /** A second crash within this time holds a job back, with any `restartTimeoutMs` of the simulator. */
 const TRIAL_MS = 1_000;
 
+export function isLost({ signal }: Held): boolean {
+  return (signal.reason as { readonly code?: string } | undefined)?.code === 'lost';
+}
+
 /** Checks the promises of docs/concepts/guarantees.md against what the programs report. */
 export class Promises {
   readonly #deployment: Deployment;
   readonly #holders = new Set<Holder>();
+  /** The singleton's holders that have not recorded a stop. One without a majority cannot. */
+  readonly #unreleased = new Set<Holder>();
   readonly #tokens = new Map<ObjectName, number>();
   readonly #ticks = new Set<number>();
   /** The acknowledged writes that each cluster must have. */
@@ -54,7 +60,11 @@ export class Promises {
     this.#tokens.set(object, Math.max(highest, fencingToken));
     const holder = { ...held, object, replica, sinceMs: this.#deployment.world.nowMs };
     this.#holders.add(holder);
-    return () => this.#holders.delete(holder);
+    if (object === 'singleton') this.#unreleased.add(holder);
+    return () => {
+      this.#holders.delete(holder);
+      if (!isLost(held)) this.#unreleased.delete(holder);
+    };
   }
 
   onTick(replica: SimulatedReplica, scheduledMs: number): void {
@@ -79,7 +89,7 @@ export class Promises {
 
   /** True if the singleton has crashed, and has only just started again. */
   get isSingletonOnTrial(): boolean {
-    const holders = [...this.#holders].filter(({ object }) => object === 'singleton');
+    const holders = [...this.#unreleased];
     const ageMs = this.#deployment.world.nowMs - (holders.at(-1)?.sinceMs ?? 0);
     return holders.at(-2)?.replica.thread.isDead === true && ageMs < TRIAL_MS;
   }
