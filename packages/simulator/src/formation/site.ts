@@ -170,7 +170,9 @@ export class Site {
         else if (!link.isCut) {
           link.cut();
           this.#world.after(this.#isRejected(one) ? 0 : SILENT_LINK_MS, () => {
-            if (this.#firewall !== firewall) return;
+            // The links of a process that has ended behind the firewall stay silent.
+            const hasEnded = link.isCut && cluster.network.transportOf(to.id) === undefined;
+            if (this.#firewall !== firewall && !hasEnded) return;
             cluster.network.transportOf(from.id)?.breakConnection(to.id);
           });
         }
