@@ -5,7 +5,7 @@ import { openApp, type App } from '../../src/app/app.ts';
 import { vote } from '../../src/objects/clock/vote.ts';
 import { loggerFor } from '../../src/app/log.ts';
 import { startTestServer, type TestServer } from '../../src/testing.ts';
-import { errorsOf } from './replicas.ts';
+import { errorsOf, untilAborted } from './replicas.ts';
 
 const HOUR = 3_600_000;
 const SKEWS = [8 * HOUR, -8 * HOUR];
@@ -153,6 +153,20 @@ describe.concurrent('one wrong clock', { timeout: 60_000 }, () => {
       answers.push(await coordinator.shouldRun(`t:${new Date(tickMs).toISOString()}`, 30_000));
     }
     expect(answers).toEqual([true, true, false, false]);
+  });
+
+  it('that is set back while a singleton is held back does not prolong its wait', async (test) => {
+    const { app, clock, reports } = await application(test).join('a');
+    const path = `${app.root}/candidates/records/singletons/job`;
+    const crashMs = app.wallMs();
+    const suspicion = { count: 1, startedMs: crashMs, noticedMs: crashMs, trialMs: 5_000 };
+    await app.client.ensurePath(path);
+    await app.client.setData(path, JSON.stringify({ format: 1, heldSinceMs: crashMs, suspicion }));
+    const singleton = app.singleton('job', ({ signal }) => untilAborted(signal));
+    await reports('is held back');
+    clock.skewMs = -8 * HOUR;
+    await until(() => singleton.state === 'running');
+    expect(isNear(app.wallMs(), clock.skewMs)).toBe(true);
   });
 
   it('has one vote, however many replicas its machine runs', () => {
