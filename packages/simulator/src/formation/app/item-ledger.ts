@@ -56,19 +56,20 @@ export class ItemLedger {
 
   /** Returns the function to call when the put is acknowledged. */
   onPut(replica: SimulatedReplica, item: Item): () => void {
-    const entry = {
-      putMs: this.#deployment.world.nowMs,
+    const unstarted = () => ({
       history: this.#promises.historyOf(replica),
-      isAcknowledged: false,
-      hasSucceeded: false,
       attempt: 0,
       errors: [],
       fencingToken: 0,
-    };
+    });
+    const putMs = this.#deployment.world.nowMs;
+    const entry = { ...unstarted(), putMs, isAcknowledged: false, hasSucceeded: false };
     this.#entries.set(item.id, entry);
     return () => {
       replica.note(`has put ${JSON.stringify(item)}`);
       entry.isAcknowledged = true;
+      // A put that outlasts its cluster belongs to the one that acknowledges it.
+      if (entry.history !== this.#promises.historyOf(replica)) Object.assign(entry, unstarted());
     };
   }
 
