@@ -73,7 +73,7 @@ export const FORMATION_MUTANTS: readonly Mutant[] = [
       patch(
         'bellwether/src/app/embedded/embedded-backend.ts',
         '        lease,\n',
-        'lease: lease === this.#lease ? undefined : lease,',
+        '...(lease === this.#lease ? {} : { lease }),',
       ),
     ],
     seedsMax: 100,

@@ -13,7 +13,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
       patch(
         `${QUEUES}/run.ts`,
         'const interruption = this.#interruption',
-        'const interruption = undefined',
+        'const interruption = undefined as Failure | undefined',
       ),
     ],
     seedsMax: 40,
@@ -52,9 +52,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     name: 'bystander-is-blamed',
     what: 'an item is blamed for the errors of requests',
     ...ON_REPLICAS,
-    patches: [
-      patch('bellwether/src/objects/crashes/exit-notes.ts', 'note.culprit === workPath', 'true'),
-    ],
+    patches: [patch('bellwether/src/objects/crashes/exit-notes.ts', ": 'outside';", ": 'own';")],
     seedsMax: 100,
   },
   {
