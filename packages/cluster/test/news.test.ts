@@ -41,3 +41,13 @@ it('flushes pending reports on request, and only once', () => {
   vi.advanceTimersByTime(1000);
   expect(told).toHaveLength(1);
 });
+
+it('lets no status overtake the events that explain it', () => {
+  const { told, reports } = fixture();
+  reports.add(event('the disk is outdated'));
+  reports.addStatus();
+  reports.sendStatus();
+  expect(told).toEqual([event('the disk is outdated'), event('status 1')]);
+  vi.advanceTimersByTime(1000);
+  expect(told).toHaveLength(2);
+});

@@ -35,6 +35,12 @@ export class DeferredReports {
     this.#plan();
   }
 
+  /** Sends the status now, behind the pending reports, which may explain it. */
+  sendStatus(): void {
+    this.#isStatusDue = true;
+    this.flush();
+  }
+
   /** Sends the pending reports now. */
   flush(): void {
     clearTimeout(this.#timer);

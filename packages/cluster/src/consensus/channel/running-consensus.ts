@@ -98,7 +98,7 @@ export class RunningConsensus {
       if (this.#isStopping) return this.#transport?.close();
       const recovered = this.#driver.start();
       this.#startTimers();
-      this.#report();
+      this.#reports.sendStatus();
       this.#end.post({ type: 'started', recovered });
     } catch (error) {
       this.#end.post(fatalMessage(error));
@@ -119,7 +119,7 @@ export class RunningConsensus {
     };
     const pace = new StatusPace(this.#driver, this.#options.timing);
     const report = (): void => {
-      if (pace.isDue(this.#groups.host.groups.size)) this.#report();
+      if (pace.isDue(this.#groups.host.groups.size)) this.#reports.sendStatus();
     };
     this.#timers.push(
       setInterval(asInput, tickMs, onTimer, undefined),
@@ -160,8 +160,8 @@ export class RunningConsensus {
   onServiceExiting(): void {
     // The latest question may be among the messages that the service never reads.
     this.#driver.onRequest({ type: 'answer' });
-    this.#timers.push(setInterval(() => this.#report(), LIMITS.exitStatusMs));
-    this.#report();
+    this.#timers.push(setInterval(() => this.#reports.sendStatus(), LIMITS.exitStatusMs));
+    this.#reports.sendStatus();
   }
 
   /** A node with many groups warms up once, while the groups are mostly quiescent. */
@@ -179,7 +179,8 @@ export class RunningConsensus {
     if (message.type === 'fatal') this.#reports.flush();
     // After a read barrier, the service relies on the members in its status.
     const isBarrier = message.type === 'readIndex';
-    if (isBarrier && this.#driver.membership.members !== this.#reportedMembers) this.#report();
+    if (isBarrier && this.#driver.membership.members !== this.#reportedMembers)
+      this.#reports.sendStatus();
     this.#end.post(message);
     if (message.type === 'leadership') this.#reports.addStatus();
   }
@@ -286,10 +287,6 @@ export class RunningConsensus {
     const { lastIndex, commitIndex } = this.#driver.core;
     if (lastIndex - commitIndex > 1) systemClock.soon(work);
     else afterInput(work);
-  }
-
-  #report(): void {
-    this.#end.post(this.#status());
   }
 
   #status(): ToService {
