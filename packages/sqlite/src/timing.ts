@@ -1,7 +1,7 @@
 /* The time limits of one database, and what it has learned about its slow statements. */
 import { realTime } from '@bellwether/basics';
 import { SqlError } from './errors.ts';
-import { TIME_LIMITS, TRANSACTION_LIMITS } from './limits.ts';
+import { TIME_LIMITS } from './limits.ts';
 import { SqlCache } from './sql/cache.ts';
 import type { Classified } from './sql/classify.ts';
 import type { Command } from './sql/command-codec.ts';
@@ -49,9 +49,9 @@ export class Timing {
     return this.chosenLimitMs(call) ?? TIME_LIMITS.writeMs;
   }
 
-  transactionLimitMs(call: TimeLimits): number {
-    const chosenMs = call.transactionTimeoutMs ?? this.#options.transactionTimeoutMs;
-    return chosenMs ?? TRANSACTION_LIMITS.timeoutMs;
+  /** Undefined unless the program has set one. */
+  transactionLimitMs(call: TimeLimits): number | undefined {
+    return call.transactionTimeoutMs ?? this.#options.transactionTimeoutMs;
   }
 
   /** Most queries that could be slow stop early, so without a chosen limit they get a chance. */

@@ -89,6 +89,11 @@ export class WriteQueue {
     return this.#line.size + (this.#turn === undefined ? 0 : 1);
   }
 
+  /** True if a write or transaction of any replica waits for the running transaction. */
+  get hasWaiters(): boolean {
+    return this.#line.size > 0 || this.#lock.isWantedByOthers;
+  }
+
   /** @throws as `Cluster.propose`; SqlError SQL_TIMED_OUT */
   write(command: Command, options: WriteOptions = NO_OPTIONS): Promise<Outcome> {
     if (!('sql' in command)) return this.#write(command, options);
