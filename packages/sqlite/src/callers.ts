@@ -104,7 +104,8 @@ export class Callers {
     const onFailed = (): void => this.#record(write, AFTER_FAILURE);
     let session: Session;
     try {
-      const send = () => this.#runner.begin(options, write.before);
+      const beginner = { caller: write.before, hasWaitingWrites: () => this.#held !== undefined };
+      const send = () => this.#runner.begin(options, beginner);
       session = await this.#inOrder(undefined, options, send);
     } catch (error) {
       onFailed();

@@ -1,7 +1,8 @@
 /* Proposes the `check` commands through whose results the replicas compare their contents. */
 import { realTime } from '@bellwether/basics';
 import { NODE_LIMITS } from './limits.ts';
-import { ignore, untimed, type Replica } from './replica.ts';
+import { ignore, type Replica } from './replica.ts';
+import { writeUpkeep } from './writes/upkeep.ts';
 
 /** While replicas differ, an idle database is compared this often, to notice the end of that. */
 const DIVERGED_PASS_GAP_MS = 5000;
@@ -23,10 +24,10 @@ export function startChecks(replica: Replica): void {
 }
 
 /** A check fails under overload, or if this replica catches up from a snapshot meanwhile. */
-async function checkUntilDone({ cluster, writes }: Replica, cursor: string): Promise<void> {
-  while (cluster.failure === undefined) {
+async function checkUntilDone(replica: Replica, cursor: string): Promise<void> {
+  while (replica.cluster.failure === undefined) {
     try {
-      return void (await writes.write({ kind: 'check', cursor }, untimed()));
+      return void (await writeUpkeep(replica, { kind: 'check', cursor }));
     } catch {
       await rest(NODE_LIMITS.passGapMs);
     }
@@ -54,7 +55,7 @@ async function paceChecks(replica: Replica): Promise<void> {
     const isImporting = replica.machine.databaseFacts.isImporting();
     if (!isDue || isImporting || !hasPeers(replica)) continue;
     // A check that fails, for example under overload, is repeated.
-    await replica.writes.write({ kind: 'check', cursor: checks.cursor }, untimed()).catch(ignore);
+    await writeUpkeep(replica, { kind: 'check', cursor: checks.cursor }).catch(ignore);
     checkedMs = realTime.nowMs();
   }
 }

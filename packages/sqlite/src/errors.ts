@@ -11,7 +11,7 @@ export type SqlErrorCode =
   | 'SQL_TIMED_OUT'
   /** A transaction used `db` instead of `tx`, or `tx` after its end; a named one is asynchronous. */
   | 'TRANSACTION_MISUSED'
-  /** A transaction was open for longer than `transactionTimeoutMs`. */
+  /** A transaction exceeded `transactionTimeoutMs`, or by default was idle or held up others. */
   | 'TRANSACTION_TIMED_OUT'
   /** A transaction lost the write lock, and what it had read has changed. It may be run again. */
   | 'TRANSACTION_CONFLICT'

@@ -82,8 +82,13 @@ export const TIME_LIMITS = {
 } as const;
 
 export const TRANSACTION_LIMITS = {
-  /** The default of `transactionTimeoutMs`. */
+  /** Without `transactionTimeoutMs`, a transaction may be idle, or hold up others, this long. */
   timeoutMs: 5000,
+  /** Both are sampled this often. A blocked event loop or a frozen process counts for this much. */
+  sampleMs: 100,
+  sampleMsMax: 1000,
+  /** A replica's own writes leave the queue when one transaction has held them up this long. */
+  upkeepWaitMs: 250,
   /** All statements with their parameters, which the caller keeps in memory. */
   bytesMax: 64 * MIB,
   statementsMax: 1_000_000,

@@ -18,7 +18,7 @@ import type { Callback } from './transactions/level.ts';
 import { LocalSession } from './transactions/local-session.ts';
 import { runNamed } from './transactions/named.ts';
 import { Scope } from './transactions/scope.ts';
-import type { Session } from './transactions/session.ts';
+import type { Beginner, Session } from './transactions/session.ts';
 import type {
   Queries,
   QueryOptions,
@@ -65,7 +65,7 @@ export interface Runner {
     options: QueryOptions,
     caller: Caller,
   ): Promise<Outcome>;
-  begin(options: QueryOptions, caller: Caller): Promise<Session>;
+  begin(options: QueryOptions, beginner: Beginner): Promise<Session>;
 }
 
 /** @param current throws if the database is closed */

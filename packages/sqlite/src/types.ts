@@ -76,7 +76,10 @@ export type Migration = string | { readonly name: string; readonly sql: string }
 export interface TimeLimits {
   /** Stops a statement with SQL_TIMED_OUT. Default: 10 s for a write, and 5 minutes for a query. */
   readonly statementTimeoutMs?: number | undefined;
-  /** Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. Default: 5 s. */
+  /**
+   * Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. By default, that happens only
+   * when it has been idle for 5 s, or has held up other writes for 5 s.
+   */
   readonly transactionTimeoutMs?: number | undefined;
 }
 

@@ -5,6 +5,7 @@ import type { Application } from '../application.ts';
 import { OUTBOX_LIMITS } from '../limits.ts';
 import { readCurrent, type Replica, untimed, valueOf } from '../replica.ts';
 import { batchCommand } from '../sql/commands.ts';
+import { writeUpkeep } from '../writes/upkeep.ts';
 import type { Statement } from '../types.ts';
 import { hasOutbox, QueueRows, readable } from './rows.ts';
 
@@ -146,7 +147,7 @@ export class QueueRelay {
 
   async #write(statements: readonly Statement[] = []): Promise<boolean> {
     if (statements.length === 0) return false;
-    valueOf(await this.#owner.replica.writes.write(batchCommand(statements), untimed()));
+    valueOf(await writeUpkeep(this.#owner.replica, batchCommand(statements)));
     return true;
   }
 }

@@ -32,6 +32,8 @@ export interface Begun {
   readonly id: string;
   readonly timeMs: number;
   readonly timeoutMs: number;
+  /** True if the program has chosen no limit. Without this field, `timeoutMs` counts all time. */
+  readonly isDefaultLimit?: boolean;
 }
 
 export type Request =

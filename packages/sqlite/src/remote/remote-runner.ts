@@ -18,7 +18,7 @@ import type { ReadMethod } from '../sql/reader.ts';
 import { toRunResult } from '../sql/rows.ts';
 import type { Outcome } from '../sql/writer.ts';
 import { restoreThrown } from '../thrown.ts';
-import type { Session } from '../transactions/session.ts';
+import type { Beginner, Session } from '../transactions/session.ts';
 import type { QueryOptions, ResultSet, SqlParameters, TimeLimits } from '../types.ts';
 import type { Begun, Reply, Request } from './messages.ts';
 import { remoteOutbox } from './remote-outbox.ts';
@@ -40,6 +40,7 @@ export class RemoteRunner implements Runner {
    * the connection's places for running calls, and leave none for the transaction's statements.
    */
   #transactions: Promise<unknown> | undefined;
+  #waiters = 0;
 
   /** The timeout and the limits apply to calls that have none of their own. */
   constructor(link: CallLink, { app, name, requestTimeoutMs }: Placement, limits: TimeLimits) {
@@ -98,7 +99,7 @@ export class RemoteRunner implements Runner {
     return this.write(transactionCommand(name, args), options, caller.counters);
   }
 
-  async begin(options: QueryOptions, caller: Caller): Promise<Session> {
+  async begin(options: QueryOptions, { caller, hasWaitingWrites }: Beginner): Promise<Session> {
     const earlier = this.#transactions;
     let onEnded!: () => void;
     const all = Promise.all([earlier, new Promise<void>((resolve) => (onEnded = resolve))]).then(
@@ -115,10 +116,14 @@ export class RemoteRunner implements Runner {
         type: 'begin',
         limits: this.#limitsOf(options),
         timeoutMs,
-        counters: caller.counters,
+        counters: caller?.counters,
       } as const;
       const begun = (await this.call('read', request, options)) as Begun;
-      const session = new RemoteSession(begun, (...args) => this.call(...args), options, onEnded);
+      const session = new RemoteSession(begun, options, {
+        call: (...args) => this.call(...args),
+        hasWaiters: () => this.#waiters > 0 || hasWaitingWrites(),
+        onEnded,
+      });
       return sessionWithPuts(session, this.#outbox);
     } catch (error) {
       onEnded();
@@ -127,7 +132,8 @@ export class RemoteRunner implements Runner {
   }
 
   #waitFor(ended: Promise<unknown>, { signal, timeoutMs = this.#timeoutMs }: CallOptions) {
-    return withSteps(WAIT, { signal, timeoutMs }, () => ended);
+    this.#waiters += 1;
+    return withSteps(WAIT, { signal, timeoutMs }, () => ended).finally(() => (this.#waiters -= 1));
   }
 
   #limitsOf(options: TimeLimits): TimeLimits {

@@ -1,42 +1,50 @@
-import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
+import { onceAborted, realTime } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import { ignore, untimed } from '../replica.ts';
 import type { Counters } from '../sql/counters.ts';
 import type { Step } from '../sql/rehearsal.ts';
-import { type Session, transactionTimedOut } from '../transactions/session.ts';
+import type { Session } from '../transactions/session.ts';
+import { TimeLimit } from '../transactions/time-limit.ts';
 import type { ResultSet } from '../types.ts';
 import type { Begun, SessionRequest } from './messages.ts';
 
-type Call = (
-  kind: 'read' | 'write',
-  request: SessionRequest,
-  options: CallOptions,
-) => Promise<unknown>;
+interface Script {
+  call(kind: 'read' | 'write', request: SessionRequest, options: CallOptions): Promise<unknown>;
+  /** True if writes or transactions wait in the script, where the replica cannot see them. */
+  hasWaiters(): boolean;
+  onEnded(): void;
+}
 
 /** A script's transaction. It belongs to one connection, so a repeated call cannot run twice. */
 export class RemoteSession implements Session {
   readonly timeMs: number;
   readonly #id: string;
-  readonly #call: Call;
+  readonly #call: Script['call'];
   readonly #options: CallOptions;
   readonly #onEnded: () => void;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
   readonly #beats: NodeJS.Timeout;
-  #timer: Timer;
+  readonly #limit: TimeLimit;
+  #isOver = false;
 
-  constructor(begun: Begun, call: Call, options: CallOptions, onEnded: () => void) {
+  constructor(begun: Begun, options: CallOptions, { call, hasWaiters, onEnded }: Script) {
     const { signal } = options;
     this.timeMs = begun.timeMs;
     this.#id = begun.id;
     this.#call = call;
     this.#options = options;
     this.#onEnded = onEnded;
-    this.#limitTo(begun.timeoutMs);
+    this.#limit = new TimeLimit(
+      { holdsUpOthers: hasWaiters, onTimedOut: (error) => this.#abort(error) },
+      begun.isDefaultLimit === true ? undefined : begun.timeoutMs,
+    );
     const beat = (): void =>
-      void call('read', { type: 'alive', id: begun.id }, untimed(this.signal)).catch(ignore);
+      void call('read', { type: 'alive', id: begun.id }, untimed(this.signal)).catch((error) => {
+        if (isSqlError(error, 'TRANSACTION_TIMED_OUT') && !this.#isOver) this.#abort(error);
+      });
     this.#beats = realTime.setInterval(beat, TRANSACTION_LIMITS.scriptBeatMs).unref();
     const onAborted = (): void =>
       this.#abort(
@@ -52,10 +60,11 @@ export class RemoteSession implements Session {
   async run(steps: readonly Step[]): Promise<ResultSet[]> {
     try {
       const request = { type: 'steps', id: this.#id, steps } as const;
-      return (await this.#call('read', request, untimed(this.signal))) as ResultSet[];
+      const results = this.#call('read', request, untimed(this.signal));
+      return (await this.#limit.during(results)) as ResultSet[];
     } catch (error) {
       // Only the replica's answer says whether the steps have run.
-      if (!isSqlError(error)) this.#abort(error);
+      if (!isSqlError(error) || error.code === 'TRANSACTION_TIMED_OUT') this.#abort(error);
       throw this.signal.reason ?? error;
     }
   }
@@ -67,14 +76,16 @@ export class RemoteSession implements Session {
   }
 
   extend(timeoutMs: number): void {
-    this.#limitTo(timeoutMs);
+    if (this.#isOver) return;
+    this.#limit.choose(timeoutMs);
     this.#call('read', { type: 'extend', id: this.#id, timeoutMs }, untimed(this.signal)).catch(
       ignore,
     );
   }
 
   async #finish(type: 'commit' | 'rollback' | 'abandon'): Promise<unknown> {
-    clearTimer(this.#timer);
+    this.#isOver = true;
+    this.#limit.stop();
     realTime.clearTimeout(this.#beats);
     this.#stopListening?.();
     const request = { type, id: this.#id };
@@ -86,12 +97,6 @@ export class RemoteSession implements Session {
     return finished.catch((error: unknown) => {
       if (type === 'commit' || isSqlError(error, 'TRANSACTION_CONFLICT')) throw error;
     });
-  }
-
-  #limitTo(timeoutMs: number): void {
-    clearTimer(this.#timer);
-    this.#timer = setTimer(() => this.#abort(transactionTimedOut(timeoutMs)), timeoutMs);
-    this.#timer?.current?.unref();
   }
 
   #abort(reason: unknown): void {

@@ -33,7 +33,9 @@ export class ScriptSessions {
     if (request.type === 'begin') {
       const options = { ...request.limits, timeoutMs: request.timeoutMs, signal: connection };
       const { counters } = request;
-      const session = await LocalSession.begin(this.#replica, options, counters && { counters });
+      // The script measures the waits of its own writes.
+      const beginner = { caller: counters && { counters }, hasWaitingWrites: () => false };
+      const session = await LocalSession.begin(this.#replica, options, beginner);
       const release = holdFor(session, call);
       const id = randomUUID();
       const silence = realTime.setTimeout(
@@ -41,14 +43,19 @@ export class ScriptSessions {
         TRANSACTION_LIMITS.scriptSilenceMsMax,
       );
       this.#open.set(connection, { id, session, release, silence: silence.unref() });
-      const timeoutMs = this.#replica.machine.timing.transactionLimitMs(options);
-      return { id, timeMs: session.timeMs, timeoutMs } satisfies Begun;
+      const chosenMs = this.#replica.machine.timing.transactionLimitMs(options);
+      return {
+        id,
+        timeMs: session.timeMs,
+        timeoutMs: chosenMs ?? TRANSACTION_LIMITS.timeoutMs,
+        isDefaultLimit: chosenMs === undefined,
+      } satisfies Begun;
     }
     const open = this.#open.get(connection);
     if (open?.id !== request.id) throw lost();
     const { session, silence } = open;
     silence.refresh();
-    if (request.type === 'alive') return undefined;
+    if (request.type === 'alive') return session.signal.throwIfAborted();
     if (request.type === 'steps') return session.run(request.steps.map(checked));
     if (request.type === 'extend') return session.extend(request.timeoutMs);
     this.#open.delete(connection);

@@ -25,6 +25,7 @@ export class Attempt {
   signal: AbortSignal | undefined;
   readonly #replica: Replica;
   readonly #turn: Turn;
+  #hasLostLock = false;
 
   private constructor(replica: Replica, turn: Turn, limits: TimeLimits) {
     this.draft = new Draft(replica.clock.forWrite ?? replica.machine.nowMs);
@@ -36,6 +37,16 @@ export class Attempt {
   static async begin(replica: Replica, turn: Turn, call: Call): Promise<Attempt> {
     await replica.writes.hold(turn, call);
     return new Attempt(replica, turn, call.options);
+  }
+
+  get holdsUpOthers(): boolean {
+    return !this.#hasLostLock && this.#replica.writes.hasWaiters;
+  }
+
+  /** Why its statements cannot run, if that is known. */
+  get obstacle(): string | undefined {
+    if (!this.#hasLostLock) return this.#replica.machine.state?.problem;
+    return 'this replica lost the write lock, and has not got it back: run it again';
   }
 
   /**
@@ -64,7 +75,10 @@ export class Attempt {
 
   async rehearse<T>(work: (rehearsals: Rehearsals, job: Job) => Promise<T>): Promise<T> {
     const { cluster, writes } = this.#replica;
-    await (writes.hold(this.#turn, { options: untimed(this.signal), beganMs: 0 }) ?? pace());
+    const regained = writes.hold(this.#turn, { options: untimed(this.signal), beganMs: 0 });
+    this.#hasLostLock = regained !== undefined;
+    await (regained ?? pace());
+    this.#hasLostLock = false;
     const { draft, limits, signal } = this;
     if (draft.header.areForeignKeysOff) await Promise.all(writes.pending.values());
     const job = { draft, limits, signal, pending: writes.pending };

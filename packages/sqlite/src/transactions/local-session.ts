@@ -1,4 +1,4 @@
-import { clearTimer, onceAborted, realTime, setTimer, type Timer } from '@bellwether/basics';
+import { onceAborted, realTime } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
@@ -11,7 +11,8 @@ import { KEYS_OFF } from '../sql/steps.ts';
 import type { ResultSet } from '../types.ts';
 import type { WriteOptions } from '../writes/write-queue.ts';
 import { Attempt } from './attempt.ts';
-import { type Session, stepOf, transactionTimedOut } from './session.ts';
+import { type Beginner, type Session, stepOf } from './session.ts';
+import { TimeLimit } from './time-limit.ts';
 
 const stepsOf = (...all: string[]): Step[] => all.map((sql) => stepOf({ sql: `${sql} batch` }));
 
@@ -22,21 +23,28 @@ export class LocalSession implements Session {
   readonly #caller: Caller | undefined;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
-  #timer: Timer;
+  readonly #limit: TimeLimit;
   #isOver = false;
 
   private constructor(
     attempt: Attempt,
     options: WriteOptions,
-    timeoutMs: number,
-    caller: Caller | undefined,
+    chosenMs: number | undefined,
+    { caller, hasWaitingWrites }: Beginner,
   ) {
     const { signal } = options;
     this.#attempt = attempt;
     this.#options = options;
     this.#caller = caller;
     attempt.signal = this.signal;
-    this.#limitTo(timeoutMs);
+    this.#limit = new TimeLimit(
+      {
+        holdsUpOthers: () => attempt.holdsUpOthers || hasWaitingWrites(),
+        obstacle: () => attempt.obstacle,
+        onTimedOut: (error) => this.abort(error),
+      },
+      chosenMs,
+    );
     const onAborted = (): void =>
       this.abort(
         new ClusterError('ABORTED', 'the transaction: aborted', { cause: signal?.reason }),
@@ -48,16 +56,12 @@ export class LocalSession implements Session {
   static async begin(
     replica: Replica,
     options: WriteOptions,
-    caller: Caller | undefined,
+    beginner: Beginner,
   ): Promise<LocalSession> {
     const call = { options, beganMs: realTime.nowMs() };
     const attempt = await Attempt.begin(replica, replica.writes.newTurn(), call);
-    return new LocalSession(
-      attempt,
-      options,
-      replica.machine.timing.transactionLimitMs(options),
-      caller,
-    );
+    const chosenMs = replica.machine.timing.transactionLimitMs(options);
+    return new LocalSession(attempt, options, chosenMs, beginner);
   }
 
   get timeMs(): number {
@@ -104,14 +108,7 @@ export class LocalSession implements Session {
   extend(timeoutMs: number): void {
     if (this.#isOver) return;
     this.#attempt.limits = { statementTimeoutMs: timeoutMs };
-    this.#limitTo(timeoutMs);
-  }
-
-  #limitTo(timeoutMs: number): void {
-    clearTimer(this.#timer);
-    this.#timer = setTimer(() => this.abort(transactionTimedOut(timeoutMs)), timeoutMs);
-    // The node keeps the process alive for as long as the transaction can continue.
-    this.#timer?.current?.unref();
+    this.#limit.choose(timeoutMs);
   }
 
   async #runAtomically(steps: readonly Step[]): Promise<StepOutcome[]> {
@@ -132,7 +129,7 @@ export class LocalSession implements Session {
 
   async #run(steps: readonly Step[]): Promise<StepOutcome[]> {
     try {
-      return await this.#attempt.run(steps);
+      return await this.#limit.during(this.#attempt.run(steps));
     } catch (error) {
       this.abort(error);
       throw this.signal.reason;
@@ -148,7 +145,7 @@ export class LocalSession implements Session {
 
   #end(): void {
     this.#isOver = true;
-    clearTimer(this.#timer);
+    this.#limit.stop();
     this.#stopListening?.();
   }
 }

@@ -1,11 +1,18 @@
 import { kindOf } from '@bellwether/basics';
-import { SqlError } from '../errors.ts';
 import { checkInWrite, classify } from '../sql/classify.ts';
-import type { Counters } from '../sql/counters.ts';
+import type { Caller, Counters } from '../sql/counters.ts';
 import { badArgument, valuesFor } from '../sql/parameters.ts';
 import type { Step } from '../sql/rehearsal.ts';
 import { savepointSql } from '../sql/steps.ts';
 import type { ResultSet, Statement } from '../types.ts';
+
+/** The code that begins a transaction. */
+export interface Beginner {
+  /** Undefined for a script whose release sends no counters. */
+  readonly caller: Caller | undefined;
+  /** True if its other writes wait for the transaction, before they can even join the queue. */
+  hasWaitingWrites(): boolean;
+}
 
 /** An open transaction, on this process's replica or on another's. Its calls must not overlap. */
 export interface Session {
@@ -34,13 +41,4 @@ export function stepOf(statement: Statement, rows: 'execute' | 'first' = 'execut
   const { sql, kind, isQuery, placeholders } = classified;
   if (!isQuery && kind !== 'foreignKeysOff') checkInWrite(classified);
   return { sql, values: valuesFor(placeholders, statement.params), mode: isQuery ? rows : 'write' };
-}
-
-export function transactionTimedOut(limitMs: number): SqlError {
-  return new SqlError(
-    'TRANSACTION_TIMED_OUT',
-    `the transaction was rolled back after ${limitMs} ms. All other writes wait for a transaction, ` +
-      'so it must not await one that bypasses tx, or anything slow. To give it more time, set ' +
-      'transactionTimeoutMs',
-  );
 }
