@@ -44,21 +44,18 @@ export const TIME_LIMITS = {
   slowMs: 1000,
   /** The same slow statement or stuck entry is reported this often. */
   reportGapMs: 60_000,
-  /** A write that may visit more rows than this, or has run for this long, leaves the event loop. */
+  /** A statement that may visit more rows than this is watched while it runs on the event loop. */
   inlineRowsMax: 20_000,
+  /** It leaves the event loop after this long, and a write also after this many ticks. */
+  inlineMs: 50,
+  inlineWriteTicksMax: 50_000,
+  /** So does a call of many statements after this long. */
   inlineMsMax: 250,
-  /** The child process commits after about this much work, because callers wait for the commit. */
-  runMs: 100,
-  /** A replica keeps about this much of such work in the log. More would stall all replicas. */
+  /** A write that depends on the data waits while this replica has so much on its way. */
   backlogMs: 500,
-  /** The guess for a statement that the child process has not applied yet. */
-  unmeasuredMs: 20,
-  /** A query leaves the event loop with this many nested visits, or if its last run took this long. */
-  inlineNestedRowsMax: 1_000_000,
-  inlineQueryMsMax: 100,
-  /** A query that was this quick returns to the event loop, unless it may visit this many rows. */
+  backlogRows: 1000,
+  /** A transaction whose writes were this quick is cheap to repeat. */
   quickMs: 20,
-  trustedRowsMax: 100_000_000,
   /** A low guess of SQLite's speed, to decide whether a statement can reach its time limit. */
   rowsPerMs: 200,
   /** A write that has timed out is refused for this long without another try. */

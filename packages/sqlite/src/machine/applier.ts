@@ -1,13 +1,13 @@
 /*
- * Applies commands at once where that is cheap. Others are deferred, with all that follow them:
+ * Applies commands at once if that turns out to be quick. Others are deferred, with all that follow them:
  * their outcomes are filled in by `commit`, before the node hands them to the callers.
  */
 import { realTime, sleep } from '@bellwether/basics';
 import { ClusterError, type CommandContext, type CommitContext } from '@bellwether/cluster';
 import { TIME_LIMITS } from '../limits.ts';
 import { ProcessEnded } from '../process/sql-process.ts';
-import type { Classified } from '../sql/classify.ts';
 import type { Command } from '../sql/command-codec.ts';
+import type { Gate } from '../sql/executor.ts';
 import { Postponed } from '../sql/failures.ts';
 import type { Commits } from '../sql/reader.ts';
 import type { Outcome, Unstored, Writer } from '../sql/writer.ts';
@@ -36,6 +36,8 @@ interface Deferred {
 
 /** A commit applies this many without giving the event loop a turn. */
 const DEFERRED_MAX = 256;
+const UNLIMITED = { limitMs: Infinity };
+const UNTIL_STUCK = { limitMs: TIME_LIMITS.slowMs, isWhole: true };
 
 export class Applier implements Commits {
   changedRows = 0;
@@ -51,8 +53,6 @@ export class Applier implements Commits {
     { indeterminate: true },
   );
   #deferred: Deferred[] = [];
-  /** How long the child process will take for them, if they are known to go there. */
-  #expectedMs = 0;
   /** The start of the current command. Within a run it is the end of the last, to save clock reads. */
   #beganMs: number | undefined;
   #statements = 0;
@@ -68,9 +68,12 @@ export class Applier implements Commits {
     return this.#writer.schemaGeneration;
   }
 
+  get hasDeferred(): boolean {
+    return this.#deferred.length > 0;
+  }
+
   /** What follows a step of an import depends on it. */
   get needsCommit(): boolean {
-    if (this.#expectedMs >= TIME_LIMITS.runMs) return true;
     const { length } = this.#deferred;
     return length > 0 && (length >= DEFERRED_MAX || !isSql(this.#deferred.at(-1)!.command));
   }
@@ -85,16 +88,12 @@ export class Applier implements Commits {
     }
     const outcome: Outcome = { ok: false, error: this.#unknown };
     this.#deferred.push({ command, context, outcome, isCostly });
-    if (this.#deferred[0]!.isCostly && isSql(command)) {
-      this.#expectedMs += this.#timing.expectedMs(command);
-    }
     return outcome;
   }
 
   commit(index: number, context: CommitContext | undefined): Promise<void> | undefined {
     const access = this.#access;
     this.#beganMs = undefined;
-    this.#expectedMs = 0;
     if (context !== undefined) access.closeOn(context.signal);
     if (this.#deferred.length > 0 || access.isWriting) return this.#commitLater(index, context);
     if (!access.isFree || this.#writer.rehearsal.isOpen) {
@@ -121,7 +120,7 @@ export class Applier implements Commits {
 
   #applyIfCheap(command: DatabaseCommand, context: CommandContext): Outcome {
     const { executor } = this.#writer;
-    executor.gate = command.kind === 'transaction' ? this.#gateOfFunction : this.#gate;
+    executor.gate = command.kind === 'transaction' ? this.#blockingGate : this.#gate;
     try {
       return this.#applyHere(command, context);
     } finally {
@@ -138,17 +137,18 @@ export class Applier implements Commits {
     return outcome;
   }
 
-  readonly #gate = (statement: Classified): void => {
+  readonly #gate: Gate = (statement) => {
     const isLong =
       this.#statements++ > 0 && realTime.nowMs() - this.#beganMs! > TIME_LIMITS.inlineMsMax;
-    const { worst } = this.#writer.executor.costOf(statement);
-    if (isLong || worst > TIME_LIMITS.inlineRowsMax) throw new Postponed('costly');
+    if (isLong) throw new Postponed('costly');
+    const visits = this.#writer.executor.visitsOf(statement);
+    return visits > TIME_LIMITS.inlineRowsMax ? UNLIMITED : undefined;
   };
 
-  /** A function cannot leave this process. It is postponed only to be named first. */
-  readonly #gateOfFunction = (statement: Classified): void => {
-    const { nested } = this.#writer.executor.costOf(statement);
-    if (nested > TIME_LIMITS.trustedRowsMax) throw new Postponed('costly');
+  /** For what cannot leave this process. It is postponed only to be named first. */
+  readonly #blockingGate: Gate = (statement) => {
+    const visits = this.#writer.executor.visitsOf(statement);
+    return visits > TIME_LIMITS.longMs * TIME_LIMITS.rowsPerMs ? UNTIL_STUCK : undefined;
   };
 
   #store(index: number): Promise<void> | undefined {
@@ -202,7 +202,7 @@ export class Applier implements Commits {
   /** Nothing can be reported once the event loop is blocked. */
   async #applyBlocking(next: Deferred, context: CommitContext | undefined): Promise<Outcome> {
     const { executor } = this.#writer;
-    executor.gate = this.#gateOfFunction;
+    executor.gate = this.#blockingGate;
     try {
       return this.#applyHere(next.command, next.context);
     } catch (error) {
@@ -232,8 +232,7 @@ export class Applier implements Commits {
         running = run[at]!;
         fillIn(running, await this.#watch(running, outcome, context));
       }
-      const { tables, changedRows, schema, timesMs } = await committed;
-      run.forEach((it, at) => this.#timing.onDelegated(it.command as Command, timesMs[at]!));
+      const { tables, changedRows, schema } = await committed;
       this.#writer.executor.changedRows += changedRows;
       this.#onDelegated(schema, tables);
     } catch (error) {

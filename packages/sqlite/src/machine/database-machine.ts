@@ -286,7 +286,6 @@ export class DatabaseMachine
   #onReplaced(former: readonly string[] = []): void {
     const { writer } = this.#open;
     const tables = [...new Set([...this.#open.tables, ...former])];
-    this.timing.forget();
     this.emit('replaced');
     this.#lastWriteIndex = writer.appliedIndex;
     this.checks.needsPass = true;

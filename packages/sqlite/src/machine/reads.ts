@@ -16,7 +16,7 @@ import type { QueryOptions, SqlParameters } from '../types.ts';
 const READ = { what: 'the read', afterwards: 'nothingHappens' } as const;
 const WAIT = { ...READ, what: 'waiting for other long queries' };
 
-/** Runs queries on the event loop, or the costly ones in child processes. */
+/** Runs queries on the event loop, and those that take long there in child processes. */
 export class Reads {
   readonly readers: Readers;
   readonly #commits: Commits;
@@ -48,17 +48,18 @@ export class Reads {
     const needsTime = query.mayReadClock || this.readers.usual.hasTimedViews;
     const timeMs = needsTime ? clock.forQuery : undefined;
     const reader = this.readers.at(timeMs);
-    const cost = reader.costs.of(query);
-    if (cost.worst === 0) return reader[method](sql, params);
-    if (!this.#timing.isCostlyQuery(query, cost, options)) {
-      const beganMs = realTime.nowMs();
-      try {
-        return reader.recursion.briefly(() => reader[method](sql, params));
-      } catch (error) {
-        if (!(error instanceof Postponed)) throw error;
-      } finally {
-        this.#timing.onRun(query, realTime.nowMs() - beganMs);
-      }
+    const visits = reader.costs.visitsOf(query) ?? 0;
+    if (visits === 0) return reader[method](sql, params);
+    const beganMs = realTime.nowMs();
+    try {
+      if (visits <= TIME_LIMITS.inlineRowsMax) return reader[method](sql, params);
+      const limitMs = this.#timing.readLimitMs(options);
+      const hasSignal = options.signal !== undefined;
+      return reader.watched(method, query, params, { limitMs, hasSignal });
+    } catch (error) {
+      if (!(error instanceof Postponed)) throw error;
+    } finally {
+      this.#timing.onRun(query, realTime.nowMs() - beganMs);
     }
     const { schemaGeneration } = this.#commits;
     const values = valuesFor(query.placeholders, params);
@@ -75,16 +76,15 @@ export class Reads {
   }
 
   async #readElsewhere(read: Read, options: QueryOptions, signal: AbortSignal): Promise<unknown> {
-    const limitMs = this.#timing.chosenLimitMs(options) ?? TIME_LIMITS.longMs;
-    const { method, sql, timeMs } = read;
+    const limitMs = this.#timing.readLimitMs(options);
+    const { sql } = read;
     const onTimedOut = (): Error => this.#timing.onTimedOut(sql, limitMs);
     // The processes may all be starting, which does not count against a short limit.
     const timeoutMs = options.timeoutMs ?? limitMs + TIME_LIMITS.processRestartMs;
     const process = this.#idle.pop() ?? (await this.#nextIdle({ signal, timeoutMs }));
     try {
       signal.throwIfAborted();
-      if (!(await process.start()))
-        return this.readers.at(timeMs)[method](sql, unbound(read).params);
+      if (!(await process.start())) return this.#readBlocking(read, limitMs);
       const beganMs = realTime.nowMs();
       const value = await process.within(
         { limitMs, signal, onTimedOut },
@@ -98,6 +98,18 @@ export class Reads {
       const next = this.#waiting.shift();
       if (next === undefined) this.#idle.push(process);
       else next(process);
+    }
+  }
+
+  #readBlocking(read: Read, limitMs: number): unknown {
+    const reader = this.readers.at(read.timeMs);
+    const query = classify(read.sql);
+    const { params } = unbound(read);
+    if (reader.costs.tickedOf(query) === undefined) return reader[read.method](read.sql, params);
+    try {
+      return reader.watched(read.method, query, params, { limitMs, isWhole: true });
+    } catch (error) {
+      throw error instanceof Postponed ? this.#timing.onTimedOut(read.sql, limitMs) : error;
     }
   }
 

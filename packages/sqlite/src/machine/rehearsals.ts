@@ -2,7 +2,7 @@
  * Runs the steps of drafts: on the event loop while they are cheap, and otherwise in the child
  * process. A rehearsal ends whenever the log writes to the file, and is then repeated.
  */
-import { realTime } from '@bellwether/basics';
+import { type CallOptions, realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
@@ -10,9 +10,11 @@ import { PutMover } from '../outbox/format.ts';
 import { interrupted, type Limit, ProcessEnded } from '../process/sql-process.ts';
 import { type Classified, classify } from '../sql/classify.ts';
 import { isMaintenance } from '../sql/costs.ts';
+import type { Gate } from '../sql/executor.ts';
 import { Postponed } from '../sql/failures.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { isSavepoint } from '../sql/steps.ts';
+import type { Allowance } from '../sql/watch.ts';
 import type { Writer } from '../sql/writer.ts';
 import type { Timing } from '../timing.ts';
 import { type Draft, fingerprintOf } from '../transactions/draft.ts';
@@ -21,14 +23,15 @@ import { diskTooFull, watchDisks } from './disk-guard.ts';
 import { isLocked } from './foreign-lock.ts';
 import type { WriteAccess } from './write-access.ts';
 
-/** 'blocking' is the event loop, whatever a statement costs. */
-type Place = 'inline' | 'process' | 'blocking';
+/** All but one are the event loop: for a moment, up to a statement's limit, or without any. */
+type Place = 'inline' | 'blocking' | 'unwatched' | 'process';
 
 export interface Job {
   readonly draft: Draft;
   /** This replica's transactions that are proposed but not answered, in order. */
   readonly pending: ReadonlyMap<Draft, unknown>;
-  readonly limits: TimeLimits;
+  /** With the caller's own signal. */
+  readonly limits: TimeLimits & Pick<CallOptions, 'signal'>;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -59,42 +62,49 @@ export class Rehearsals {
   /** Adds steps to the draft, up to the first that fails. Without any, it only verifies the draft. */
   run(job: Job, steps: readonly Step[]): Promise<StepOutcome[]> {
     const outcomes: StepOutcome[] = [];
-    const runAt = async (place: Place): Promise<StepOutcome[]> => {
-      await this.#goTo(job, place);
-      while (outcomes.length < steps.length && outcomes.at(-1)?.ok !== false) {
-        const step = steps[outcomes.length]!;
-        const beganMs = realTime.nowMs();
-        const outcome = await this.#step(job, step, job.draft.steps.length, place);
-        outcomes.push(this.#record(job, step, outcome, beganMs));
-      }
-      return outcomes;
-    };
     return this.#attempt(job, async () => {
       try {
-        return await runAt(this.#position?.isInProcess === true ? 'process' : 'inline');
+        const place = this.#position?.isInProcess === true ? 'process' : 'inline';
+        return await this.#runAt(place, job, steps, outcomes);
       } catch (error) {
-        if (!(error instanceof Postponed) || isLocked(error)) throw error;
+        if (!isCostly(error)) throw error;
       }
       await this.#access.discardRehearsal();
-      return runAt((await this.#access.process.start()) ? 'process' : 'blocking');
+      const place = (await this.#access.process.start()) ? 'process' : 'blocking';
+      return this.#runAt(place, job, steps, outcomes);
     });
   }
 
-  /** Calls `work` with a function that adds a step on the event loop. */
-  runBlocking<T>(job: Job, work: (run: (step: Step) => StepOutcome) => T): Promise<T> {
+  /** Runs the steps of a new draft on the event loop, and undoes them. @throws Postponed too */
+  async tryBriefly(job: Job, steps: readonly Step[]): Promise<StepOutcome[]> {
+    const outcomes: StepOutcome[] = [];
+    await this.#attempt(job, () => this.#runAt('inline', job, steps, outcomes));
+    // Without the lock, no transaction can build on the rehearsal.
+    await this.end(job.draft, job.pending.size > 0 ? 'undo' : 'discard');
+    return outcomes;
+  }
+
+  /**
+   * Calls `work` with a function that adds a step on the event loop. That throws Postponed for a
+   * step that could reach its limit and does not end soon, unless it has been tried.
+   */
+  runBlocking<T>(
+    job: Job,
+    work: (run: (step: Step, isTried: boolean) => StepOutcome) => T,
+  ): Promise<T> {
     return this.#attempt(job, async () => {
       await this.#goTo(job, 'blocking');
-      return work((step) => {
+      return work((step, isTried) => {
         const beganMs = realTime.nowMs();
-        const outcome = this.#writer.rehearsal.step(step, job.draft.steps.length);
+        const at = job.draft.steps.length;
+        const outcome = isTried
+          ? this.#stepBlocking(job, step, at)
+          : this.#stepHere(step, at, (it) =>
+              this.#mayReachLimit(job, it) ? this.#allowanceOf(job) : undefined,
+            );
         return this.#record(job, step, outcome, beganMs);
       });
     });
-  }
-
-  /** In the state of the open rehearsal. */
-  mayRunAway(statement: Classified, limits: TimeLimits): boolean {
-    return this.#timing.mayRunAway(statement, this.#writer.executor.costOf(statement), limits);
   }
 
   /** Prepares for the next transaction, which sees this one's writes if they are kept. */
@@ -147,6 +157,22 @@ export class Rehearsals {
     return access.take('rehearsal', () => access.patiently(attempt));
   }
 
+  async #runAt(
+    place: Place,
+    job: Job,
+    steps: readonly Step[],
+    outcomes: StepOutcome[],
+  ): Promise<StepOutcome[]> {
+    await this.#goTo(job, place);
+    while (outcomes.length < steps.length && outcomes.at(-1)?.ok !== false) {
+      const step = steps[outcomes.length]!;
+      const beganMs = realTime.nowMs();
+      const outcome = await this.#step(job, step, job.draft.steps.length, place);
+      outcomes.push(this.#record(job, step, outcome, beganMs));
+    }
+    return outcomes;
+  }
+
   /** Brings the rehearsal to the end of the draft, on top of all that the log will have before it. */
   async #goTo(job: Job, place: Place): Promise<void> {
     const { draft } = job;
@@ -161,7 +187,7 @@ export class Rehearsals {
       this.#access.isProcessRehearsing = isInProcess;
       if (isInProcess) await this.#access.process.call('sync', this.#writer.schemaGeneration);
       for (const other of earlier) {
-        await this.#repeat(job, other, 'writes', isInProcess ? place : 'blocking');
+        await this.#repeat(job, other, 'writes', isInProcess ? place : 'unwatched');
         await this.#end('keep', isInProcess);
       }
     }
@@ -222,19 +248,54 @@ export class Rehearsals {
     return isInProcess ? this.#access.process.call('end', how) : this.#writer.rehearsal.end(how);
   }
 
-  #step(
-    { limits, signal }: Job,
-    step: Step,
-    at: number,
-    place: Place,
-  ): StepOutcome | Promise<StepOutcome> {
-    const statement = isSavepoint(step) ? undefined : classify(step.sql);
-    if (place === 'inline' && statement && this.#isCostly(statement, limits)) {
-      throw new Postponed('costly');
+  #step(job: Job, step: Step, at: number, place: Place): StepOutcome | Promise<StepOutcome> {
+    if (place === 'unwatched') return this.#writer.rehearsal.step(step, at);
+    if (place === 'blocking') return this.#stepBlocking(job, step, at);
+    if (place === 'process') return this.#stepInProcess(job, step, at);
+    return this.#stepHere(step, at, (statement) => {
+      if (realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax) throw new Postponed('costly');
+      const visits = this.#writer.executor.visitsOf(statement);
+      return visits > TIME_LIMITS.inlineRowsMax ? this.#allowanceOf(job) : undefined;
+    });
+  }
+
+  #stepBlocking(job: Job, step: Step, at: number): StepOutcome {
+    const limitMs = this.#timing.writeLimitMs(job.limits);
+    const isWatched = (it: Classified): boolean =>
+      this.#mayReachLimit(job, it) && this.#writer.executor.canWatch(it);
+    try {
+      return this.#stepHere(step, at, (it) =>
+        isWatched(it) ? { limitMs, isWhole: true } : undefined,
+      );
+    } catch (error) {
+      throw isCostly(error) ? this.#timing.onTimedOut(step.sql, limitMs) : error;
     }
+  }
+
+  #stepHere(step: Step, at: number, gate: Gate): StepOutcome {
     const { rehearsal, executor } = this.#writer;
-    if (place === 'inline') return executor.recursion.briefly(() => rehearsal.step(step, at));
-    if (place === 'blocking') return rehearsal.step(step, at);
+    executor.gate = gate;
+    try {
+      return rehearsal.step(step, at);
+    } finally {
+      executor.gate = undefined;
+    }
+  }
+
+  #allowanceOf({ limits }: Job): Allowance {
+    const timing = this.#timing;
+    const transactionMs = timing.transactionLimitMs(limits) ?? Infinity;
+    const limitMs = Math.min(timing.writeLimitMs(limits), transactionMs);
+    return { limitMs, hasSignal: limits.signal !== undefined };
+  }
+
+  #mayReachLimit({ limits }: Job, statement: Classified): boolean {
+    const rowsMax = this.#timing.writeLimitMs(limits) * TIME_LIMITS.rowsPerMs;
+    return this.#writer.executor.visitsOf(statement) > rowsMax && !isMaintenance(statement);
+  }
+
+  #stepInProcess({ limits, signal }: Job, step: Step, at: number): Promise<StepOutcome> {
+    const statement = isSavepoint(step) ? undefined : classify(step.sql);
     const isLimited = statement !== undefined && !isMaintenance(statement);
     const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;
     const onTimedOut = (): Error => this.#timing.onTimedOut(step.sql, limitMs);
@@ -248,13 +309,6 @@ export class Rehearsals {
     return watchDisks(this.#store.files.path, outcome, () => void process.end(diskTooFull()));
   }
 
-  #isCostly(statement: Classified, limits: TimeLimits): boolean {
-    if (realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax) return true;
-    const cost = this.#writer.executor.costOf(statement);
-    if (statement.isQuery) return this.#timing.isCostlyQuery(statement, cost, limits);
-    return cost.worst > TIME_LIMITS.inlineRowsMax;
-  }
-
   #record({ draft }: Job, step: Step, outcome: StepOutcome, beganMs: number): StepOutcome {
     if (!outcome.ok && outcome.hasEnded) throw outcome.error;
     const tookMs = realTime.nowMs() - beganMs;
@@ -262,6 +316,8 @@ export class Rehearsals {
     return draft.record(step, outcome, tookMs);
   }
 }
+
+export const isCostly = (error: unknown): boolean => error instanceof Postponed && !isLocked(error);
 
 const conflict = (): SqlError =>
   new SqlError(

@@ -1,5 +1,4 @@
 /* What the child process does for its parent. Both run the same release. */
-import { realTime } from '@bellwether/basics';
 import type { CommandContext } from '@bellwether/cluster';
 import { TIME_LIMITS } from '../limits.ts';
 import type { BoundStatement, Command, TransactionHeader } from '../sql/command-codec.ts';
@@ -22,8 +21,6 @@ export interface Committed {
   readonly tables: readonly string[];
   readonly changedRows: number;
   readonly schema: 'same' | 'changed';
-  /** Of each command. The parent would also measure its own event loop. */
-  readonly timesMs: readonly number[];
 }
 
 /** The parent flushes the WAL, and runs the checkpoints. */
@@ -32,7 +29,6 @@ const SETTINGS = `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0;
 
 export class Calls {
   readonly #commits = { schemaGeneration: 0, changedRows: 0, isSchemaVolatile: true };
-  readonly #timesMs: number[] = [];
   #file = '';
   #readers: Readers | undefined;
   #writer: Writer | undefined;
@@ -63,17 +59,13 @@ export class Calls {
   }
 
   apply(command: Command, context: CommandContext): Outcome {
-    const beganMs = realTime.nowMs();
-    const outcome = this.#writer!.apply(command, context);
-    this.#timesMs.push(realTime.nowMs() - beganMs);
-    return outcome;
+    return this.#writer!.apply(command, context);
   }
 
   commit(index: number): Committed {
     const writer = this.#writer!;
     return {
       tables: writer.commit(index),
-      timesMs: this.#timesMs.splice(0),
       changedRows: writer.executor.changedRows - this.#synced.changedRows,
       schema: writer.schemaGeneration === this.#synced.generation ? 'same' : 'changed',
     };

@@ -74,6 +74,8 @@ export interface Classified {
   readonly counterCalls: readonly Counter[];
   readonly callsTotalChanges: boolean;
   readonly inserts: Inserts;
+  /** About how many rows an INSERT has after VALUES; 0 for other statements. */
+  readonly listedRows: number;
   readonly mayReadClock: boolean;
   /** Whether it changes rows, and may call a function. */
   readonly modifiesWithCalls: boolean;
@@ -97,6 +99,9 @@ const hasCalls = (tokens: Tokens): boolean =>
       key !== 'values' &&
       keyAt(tokens, at - 1) !== 'into',
   );
+
+const listedRowsOf = (tokens: Tokens): number =>
+  1 + tokens.filter(({ key }, at) => key === '(' && keyAt(tokens, at - 1) === ',').length;
 
 const cache = new SqlCache((sql) => {
   if (typeof sql === 'string' && sql.length > SQL_LIMITS.statementBytesMax) {
@@ -143,6 +148,7 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
       ? refused(`${sourceOf(text, tokens.slice(0, 2))} in a write`, USE_QUERY)
       : refusalInWrite(tokens);
   if (refusal !== undefined && !isQuery) throw refusal;
+  const inserts = kind === 'insert' || kind === 'modify' ? insertsOf(tokens) : 'never';
   return {
     sql,
     executable: executableOf(sql, tokens, effect),
@@ -153,7 +159,8 @@ export function classifyTokens(text: string, tokens: Tokens): Classified {
     localSources: localSourcesOf(tokens),
     counterCalls: countersCalledIn(tokens),
     callsTotalChanges: callsOf(tokens, TOTAL_CHANGES).length > 0,
-    inserts: kind === 'insert' || kind === 'modify' ? insertsOf(tokens) : 'never',
+    inserts,
+    listedRows: inserts === 'never' ? 0 : listedRowsOf(tokens),
     modifiesWithCalls: (kind === 'insert' || kind === 'modify') && hasCalls(tokens),
     mayReadClock: mayReadClock(tokens),
     isTemporary: effect.isTemporary ?? false,

@@ -1,36 +1,39 @@
-/* Guesses what a statement will cost. A guess decides where it runs, and never what it does. */
+/* Bounds the work of statements. A bound decides where one runs, and never what it does. */
 import { isSqlError } from '../errors.ts';
+import { TIME_LIMITS } from '../limits.ts';
 import type { SqlValue } from '../types.ts';
 import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { countersIn } from './counters.ts';
 import { readRows } from './driver.ts';
 import { translate } from './failures.ts';
-import { Bytecode, COUNT_STEP, ENDLESS_STEPS, type Instruction } from './loops.ts';
+import { unguardedTablesOf } from './guards.ts';
+import { type Bound, Bytecode, type Instruction } from './loops.ts';
 import { nativeArguments } from './parameters.ts';
-import { STEP } from './recursion.ts';
+import type { Schema, Table } from './schema.ts';
+import { Ticker } from './ticks.ts';
 import { fold } from './tokens.ts';
 import { fromNative, quoteName } from './values.ts';
 
-/** In rows visited. */
-export interface Cost {
-  /** If every condition matches every row. */
-  readonly worst: number;
-  /** If indexes are selective. It is 0 unless loops multiply, as in a join without a condition. */
-  readonly nested: number;
+/** A form of a statement that a `Watch` can stop. */
+export interface Ticked {
+  readonly sql: string;
+  /** One pass over this many rows may have no tick: in a virtual table, a trigger or a foreign key. */
+  readonly blindRows: number;
 }
 
-const FREE: Cost = { worst: 0, nested: 0 };
-/** The statement cannot be prepared under the current schema. */
-export const UNKNOWN_COST: Cost = { ...FREE };
+/** A text with ticks, which does just what the statement does. */
+interface Variant {
+  readonly sql: string;
+  readonly bytecode: Bytecode;
+  readonly virtualTables: ReadonlySet<Table>;
+}
 
-const WORST = { equalRows: Infinity, virtualRows: 1000, recursionSteps: ENDLESS_STEPS };
-const LIKELY = { equalRows: 10, virtualRows: 10, recursionSteps: 1000 };
-/** This many visits for each row of the largest table still count as one pass over it. */
-const PASS_FACTOR = 30;
 /** Larger tables are not counted. Their size follows from their rowids, or from the file. */
 const COUNTED_ROWS_MAX = 1000;
 const ROW_BYTES_MIN = 32;
+/** Of a statement whose plan some tick changes, this many ticks are tried one by one. */
+const TRIED_TICKS_MAX = 32;
 
 const OBJECTS = `SELECT 0, type, tbl_name, rootpage FROM main.sqlite_schema
   UNION ALL SELECT 1, type, tbl_name, rootpage FROM temp.sqlite_schema WHERE rootpage > 0`;
@@ -57,81 +60,138 @@ export const isPlainInsert = (
 const FULL_TEXT_COMMAND = /values\s*\(\s*'(?:rebuild|optimize|integrity-check)'\s*\)/i;
 const WITHOUT_ROWS = /^(?:pragma|vacuum|explain|savepoint|release|rollback|begin|commit|end)\b/i;
 
-/** Estimates for one connection and one schema. */
+/** For one connection and one schema. */
 export class Costs {
   readonly #connection: Connection;
   readonly #progress: { readonly changedRows: number };
+  readonly #schemaOf: () => Schema;
   /** Quoted table names, by database and root page. */
   readonly #tables = new Map<string, string>();
   readonly #withTriggers = new Set<string>();
   readonly #sizes = new Map<string, Expiring<number>>();
-  readonly #costs = new WeakMap<Classified, Expiring<Cost>>();
   readonly #bytecodes = new WeakMap<Classified, Bytecode>();
-  #hasVirtualTables = false;
+  readonly #variants = new WeakMap<Classified, Variant>();
+  readonly #visits = new WeakMap<Classified, Expiring<number | undefined>>();
+  readonly #ticked = new WeakMap<Classified, Expiring<Ticked | undefined>>();
 
-  constructor(connection: Connection, progress: { readonly changedRows: number }) {
+  constructor(
+    connection: Connection,
+    progress: { readonly changedRows: number },
+    schemaOf: () => Schema,
+  ) {
     this.#connection = connection;
     this.#progress = progress;
+    this.#schemaOf = schemaOf;
     type Row = [database: number, type: string, table: string, rootPage: number];
     for (const [database, type, table, rootPage] of connection.query(OBJECTS) as Row[]) {
       if (type === 'trigger') this.#withTriggers.add(fold(table));
       else if (rootPage > 0) this.#tables.set(`${database} ${rootPage}`, quoteName(table));
-      else this.#hasVirtualTables ||= type === 'table';
     }
   }
 
-  of(statement: Classified): Cost {
-    let cost = this.#costs.get(statement);
-    if (cost === undefined || cost.until < this.#progress.changedRows) {
-      this.#costs.set(statement, (cost = this.#estimate(statement)));
+  /**
+   * The most rows that a statement can visit, whatever its parameters are. It is 0 if that does not
+   * depend on the data, and undefined if the statement cannot be prepared under this schema.
+   */
+  visitsOf(statement: Classified): number | undefined {
+    let known = this.#visits.get(statement);
+    if (known === undefined || known.until < this.#progress.changedRows) {
+      this.#visits.set(statement, (known = this.#findVisits(statement)));
     }
-    return cost.value;
+    return known.value;
   }
 
-  #estimate(statement: Classified): Expiring<Cost> {
+  /** Undefined if the statement could go on for long without a tick. */
+  tickedOf(statement: Classified): Ticked | undefined {
+    let known = this.#ticked.get(statement);
+    if (known === undefined || known.until < this.#progress.changedRows) {
+      this.#ticked.set(statement, (known = this.#findTicked(statement)));
+    }
+    return known.value;
+  }
+
+  #findVisits(statement: Classified): Expiring<number | undefined> {
     const { kind, sql } = statement;
-    const free = { value: FREE, until: Infinity };
-    if (kind === 'setCounters') {
-      return { ...free, value: { worst: countersIn(statement.executable)!.changes, nested: 0 } };
-    }
+    const free = { value: 0, until: Infinity };
+    if (kind === 'setCounters')
+      return { ...free, value: countersIn(statement.executable)!.changes };
     const isCheck = /(?:integrity|quick|foreign_key)_check/i.test(sql);
     if (!isCheck && WITHOUT_ROWS.test(sql)) return free;
     if (isCheck || isMaintenance(statement)) {
-      if (kind === 'createTable') return free;
-      return { value: { worst: this.#rowsInFile(), nested: 0 }, until: -1 };
+      return kind === 'createTable' ? free : { value: this.#rowsInFile(), until: -1 };
     }
     if (isPlainInsert(statement, this.#withTriggers)) return free;
     const bytecode = this.#bytecodes.get(statement) ?? this.#explain(statement);
-    if (bytecode === undefined) return { value: UNKNOWN_COST, until: -1 };
+    if (bytecode === undefined) return { value: undefined, until: -1 };
     if (!bytecode.hasLoops) return free;
     this.#bytecodes.set(statement, bytecode);
-    return this.#evaluate(bytecode);
+    const { value, until } = this.#boundOf(statement, bytecode);
+    return { value: value.visits, until };
   }
 
-  #evaluate(bytecode: Bytecode): Expiring<Cost> {
-    let until = this.#hasVirtualTables ? this.#progress.changedRows + COUNTED_ROWS_MAX : Infinity;
-    let largest = 1;
-    const rowsOf = (rootPage: number, database: number): number => {
-      const table = this.#tables.get(`${database} ${rootPage}`);
-      if (table === undefined) return this.#tables.size;
+  #findTicked(statement: Classified): Expiring<Ticked | undefined> {
+    this.visitsOf(statement);
+    const original = this.#bytecodes.get(statement);
+    // The text of CREATE TABLE AS names its columns.
+    if (original === undefined || statement.kind === 'createTable') {
+      return { value: undefined, until: Infinity };
+    }
+    const variant = this.#variants.get(statement) ?? this.#variantOf(statement, original);
+    this.#variants.set(statement, variant);
+    const { value: bound, until } = this.#boundOf(statement, variant.bytecode);
+    if (bound.unticked > TIME_LIMITS.inlineRowsMax) return { value: undefined, until };
+    const sizes = [...variant.virtualTables].map((table) => this.#sizeOfVirtual(table));
+    const blindRows = Math.max(bound.blindRows, ...sizes.map(({ value }) => value));
+    const value = { sql: variant.sql, blindRows };
+    return { value, until: Math.min(until, ...sizes.map((size) => size.until)) };
+  }
+
+  /** Its search is a single instruction. */
+  #sizeOfVirtual(table: Table): Expiring<number> {
+    const [shadow] = unguardedTablesOf(this.#schemaOf(), table);
+    if (shadow !== undefined) return this.#sizeOf(quoteName(shadow.name));
+    return { value: this.#rowsInFile(), until: this.#progress.changedRows + COUNTED_ROWS_MAX };
+  }
+
+  /** Has as many ticks as leave the statement's bytecode otherwise unchanged. */
+  #variantOf(statement: Classified, original: Bytecode): Variant {
+    const ticker = new Ticker(statement.executable, this.#schemaOf());
+    const { virtualTables } = ticker;
+    const { shape } = original;
+    const attempt = (isWanted: (place: number) => boolean): Variant | undefined => {
+      const sql = ticker.textWith(isWanted);
+      const bytecode = this.#explain({ ...statement, executable: sql });
+      return bytecode?.shape === shape ? { sql, bytecode, virtualTables } : undefined;
+    };
+    let best = attempt(() => true);
+    if (best !== undefined) return best;
+    const kept = new Set<number>();
+    for (let next = 0; next < Math.min(ticker.places, TRIED_TICKS_MAX); next++) {
+      const variant = attempt((place) => place === next || kept.has(place));
+      if (variant !== undefined) kept.add(next);
+      best = variant ?? best;
+    }
+    return best ?? { sql: statement.executable, bytecode: original, virtualTables };
+  }
+
+  #boundOf({ targets }: Classified, bytecode: Bytecode): Expiring<Bound> {
+    let until = Infinity;
+    const rowsIn = (table: string): number => {
       const size = this.#sizeOf(table);
       until = Math.min(until, size.until);
-      largest = Math.max(largest, size.value);
       return size.value;
     };
-    const virtualRows = Math.max(
-      WORST.virtualRows,
-      this.#hasVirtualTables ? this.#rowsInFile() : 0,
-    );
-    const worst = bytecode.visits({ ...WORST, virtualRows, rowsOf });
-    const likely = bytecode.visits({ ...LIKELY, rowsOf });
-    return { value: { worst, nested: likely > PASS_FACTOR * largest ? likely : 0 }, until };
+    const rowsOf = (rootPage: number, database: number): number => {
+      const table = this.#tables.get(`${database} ${rootPage}`);
+      return table === undefined ? this.#tables.size : rowsIn(table);
+    };
+    const cycles = targets.flatMap((target) => this.#schemaOf().cyclesFrom(target));
+    const cycleRows = cycles.reduce((sum, { name }) => sum + rowsIn(quoteName(name)), 0);
+    return { value: bytecode.bound({ rowsOf, cycleRows }), until };
   }
 
   #explain(statement: Classified): Bytecode | undefined {
-    const rows: unknown = explain(this.#connection, statement)?.map((row) =>
-      (String(row[5]).startsWith(STEP) ? row.with(1, COUNT_STEP) : row).slice(0, 5),
-    );
+    const rows: unknown = explain(this.#connection, statement);
     return rows === undefined ? undefined : new Bytecode(rows as Instruction[]);
   }
 

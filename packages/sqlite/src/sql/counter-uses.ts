@@ -48,7 +48,7 @@ export class SchemaCounters {
     return inserts === 'always' && !this.#unusualTables.has(fold(targets[0]!));
   }
 
-  /** Whether the estimate of its cost may explain a write; see `Executor.costOf`. */
+  /** Whether the bound of its cost may explain a write; see `Executor.visitsOf`. */
   mayResetChanges(statement: Classified): boolean {
     return !statement.isQuery && !isPlainInsert(statement, this.#withTriggers);
   }

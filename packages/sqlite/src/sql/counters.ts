@@ -37,7 +37,7 @@ export const COUNTERS = 'bellwether_counters';
 /**
  * Sets both, so that a write continues from its caller's previous one.
  *
- * @param mode 'kept' also protects `changes()` for the rest of the write; see `Executor.costOf`
+ * @param mode 'kept' also protects `changes()` for the rest of the write; see `Executor.visitsOf`
  */
 export const countersPragma = (rowid: number | bigint, changes: number, mode?: 'kept'): string =>
   `PRAGMA ${COUNTERS} = '${rowid} ${changes}${mode === undefined ? '' : ` ${mode}`}'`;

@@ -4,7 +4,7 @@ import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify } from './classify.ts';
 import type { Connection } from './connection.ts';
-import { type Cost, Costs } from './costs.ts';
+import { Costs, type Ticked } from './costs.ts';
 import {
   type Counters,
   countersIn,
@@ -14,7 +14,7 @@ import {
   withTotalFrom,
 } from './counters.ts';
 import type { NativeStatement, Prepared } from './driver.ts';
-import { refused, translate } from './failures.ts';
+import { Postponed, refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
 import {
   defineGuardFunctions,
@@ -37,6 +37,7 @@ import {
   IS_ACTION,
 } from './temporary.ts';
 import { fromInteger } from './values.ts';
+import { type Allowance, Watch } from './watch.ts';
 
 /** A statement, and what it can do under the current schema. */
 export interface Plan {
@@ -50,7 +51,12 @@ export interface Plan {
   /** Both are set when it first runs. */
   prepared: Prepared | undefined;
   columns: readonly string[] | undefined;
+  /** The same plan, prepared from the text with ticks. */
+  ticked?: Plan | undefined;
 }
+
+/** Returns the statement's allowance, or undefined to let it run to its end. It may throw Postponed. */
+export type Gate = (statement: Classified) => Allowance | undefined;
 
 const NO_COLUMNS: readonly string[] = Object.freeze([]);
 
@@ -68,11 +74,12 @@ export class Executor {
   counters: { -readonly [Name in keyof Counters]?: Counters[Name] } = {};
   /** Grows by about the number of rows that change, so that `Costs` knows when to count again. */
   changedRows = 0;
-  /** Called before each statement. It may throw Postponed. */
-  gate: ((statement: Classified) => void) | undefined;
+  /** Called before each statement. */
+  gate: Gate | undefined;
   readonly #connection: Connection;
   readonly #functions: DeterministicFunctions;
-  readonly recursion: RecursionLimit;
+  readonly #watch: Watch;
+  readonly #recursion: RecursionLimit;
   readonly #plans = new SqlCache((sql) => this.#planFor(classify(sql)), release);
   readonly #queries = new SqlCache(localPlan, release);
   readonly #counters: NativeStatement;
@@ -87,7 +94,8 @@ export class Executor {
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#functions = new DeterministicFunctions(connection);
-    this.recursion = new RecursionLimit(connection);
+    this.#watch = new Watch(connection);
+    this.#recursion = new RecursionLimit(connection, this.#watch);
     defineGuardFunctions(connection);
     this.#counters = connection.prepare(
       'SELECT changes(), last_insert_rowid(), total_changes()',
@@ -129,16 +137,30 @@ export class Executor {
   }
 
   /**
-   * An estimate that is not cached explains the statement, and for a write that sets `changes()` to
-   * 0. Versions up to 2 leave it so, which their entries must still see. Later ones ask to keep it.
+   * A bound that is not cached explains the statement, and for a write that sets `changes()` to 0.
+   * Versions up to 2 leave it so, which their entries must still see. Later ones ask to keep it.
    */
-  costOf(statement: Classified): Cost {
-    const costs = (this.#costs ??= new Costs(this.#connection, this));
-    if (!this.#keepsChanges) return costs.of(statement);
+  visitsOf(statement: Classified): number {
+    return this.#explaining(this.#keepsChanges, (costs) => costs.visitsOf(statement)) ?? 0;
+  }
+
+  /** Whether an allowance can stop the statement. */
+  canWatch(statement: Classified): boolean {
+    return this.#tickedOf(statement) !== undefined;
+  }
+
+  #tickedOf(statement: Classified): Ticked | undefined {
+    const keepsChanges = !statement.isQuery && readsChanges(this.currentSchema(), statement);
+    return this.#explaining(this.#keepsChanges || keepsChanges, (it) => it.tickedOf(statement));
+  }
+
+  #explaining<T>(keepsChanges: boolean, find: (costs: Costs) => T): T {
+    const costs = (this.#costs ??= new Costs(this.#connection, this, () => this.currentSchema()));
+    if (!keepsChanges) return find(costs);
     const [changes, rowid] = this.#readCounters();
-    const cost = costs.of(statement);
+    const found = find(costs);
     if (this.#readCounters()[0] !== changes) this.#setCounters(rowid, Number(changes));
-    return cost;
+    return found;
   }
 
   #setCounters(rowid: bigint, changes: number): void {
@@ -198,7 +220,7 @@ export class Executor {
       statement,
       isGroupable: isGroupable(schema, statement, reach),
       tables,
-      hasTriggers: reach.some((table) => table.hasTriggers),
+      hasTriggers: reach.some((table) => table.events.size > 0),
       rowidChecks: unguarded.map((table) => rowidCheck(this.#connection, table)),
       watchInsert: insertWatch(this.#connection, reach[0], statement.inserts),
       prepared: undefined,
@@ -210,16 +232,43 @@ export class Executor {
   execute(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
     const { statement } = plan;
     const args = nativeArguments(statement.placeholders, values);
-    this.gate?.(statement);
-    this.recursion.startStatement();
     try {
-      if (isModification(statement)) return this.#modify(plan, args, budget);
-      if (statement.isQuery) return this.#read(plan, args, budget);
-      this.#perform(plan, args);
+      const admitted = this.#admit(plan);
+      if (isModification(statement)) return this.#modify(admitted, args, budget);
+      if (statement.isQuery) return this.#read(admitted, args, budget);
+      this.#perform(admitted, args);
       return { changes: 0, lastInsertRowid: 0, columns: NO_COLUMNS, rows: [] };
     } catch (error) {
       throw translate(error);
+    } finally {
+      this.#watch.end();
     }
+  }
+
+  /** For a check that the writer runs itself. @throws Postponed */
+  admitUnwatched(sql: string): void {
+    if (this.gate?.(classify(sql)) !== undefined) throw new Postponed('costly');
+  }
+
+  /** Returns the plan to execute. `Watch.end` must follow. */
+  #admit(plan: Plan): Plan {
+    const { statement } = plan;
+    const allowance = this.gate?.(statement);
+    this.#recursion.startStatement();
+    if (allowance === undefined) return plan;
+    const executable = this.#watch.begin(statement, this.#tickedOf(statement), allowance);
+    // A column without an alias is named after its text.
+    return (plan.ticked ??= {
+      ...plan,
+      statement: { ...statement, executable },
+      columns: this.#columnsOf(plan),
+      prepared: undefined,
+    });
+  }
+
+  #columnsOf(plan: Plan): readonly string[] {
+    const { native, returnsRows } = this.#prepared(plan);
+    return returnsRows ? (plan.columns ??= columnsOf(native)) : NO_COLUMNS;
   }
 
   /** Executes a transaction's query, which runs only here and so need not be deterministic. */
@@ -236,27 +285,28 @@ export class Executor {
 
   /** The columns keep the names that they have in the caller's text. */
   #withOwnTotal(plan: Plan): Plan {
-    const columns = columnsOf(this.#prepared(plan).native);
-    const sql = withTotalFrom(plan.statement.executable, this.#foreignTotal);
-    return { ...plan, columns, prepared: this.#connection.prepare(sql) };
+    const executable = withTotalFrom(plan.statement.executable, this.#foreignTotal);
+    const statement = { ...plan.statement, executable };
+    return { ...plan, statement, columns: this.#columnsOf(plan), prepared: undefined };
   }
 
   /** Executes a query as far as its first row. */
   first(plan: Plan, values: readonly SqlValue[], budget: ResultBudget): ResultSet {
-    this.gate?.(plan.statement);
-    this.recursion.startStatement();
     try {
-      const { native } = this.#prepared(plan);
+      const admitted = this.#admit(plan);
+      const { native } = this.#prepared(admitted);
       const row = native.get(...nativeArguments(plan.statement.placeholders, values));
       const rows = row === undefined ? [] : [budget.convert(row)];
       return {
         changes: 0,
         lastInsertRowid: 0,
-        columns: (plan.columns ??= columnsOf(native)),
+        columns: this.#columnsOf(admitted),
         rows,
       };
     } catch (error) {
       throw translate(error);
+    } finally {
+      this.#watch.end();
     }
   }
 
@@ -356,7 +406,7 @@ export class Executor {
       if (!children.some((child) => schema.reachOf(child).includes(parent))) continue;
       for (const { name } of children) {
         const sql = findOrphan(name, parent.name);
-        this.gate?.(classify(sql));
+        this.admitUnwatched(sql);
         if (this.#connection.query(sql).length === 0) continue;
         throw new SqlError('SQLITE_CONSTRAINT_FOREIGNKEY', actionMissing(name));
       }
@@ -397,7 +447,8 @@ function localPlan(sql: string): Plan {
 
 function release(plan: Plan): void {
   plan.prepared?.native.close?.();
-  plan.prepared = undefined;
+  if (plan.ticked !== undefined) release(plan.ticked);
+  plan.prepared = plan.ticked = undefined;
 }
 
 export const isModification = ({ kind }: Classified): boolean =>
@@ -409,7 +460,7 @@ function reachOf(schema: Schema, statement: Classified): Table[] {
   return targets.flatMap((name) => {
     const table = schema.find(name);
     if (table === undefined) return [];
-    const onlyAdds = kind === 'insert' && !table.hasTriggers && !table.replacesOnConflict;
+    const onlyAdds = kind === 'insert' && table.events.size === 0 && !table.replacesOnConflict;
     const spreads = kind === 'dropTable' || (isModification(statement) && !onlyAdds);
     return spreads ? schema.reachOf(table) : [table];
   });
@@ -422,12 +473,15 @@ function refuseShadowTables(schema: Schema, names: readonly string[]): void {
   throw refused(`changing ${shadow}`, 'the name belongs to a virtual table; change that instead');
 }
 
+const readsChanges = (schema: Schema, { counterCalls }: Classified): boolean =>
+  counterCalls.includes('changes') || schema.callsChanges;
+
 /**
  * COMMIT checks deferred foreign keys and writes full-text indexes, and `changes()` would count the
  * previous command.
  */
 function isGroupable(schema: Schema, statement: Classified, reach: readonly Table[]): boolean {
   if (!statement.isQuery && !isModification(statement)) return false;
-  if (statement.counterCalls.includes('changes') || schema.callsChanges) return false;
+  if (readsChanges(schema, statement)) return false;
   return !reach.some(({ isDeferred, type }) => isDeferred || type === 'virtual');
 }

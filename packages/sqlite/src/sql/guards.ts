@@ -6,6 +6,8 @@
  *   code of a full disk.
  * - A value such as 'now' gives an index on date(column) an entry that is never found again. SQLite
  *   prevents that in its own date functions, but a replaced one cannot see where it is called.
+ *
+ * Further triggers tick, so that a `Watch` can stop the triggers and cascades of a write.
  */
 import { createHash } from 'node:crypto';
 import type { SqlError } from '../errors.ts';
@@ -15,6 +17,7 @@ import { clockRefused, withTime } from './functions.ts';
 import { isReserved } from './refusals.ts';
 import type { Schema, Table } from './schema.ts';
 import { IS_ACTION, IS_OF_USER } from './temporary.ts';
+import { TICK } from './ticks.ts';
 import { INTEGER_MAX, quoteName, quoteText } from './values.ts';
 
 const ROWID_GUARD = '_bellwether_refuse_rowid';
@@ -37,8 +40,9 @@ export function defineGuardFunctions(connection: Connection): void {
 export function updateGuards(connection: Connection, schema: Schema): void {
   const obsolete = new Set(guardNames(connection));
   for (const table of schema.tables.values()) {
-    if (table.type !== 'table' || isInternal(table)) continue;
-    for (const definition of [...rowidGuards(table), ...dateGuards(table)]) {
+    if (isInternal(table)) continue;
+    const checks = table.type === 'table' ? [...rowidGuards(table), ...dateGuards(table)] : [];
+    for (const definition of [...checks, ...tickGuards(table)]) {
       const name = `_bellwether_${createHash('sha256').update(definition).digest('hex')}`;
       if (!obsolete.delete(name)) connection.exec(`CREATE TEMP TRIGGER ${name} ${definition}`);
     }
@@ -83,6 +87,13 @@ function dateGuards({ database, name, key, rowidNames, dateCalls }: Table): stri
   const checks = [...new Set(dateCalls)].map((call) => `${DATE_GUARD}(${call})`);
   const body = `SELECT ${checks.join()} FROM ${table} WHERE ${row.join(' AND ')};`;
   return ['INSERT', 'UPDATE'].map((event) => `AFTER ${event} ON ${table} BEGIN ${body} END`);
+}
+
+/** A first trigger for an UPDATE would change the order of its rows. That of a DELETE has no effect. */
+function tickGuards({ database, name, events, hasActions }: Table): string[] {
+  return [...new Set([...events, ...(hasActions ? ['AFTER DELETE'] : [])])].map(
+    (event) => `${event} ON ${database}.${quoteName(name)} BEGIN SELECT ${TICK}(); END`,
+  );
 }
 
 /** The tables behind `table` that cannot have triggers, so that `rowidCheck` must guard them. */

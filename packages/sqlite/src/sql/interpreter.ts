@@ -1,7 +1,6 @@
 /** What each kind of write does. The writer surrounds it with an SQLite transaction. */
 import { isSqlError, SqlError } from '../errors.ts';
 import type { ResultSet, Transactions } from '../types.ts';
-import { classify } from './classify.ts';
 import type { BoundStatement, CommandOf, WriteCommand } from './command-codec.ts';
 import { argumentsCodec } from './commands.ts';
 import type { Connection } from './connection.ts';
@@ -179,7 +178,7 @@ export class Interpreter {
   }
 
   #checkForeignKeys(): void {
-    this.#executor.gate?.(classify(FIND_VIOLATION));
+    this.#executor.admitUnwatched(FIND_VIOLATION);
     const [violation] = this.#connection.query(FIND_VIOLATION) as [string, string][];
     if (violation === undefined) return;
     throw new SqlError(

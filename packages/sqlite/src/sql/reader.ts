@@ -8,16 +8,20 @@ import { Costs } from './costs.ts';
 import { SchemaCounters } from './counter-uses.ts';
 import { functionOf } from './counters.ts';
 import type { NativeStatement } from './driver.ts';
-import { refused, translate } from './failures.ts';
+import { Postponed, refused, translate } from './failures.ts';
 import { nativeArguments, type Placeholders, valuesFor } from './parameters.ts';
 import { RecursionLimit } from './recursion.ts';
 import { columnsOf, readResult, ResultBudget, toRow, toRunResult } from './rows.ts';
+import { Schema } from './schema.ts';
 import { tokensOf } from './tokens.ts';
+import { type Allowance, Watch } from './watch.ts';
 
 interface Query {
   readonly native: NativeStatement;
   readonly placeholders: Placeholders;
   columns: readonly string[] | undefined;
+  /** The same query, prepared from the text with ticks. */
+  ticked?: Query;
 }
 
 /** What the writers have committed. */
@@ -33,11 +37,15 @@ export type ReadMethod = 'all' | 'get' | 'execute';
 /** Answers queries from the last commit. */
 export class Reader {
   readonly #connection: Connection;
-  readonly recursion: RecursionLimit;
+  readonly #watch: Watch;
+  readonly #recursion: RecursionLimit;
   readonly #queries: SqlCache<Query>;
   readonly #commits: Commits;
   readonly #checked = new WeakSet<Classified>();
   #costs: Costs | undefined;
+  #schema: Schema | undefined;
+  /** SQLite's version of the schema that `#costs` describes. */
+  #costsVersion: unknown;
   #counters: SchemaCounters | undefined;
   #hasTimedViews: boolean | undefined;
   #schemaGeneration: number;
@@ -45,19 +53,23 @@ export class Reader {
   /** @param connection a read-only connection to the writer's file */
   constructor(connection: Connection, commits: Commits) {
     this.#connection = connection;
-    this.recursion = new RecursionLimit(connection);
+    this.#watch = new Watch(connection);
+    this.#recursion = new RecursionLimit(connection, this.#watch);
     this.#commits = commits;
     this.#schemaGeneration = commits.schemaGeneration;
     this.#queries = new SqlCache(
       (sql) => prepareQuery(connection, sql, this.counters),
-      ({ native }) => native.close?.(),
+      ({ native, ticked }) => [native, ticked?.native].forEach((it) => it?.close?.()),
     );
   }
 
   /** Also for writes, which a read-only connection can explain. */
   get costs(): Costs {
     this.#followSchema();
-    return (this.#costs ??= new Costs(this.#connection, this.#commits));
+    if (this.#costs !== undefined) return this.#costs;
+    this.#costsVersion = this.#schemaVersion();
+    const schemaOf = (): Schema => (this.#schema ??= new Schema(this.#connection));
+    return (this.#costs = new Costs(this.#connection, this.#commits, schemaOf));
   }
 
   get counters(): SchemaCounters {
@@ -92,32 +104,58 @@ export class Reader {
   }
 
   get(sql: string, params?: SqlParameters): Row | undefined {
-    const query = this.#prepared(sql);
-    try {
-      const values = query.native.get(...argumentsFor(query, params));
-      if (values === undefined) return undefined;
-      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().convert(values));
-    } catch (error) {
-      throw translate(error);
-    }
+    return READS.get(this.#prepared(sql), params);
   }
 
   all(sql: string, params?: SqlParameters): Row[] {
-    return toRunResult(this.execute(sql, params)).rows;
+    return READS.all(this.#prepared(sql), params);
   }
 
   execute(sql: string, params?: SqlParameters): ResultSet {
-    const query = this.#prepared(sql);
+    return READS.execute(this.#prepared(sql), params);
+  }
+
+  /** Answers a query that may be long. @throws Postponed if it is */
+  watched(
+    method: ReadMethod,
+    statement: Classified,
+    params: SqlParameters | undefined,
+    allowance: Allowance,
+  ): unknown {
+    const query = this.#prepared(statement.sql);
+    let result: unknown;
     try {
-      return readResult(query.native, argumentsFor(query, params), new ResultBudget(), query);
+      const sql = this.#watch.begin(statement, this.costs.tickedOf(statement), allowance);
+      // A column without an alias is named after its text.
+      query.ticked ??= {
+        ...query,
+        native: this.#connection.prepare(sql).native,
+        columns: columnsOf(query.native),
+      };
+      result = READS[method](query.ticked, params);
     } catch (error) {
-      throw translate(error);
+      this.#checkSchema();
+      throw error;
+    } finally {
+      this.#watch.end();
     }
+    this.#checkSchema();
+    return result;
+  }
+
+  /** The text with ticks depends on the schema. */
+  #checkSchema(): void {
+    if (!this.#commits.isSchemaVolatile || this.#schemaVersion() === this.#costsVersion) return;
+    throw new Postponed('costly');
+  }
+
+  #schemaVersion(): unknown {
+    return this.#connection.query('PRAGMA schema_version')[0]![0];
   }
 
   #prepared(sql: string): Query {
     this.#followSchema();
-    this.recursion.startStatement();
+    this.#recursion.startStatement();
     const query = this.#queries.get(sql);
     if (this.#commits.isSchemaVolatile) query.columns = undefined;
     return query;
@@ -128,11 +166,34 @@ export class Reader {
     if (this.#schemaGeneration === this.#commits.schemaGeneration) return;
     this.#schemaGeneration = this.#commits.schemaGeneration;
     this.#queries.clear();
-    this.#costs = this.#counters = this.#hasTimedViews = undefined;
+    this.#costs = this.#schema = this.#counters = this.#hasTimedViews = undefined;
     // SQLite would not load the statistics of a later ANALYZE by itself.
     this.#connection.exec('PRAGMA writable_schema = RESET');
   }
 }
+
+const READS = {
+  get(query: Query, params: SqlParameters | undefined): Row | undefined {
+    try {
+      const values = query.native.get(...argumentsFor(query, params));
+      if (values === undefined) return undefined;
+      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().convert(values));
+    } catch (error) {
+      throw translate(error);
+    }
+  },
+
+  all: (query: Query, params: SqlParameters | undefined): Row[] =>
+    toRunResult(READS.execute(query, params)).rows,
+
+  execute(query: Query, params: SqlParameters | undefined): ResultSet {
+    try {
+      return readResult(query.native, argumentsFor(query, params), new ResultBudget(), query);
+    } catch (error) {
+      throw translate(error);
+    }
+  },
+};
 
 function prepareQuery(connection: Connection, sql: string, schema: SchemaCounters): Query {
   const query = classify(sql);

@@ -2,27 +2,27 @@
  * Bounds recursive common table expressions. No time limit applies to a committed write, so one that
  * follows a cycle in the data must end by a count of steps, which is the same on every replica.
  */
-import { realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
-import { SQL_LIMITS, TIME_LIMITS } from '../limits.ts';
+import { SQL_LIMITS } from '../limits.ts';
 import type { Connection } from './connection.ts';
-import { Postponed } from './failures.ts';
-import { findOutside, sourcesOf } from './syntax.ts';
-import { closingOf, fold, keyAt, nameOf, type Token, type Tokens } from './tokens.ts';
+import { commonTableAt, findOutside, sourcesOf } from './syntax.ts';
+import { closingOf, endOf, fold, type Insertion, nameOf, type Tokens } from './tokens.ts';
+import { withInsertions } from './tokens.ts';
+import type { Watch } from './watch.ts';
 
 export const STEP = '_bellwether_step';
 
-const STEPS_PER_PROGRESS = 64;
-
 /** Counts the steps of one statement at a time. */
 export class RecursionLimit {
-  #onProgress: (() => void) | undefined;
   #steps = 0;
 
-  constructor(connection: Connection, stepsMax: number = SQL_LIMITS.recursionStepsMax) {
+  constructor(
+    connection: Connection,
+    watch: Watch,
+    stepsMax: number = SQL_LIMITS.recursionStepsMax,
+  ) {
     connection.define(STEP, { deterministic: false, varargs: false }, () => {
-      if (++this.#steps % STEPS_PER_PROGRESS === 0) this.#onProgress?.();
-      if (this.#steps <= stepsMax) return 1;
+      if (++this.#steps <= stepsMax) return watch.tick();
       throw new SqlError(
         'SQL_TOO_LARGE',
         `a recursive query took more than ${stepsMax} steps: ` +
@@ -31,47 +31,27 @@ export class RecursionLimit {
     });
   }
 
-  /** Runs a query on the event loop. @throws Postponed if its recursion takes too long for that */
-  briefly<T>(run: () => T): T {
-    let untilMs: number | undefined;
-    this.#onProgress = () => {
-      const nowMs = realTime.nowMs();
-      if (nowMs > (untilMs ??= nowMs + TIME_LIMITS.inlineQueryMsMax)) throw new Postponed('costly');
-    };
-    try {
-      return run();
-    } finally {
-      this.#onProgress = undefined;
-    }
-  }
-
   startStatement(): void {
     this.#steps = 0;
   }
 }
-
-type Insertion = readonly [offset: number, text: string];
 
 /** Adds a counting condition to each recursive SELECT. `sql` is the source of the tokens. */
 export function withCountedSteps(sql: string, tokens: Tokens): string {
   const insertions = tokens.flatMap((_, at) =>
     recursiveSelectsAt(tokens, at).flatMap(conditionFor),
   );
-  let from = 0;
-  const parts = insertions
-    .sort(([a], [b]) => a - b)
-    .map(([offset, text]) => sql.slice(from, (from = offset - tokens[0]!.start)) + text);
-  return parts.join('') + sql.slice(from);
+  const { start } = tokens[0]!;
+  return withInsertions(
+    sql,
+    insertions.map(([offset, text]) => [offset - start, text]),
+  );
 }
 
-/** The SELECTs that read their own table, if "name [(columns)] AS (body)" starts here. */
+/** The SELECTs that read their own table, if a common table starts here. */
 function recursiveSelectsAt(tokens: Tokens, start: number): Tokens[] {
-  if (!['with', 'recursive', ','].includes(keyAt(tokens, start - 1))) return [];
-  if (nameOf(tokens[start]) === '') return [];
-  let at = keyAt(tokens, start + 1) === '(' ? closingOf(tokens, start + 1) + 1 : start + 1;
-  if (keyAt(tokens, at++) !== 'as') return [];
-  while (['not', 'materialized'].includes(keyAt(tokens, at))) at++;
-  if (keyAt(tokens, at) !== '(') return [];
+  const at = commonTableAt(tokens, start);
+  if (at < 0) return [];
   const body = tokens.slice(at + 1, closingOf(tokens, at));
   if (findOutside(body, 0, 'limit') >= 0) return [];
   const name = fold(nameOf(tokens[start]));
@@ -106,5 +86,3 @@ function conditionFor(select: Tokens): Insertion[] {
     [end, ')'],
   ];
 }
-
-const endOf = ({ start, text }: Token): number => start + text.length;

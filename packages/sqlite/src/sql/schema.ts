@@ -3,7 +3,7 @@ import type { Connection } from './connection.ts';
 import { countersCalledIn } from './counters.ts';
 import { refused } from './failures.ts';
 import { DATE_FUNCTIONS, temporaryRefused } from './refusals.ts';
-import { callsOf, findOutside, targetsInTrigger } from './syntax.ts';
+import { callsOf, definitionOf, findOutside, targetsInTrigger } from './syntax.ts';
 import { IS_OF_USER } from './temporary.ts';
 import { closingOf, fold, hasWord, keyAt, sourceOf, type Tokens, tokensOf } from './tokens.ts';
 import { quoteText } from './values.ts';
@@ -26,6 +26,8 @@ interface Facts {
   readonly parents: readonly { readonly name: string; readonly hasAction: boolean }[];
   /** The tables that a trigger writes. */
   readonly targets: readonly string[];
+  /** When a trigger fires, such as "AFTER UPDATE OF price". */
+  readonly event: string | undefined;
   /** Each call of a date function in an index, CHECK or generated column: 'name', arguments. */
   readonly dateCalls: readonly string[];
   readonly isDeferred: boolean;
@@ -38,11 +40,16 @@ export interface Table extends Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
   readonly database: 'main' | 'temp';
   /** A shadow table stores the data of a virtual table. */
   readonly type: 'table' | 'view' | 'virtual' | 'shadow';
+  /** Its CREATE statement. */
+  readonly sql: string;
   readonly dateCalls: string[];
+  /** When its triggers fire. */
+  readonly events: Set<string>;
   /** The tables that its triggers and the actions of foreign keys write. */
   readonly spreadsTo: Set<Table>;
   readonly replacesOnConflict: boolean;
-  hasTriggers: boolean;
+  /** Whether a foreign key with an action leads to it, or away from it. */
+  hasActions: boolean;
   /** Whether it is the child or parent of a deferred foreign key, which COMMIT checks. */
   isDeferred: boolean;
 }
@@ -112,6 +119,15 @@ export class Schema {
     return [...reach];
   }
 
+  /** The tables that a write to this one can reach, and in which a cascade may then repeat itself. */
+  cyclesFrom(name: string): Table[] {
+    const start = this.find(name);
+    return (start === undefined ? [] : this.reachOf(start)).filter(
+      (table) =>
+        table.hasActions && [...table.spreadsTo].some((it) => this.reachOf(it).includes(table)),
+    );
+  }
+
   #add(entry: Entry, shadows: readonly string[]): void {
     const { tableName: name, facts } = entry;
     const stored = isVirtual(entry) ? 'virtual' : shadows.includes(name) ? 'shadow' : 'table';
@@ -124,17 +140,19 @@ export class Schema {
       rowidNames: facts.rowidNames,
       replacesOnConflict: facts.replacesOnConflict,
       isDeferred: facts.isDeferred,
+      sql: entry.sql,
       dateCalls: [],
+      events: new Set(),
       spreadsTo: new Set(),
-      hasTriggers: false,
+      hasActions: false,
     });
   }
 
-  #link({ type, tableName, facts }: Entry): void {
+  #link({ tableName, facts }: Entry): void {
     const table = this.find(tableName);
     if (table === undefined) return;
     table.dateCalls.push(...facts.dateCalls);
-    table.hasTriggers ||= type === 'trigger';
+    if (facts.event !== undefined) table.events.add(facts.event);
     for (const name of facts.targets) {
       const target = this.find(name);
       if (target !== undefined) table.spreadsTo.add(target);
@@ -143,7 +161,9 @@ export class Schema {
       const parent = this.find(name);
       if (parent === undefined) continue;
       parent.isDeferred ||= facts.isDeferred;
-      if (hasAction) parent.spreadsTo.add(table);
+      if (!hasAction) continue;
+      parent.spreadsTo.add(table);
+      parent.hasActions = table.hasActions = true;
     }
   }
 }
@@ -181,6 +201,7 @@ function factsOf(connection: Connection, type: string, tableName: string, sql: s
     ...(isTable ? layoutOf(connection, tableName) : { columns: [], key: [], rowidNames: [] }),
     parents: isTable ? parentsOf(connection, tableName) : [],
     targets: type === 'trigger' ? targetsInTrigger(tokens).map(({ name }) => name) : [],
+    event: type === 'trigger' ? eventOf(sql, tokens) : undefined,
     dateCalls: (isTable ? computedExpressionsOf(tokens) : indexed).flatMap((expression) =>
       dateCallsOf(sql, expression),
     ),
@@ -189,6 +210,11 @@ function factsOf(connection: Connection, type: string, tableName: string, sql: s
     callsChanges: countersCalledIn(tokens).includes('changes'),
   };
 }
+
+const eventOf = (sql: string, tokens: Tokens): string => {
+  const { end } = definitionOf(tokens).object;
+  return sourceOf(sql, tokens.slice(end, findOutside(tokens, end, 'on')));
+};
 
 /** PRAGMA statements, because a user's table could hide a function such as pragma_table_info. */
 function describe<Row>(connection: Connection, pragma: string, name: string): Row[] {

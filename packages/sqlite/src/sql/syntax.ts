@@ -43,6 +43,16 @@ export function verbPosition(tokens: Tokens): number {
   return 0;
 }
 
+/** The position of the body's parenthesis if "name [(columns)] AS (body)" starts here, or -1. */
+export function commonTableAt(tokens: Tokens, start: number): number {
+  if (!['with', 'recursive', ','].includes(keyAt(tokens, start - 1))) return -1;
+  if (nameOf(tokens[start]) === '') return -1;
+  let at = keyAt(tokens, start + 1) === '(' ? closingOf(tokens, start + 1) + 1 : start + 1;
+  if (keyAt(tokens, at++) !== 'as') return -1;
+  while (['not', 'materialized'].includes(keyAt(tokens, at))) at++;
+  return keyAt(tokens, at) === '(' ? at : -1;
+}
+
 /** The table of the INSERT, REPLACE, UPDATE or DELETE whose verb is at this position. */
 export function targetOf(tokens: Tokens, verb: number): QualifiedName {
   const next = keyAt(tokens, verb + 1) === 'or' ? verb + 3 : verb + 1;

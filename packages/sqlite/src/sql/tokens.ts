@@ -56,6 +56,19 @@ export function sourceOf(sql: string, tokens: Tokens): string {
   return last === undefined ? '' : sql.slice(tokens[0]!.start, last.start + last.text.length);
 }
 
+export const endOf = ({ start, text }: Token): number => start + text.length;
+
+export type Insertion = readonly [offset: number, text: string];
+
+/** Those with the same offset keep their order. */
+export function withInsertions(sql: string, insertions: readonly Insertion[]): string {
+  let from = 0;
+  const parts = insertions
+    .toSorted(([a], [b]) => a - b)
+    .map(([offset, text]) => sql.slice(from, (from = offset)) + text);
+  return parts.join('') + sql.slice(from);
+}
+
 /** Yields the tokens, without white space and comments. SQLite reports the malformed ones. */
 export function* tokensOf(sql: string): Generator<Token> {
   for (let start = skipSpace(sql, 0); start < sql.length;) {

@@ -4,17 +4,15 @@ import { isClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { unknownFunction } from '../function-gate.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
-import type { Job, Rehearsals } from '../machine/rehearsals.ts';
+import { isCostly } from '../machine/rehearsals.ts';
 import type { OpenReplica } from '../open-replica.ts';
 import { type Outbox, statementsWithPuts } from '../outbox/puts.ts';
 import { inSteps } from '../replica.ts';
-import { classify } from '../sql/classify.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
 import { argumentsCodec, transactionCommand } from '../sql/commands.ts';
 import type { Caller } from '../sql/counters.ts';
 import { parametersOf } from '../sql/parameters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
-import { isSavepoint } from '../sql/steps.ts';
 import { type FunctionCall, FunctionFailed, runFunction } from '../sql/transaction.ts';
 import { type RunStatement, TransactionEnded } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
@@ -23,7 +21,7 @@ import { Attempt } from './attempt.ts';
 import { Draft } from './draft.ts';
 import { stepOf } from './session.ts';
 
-/** A synchronous statement cannot be stopped, so one that may not end is tried elsewhere first. */
+/** A synchronous statement blocks the event loop, so one that may not end is tried elsewhere first. */
 class Suspect extends Error {
   readonly step: Step;
 
@@ -88,7 +86,7 @@ async function rehearse(
     try {
       return await attempt.rehearse((rehearsals, job) =>
         rehearsals.runBlocking(job, (run) => {
-          const statements = statementsOn(rehearsals, job, tried, run, countersFor);
+          const statements = statementsOn(job.draft, tried, run, countersFor);
           return outcomeOf(newCall(), job.draft, statementsWithPuts(statements, outbox));
         }),
       );
@@ -115,10 +113,9 @@ function outcomeOf(call: FunctionCall, draft: Draft, run: RunStatement): Outcome
 }
 
 function statementsOn(
-  rehearsals: Rehearsals,
-  { draft, limits }: Job,
+  draft: Draft,
   tried: ReadonlySet<string | number>,
-  run: (step: Step) => StepOutcome,
+  run: (step: Step, isTried: boolean) => StepOutcome,
   countersFor: (step: Step) => Step | undefined,
 ): RunStatement {
   return (mode, sql, args) => {
@@ -127,11 +124,10 @@ function statementsOn(
     const counters = countersFor(step);
     let outcome: StepOutcome;
     try {
-      if (counters !== undefined) run(counters);
-      const isKnown = isSavepoint(step) || tried.has(step.sql) || tried.has(draft.steps.length);
-      if (!isKnown && rehearsals.mayRunAway(classify(step.sql), limits)) throw new Suspect(step);
-      outcome = run(step);
-    } catch (cause) {
+      if (counters !== undefined) run(counters, true);
+      outcome = run(step, tried.has(step.sql) || tried.has(draft.steps.length));
+    } catch (error) {
+      const cause = isCostly(error) ? new Suspect(step) : error;
       throw new TransactionEnded('the transaction has ended', { cause });
     }
     if (outcome.ok) return outcome.value;

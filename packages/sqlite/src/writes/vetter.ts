@@ -1,72 +1,79 @@
 /*
- * Keeps writes that would not end out of the log, by trying them in the child process first. This is
- * a filter and not a guarantee: the data may grow before the write is applied.
+ * Lets a write enter the log only if its work is bounded, or it has just finished with its real
+ * parameters. Both hold for this replica's state, to which other replicas may add in the meantime.
  */
 import { createHash } from 'node:crypto';
 import { realTime, sleep } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { isSqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
-import { type Node, readCurrent, untimed } from '../replica.ts';
+import type { Job } from '../machine/rehearsals.ts';
+import { pace } from '../pace.ts';
+import { ignore, type Node, readCurrent, untimed } from '../replica.ts';
 import type { Classified } from '../sql/classify.ts';
 import { type Command, commandCodec, type WriteCommand } from '../sql/command-codec.ts';
 import { classifyCommand } from '../sql/commands.ts';
-import { type Cost, type Costs, isMaintenance, UNKNOWN_COST } from '../sql/costs.ts';
 import { atStatement } from '../sql/failures.ts';
-import type { Step } from '../sql/rehearsal.ts';
+import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { KEYS_OFF } from '../sql/steps.ts';
 import { timedOut } from '../timing.ts';
 import { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
+import { FULL_LOAD, loadOf, type Review, reviewOf } from './review.ts';
 
-/** A statement that took this share of its limit is trusted until its cost has grown this much. */
-const TRUSTED_SHARE = 0.05;
-const TRUSTED_GROWTH = 4;
-const MAY_LOOP = /\b(?:select|update|delete)\b/i;
+const STALE = { consistency: 'stale' } as const;
 
 export class Vetter {
   readonly #node: Node;
-  #trusted = new WeakMap<Classified, { readonly rows: number; readonly tookMs: number }>();
   /** The limits that commands have exceeded lately, by their hashes. */
   readonly #refused = new Map<string, number>();
 
   constructor(node: Node) {
     this.#node = node;
-    node.machine.on('replaced', () => {
-      this.#trusted = new WeakMap();
-      this.#refused.clear();
-    });
+    node.machine.on('replaced', () => this.#refused.clear());
   }
 
-  /** Returns how many of the command's statements must be tried; usually none. */
-  countSuspects(command: Command, limits: TimeLimits): number {
-    const limitMs = this.#limitOf(command, limits);
+  review(command: Command, limits: TimeLimits): Review {
     const statements = classifyCommand(command);
-    if (this.#missingFunction(statements) !== undefined) return statements.length;
-    if (limitMs === Infinity) return 0;
-    try {
-      return this.#count(statements, this.#node.machine.state?.reader.costs, limitMs);
-    } catch {
-      // The file cannot be read, which the node finds out itself.
-      return this.#count(statements, undefined, limitMs);
-    }
+    const review = this.#reviewOf(statements, this.#limitOf(command, limits));
+    const isDoubtful =
+      (review.dependsOnData && this.#isBehind) || this.#missingFunction(statements) !== undefined;
+    return isDoubtful ? { ...review, needs: 'wholeTry' } : review;
   }
 
-  /** How long a write will probably occupy each replica; 0 if it is cheap. */
-  expectedMs(command: Command): number {
-    const { state, timing } = this.#node.machine;
-    const isCostly = (statement: Classified): boolean =>
-      state !== undefined && state.reader.costs.of(statement).worst > TIME_LIMITS.inlineRowsMax;
-    try {
-      return classifyCommand(command).some(isCostly) ? timing.expectedMs(command) : 0;
-    } catch {
-      // As in `countSuspects`.
-      return 0;
-    }
+  /**
+   * Tries a write on the event loop, without waiting for the cluster.
+   *
+   * @returns its load, or undefined if it needs `tryWhole`
+   */
+  async tryBriefly(
+    command: WriteCommand,
+    { suspects, unbounded, load }: Review,
+    limits: TimeLimits,
+    pending: Job['pending'],
+  ): Promise<number | undefined> {
+    await pace();
+    const limitMs = this.#limitOf(command, limits);
+    const { job, steps } = this.#rehearsalOf(command, suspects, limitMs, pending);
+    const outcomes = (await this.#node.cluster
+      .read(({ rehearsals }) => rehearsals.tryBriefly(job, steps), STALE)
+      // It was postponed, or has met a failure that the whole try reports or outlasts.
+      .catch(ignore)) as StepOutcome[] | undefined;
+    const { writingMs } = job.draft;
+    if (outcomes === undefined || writingMs > limitMs) return unbounded > 0 ? undefined : FULL_LOAD;
+    // On the current state, it might not have failed.
+    if (unbounded > 0 && !outcomes.at(-1)!.ok) return undefined;
+    const changes = outcomes.reduce((sum, it) => sum + (it.ok ? it.value.changes : 0), 0);
+    return Math.max(load, loadOf(changes, writingMs));
   }
 
-  /** @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish */
-  async vet(command: WriteCommand, count: number, limits: TimeLimits): Promise<void> {
+  /**
+   * Tries a write on the current state, up to its limit, unless it turns out to be bounded there.
+   *
+   * @returns its load
+   * @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish
+   */
+  async tryWhole(command: WriteCommand, limits: TimeLimits): Promise<number> {
     const limitMs = this.#limitOf(command, limits);
     const missing = this.#missingFunction(classifyCommand(command));
     if (missing !== undefined) throw missing;
@@ -76,19 +83,35 @@ export class Vetter {
     if ((this.#refused.get(key) ?? 0) >= limitMs) throw timedOut(limitMs);
     for (;;) {
       try {
-        return await this.#rehearse(command, count, limitMs);
+        return await this.#rehearse(command, limitMs);
       } catch (error) {
         if (isSqlError(error, 'SQL_TIMED_OUT')) {
           this.#refused.set(key, limitMs);
           realTime.setTimeout(() => this.#refused.delete(key), TIME_LIMITS.refusedMs).unref();
         }
         // OR ROLLBACK ends a rehearsal. The log decides about that, as about any statement's error.
-        if (isSqlError(error, 'SQLITE_CONSTRAINT')) return;
+        if (isSqlError(error, 'SQLITE_CONSTRAINT')) return FULL_LOAD;
         const isRepaired = isClusterError(error, 'STOPPED', 'STATE_DAMAGED');
         if (!isRepaired || this.#node.cluster.failure !== undefined) throw error;
         this.#node.machine.reportIfDamage(error);
         await sleep(TIME_LIMITS.lockedRetryMsMax);
       }
+    }
+  }
+
+  /** True if committed writes may be about to change this replica's tables by much. */
+  get #isBehind(): boolean {
+    const { cluster, machine } = this.#node;
+    if (machine.state?.applier.hasDeferred !== false) return true;
+    return cluster.status.raft.commitIndex - cluster.appliedIndex > FULL_LOAD;
+  }
+
+  #reviewOf(statements: readonly Classified[], limitMs: number): Review {
+    try {
+      return reviewOf(statements, this.#node.machine.state?.reader.costs, limitMs);
+    } catch {
+      // The file cannot be read, which the node finds out itself.
+      return reviewOf(statements, undefined, limitMs);
     }
   }
 
@@ -108,35 +131,19 @@ export class Vetter {
     return command.kind === 'migrate' ? Math.max(limitMs, TIME_LIMITS.longMs) : limitMs;
   }
 
-  #count(statements: readonly Classified[], costs: Costs | undefined, limitMs: number): number {
-    const rowsMax = limitMs * TIME_LIMITS.rowsPerMs;
-    let count = 0;
-    // An earlier statement may have filled a table, or dropped an index.
-    let isOutdated = false;
-    for (let at = 0; at < statements.length; at++) {
-      const statement = statements[at]!;
-      const cost: Cost = isOutdated ? UNKNOWN_COST : (costs?.of(statement) ?? UNKNOWN_COST);
-      const isSuspect =
-        cost === UNKNOWN_COST
-          ? MAY_LOOP.test(statement.sql)
-          : cost.worst > rowsMax &&
-            (cost.nested > rowsMax || !this.#isTrusted(statement, cost.worst, limitMs));
-      if (isSuspect && !isMaintenance(statement)) count = at + 1;
-      if (at === statements.length - 1) break;
-      const isFilling = statement.kind === 'insert' && cost.worst > TIME_LIMITS.inlineRowsMax;
-      isOutdated ||= isFilling || isMaintenance(statement) || statement.kind === 'createTable';
+  async #rehearse(command: WriteCommand, limitMs: number): Promise<number> {
+    const { rehearsals } = await readCurrent(this.#node, (state) => state, untimed());
+    const { needs, unbounded, load } = this.#reviewOf(classifyCommand(command), limitMs);
+    if (unbounded > 0) {
+      const { job, steps } = this.#rehearsalOf(command, unbounded, limitMs, new Map());
+      await rehearsals.run(job, steps);
+      await rehearsals.end(job.draft, 'discard');
     }
-    return count;
+    return needs === 'nothing' ? load : FULL_LOAD;
   }
 
-  #isTrusted(statement: Classified, rows: number, limitMs: number): boolean {
-    const run = this.#trusted.get(statement);
-    if (run === undefined) return false;
-    return rows <= TRUSTED_GROWTH * run.rows && run.tookMs <= TRUSTED_SHARE * limitMs;
-  }
-
-  async #rehearse(command: WriteCommand, count: number, limitMs: number): Promise<void> {
-    const { rehearsals, reader } = await readCurrent(this.#node, (state) => state, untimed());
+  /** @param count of the command's first statements */
+  #rehearsalOf(command: WriteCommand, count: number, limitMs: number, pending: Job['pending']) {
     const statements = classifyCommand(command);
     const steps = statements.slice(0, count).map(({ kind, sql }, at): Step => {
       const values = 'statements' in command ? command.statements[at]!.values : [];
@@ -145,13 +152,6 @@ export class Vetter {
     const draft = new Draft(this.#node.machine.nowMs);
     const areForeignKeysOff = statements.some(({ kind }) => kind === 'foreignKeysOff');
     draft.header = { ...draft.header, areForeignKeysOff };
-    const job = { draft, pending: new Map(), limits: { statementTimeoutMs: limitMs } };
-    const outcomes = await rehearsals.run(job, steps);
-    await rehearsals.end(draft, 'discard');
-    if (command.kind !== 'statements' || outcomes.at(-1)?.ok === false) return;
-    for (const statement of statements.slice(0, count)) {
-      const rows = reader.costs.of(statement).worst;
-      this.#trusted.set(statement, { rows, tookMs: draft.writingMs });
-    }
+    return { job: { draft, pending, limits: { statementTimeoutMs: limitMs } }, steps };
   }
 }

@@ -2,7 +2,7 @@ import { NO_OPTIONS, realTime, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
 import { withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
-import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { TRANSACTION_LIMITS } from '../limits.ts';
 import { type Node, untimed } from '../replica.ts';
 import type { Command, WriteCommand } from '../sql/command-codec.ts';
 import { forProposal } from '../sql/script.ts';
@@ -12,6 +12,7 @@ import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
 import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
+import { FULL_LOAD, type Review } from './review.ts';
 import { Vetter } from './vetter.ts';
 
 export type WriteOptions = CallOptions & TimeLimits;
@@ -34,9 +35,14 @@ interface Write {
   readonly number: number;
   readonly command: Command;
   readonly call: Call;
-  isVetted: boolean;
+  /** Set once it may enter the log. */
+  load?: number | undefined;
+  /** True if it needs a whole try. */
+  isLong?: boolean;
   waiter?: Waiter<Promise<Outcome>> | undefined;
 }
+
+type Try = 'brief' | 'whole';
 
 interface Waiter<T = void> {
   resolve(value: T): void;
@@ -59,11 +65,11 @@ export class WriteQueue {
   /** The transaction that is running. */
   #turn: Turn | undefined;
   #isRefusing = false;
-  #isVetting = false;
+  #trying: Try | undefined;
   #writesInFlight = 0;
   #commitsInFlight = 0;
-  /** The expected time of the costly writes that are proposed, but not applied. */
-  #backlogMs = 0;
+  /** Of the writes that are proposed, but not applied. */
+  #load = 0;
   /** Set while the lock is kept for a transaction that may follow. */
   #linger: NodeJS.Timeout | undefined;
 
@@ -108,10 +114,12 @@ export class WriteQueue {
   #write(command: Command, options: WriteOptions): Promise<Outcome> {
     const isTimed = (options.timeoutMs ?? this.#timeoutMs) !== undefined;
     const call = { options, beganMs: isTimed ? realTime.nowMs() : 0 };
-    const isClear = this.length === 0 && this.#lock.isUnused && this.#hasRoomFor(command);
-    const isVetted = isClear && this.#vetter.countSuspects(command, options) === 0;
-    const write = { number: this.#nextNumber(), command, call, isVetted };
-    return isVetted ? this.#send(write) : this.#sendLater(write);
+    const write: Write = { number: this.#nextNumber(), command, call };
+    if (this.length > 0 || !this.#lock.isUnused) return this.#sendLater(write);
+    const review = this.#vetter.review(command, options);
+    if (review.needs !== 'nothing' || !this.#hasRoomFor(review)) return this.#sendLater(write);
+    write.load = review.load;
+    return this.#send(write);
   }
 
   newTurn(): Turn {
@@ -185,34 +193,38 @@ export class WriteQueue {
     const { command, call } = write;
     const timeMs = this.#clock.forWrite;
     const timed = timeMs === undefined ? command : { ...command, timeMs };
-    const expectedMs = this.#vetter.expectedMs(command);
-    this.#backlogMs += expectedMs;
+    const load = write.load!;
+    // While it is blocked, the lock's holder may change anything. A whole try would never catch up.
+    if (write.isLong !== true) write.load = undefined;
+    this.#load += load;
     this.#writesInFlight += 1;
     return this.#node.cluster.propose(timed, this.optionsOf(call)).then(
       (outcome) => {
         const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
+        this.#onApplied(load);
         this.#onWritten();
-        if (expectedMs > 0) this.#onApplied(expectedMs);
         return result;
       },
       (error: unknown) => {
-        this.#onWritten();
         // The replicas execute it although its caller has given up.
-        const onApplied = (): void => this.#onApplied(expectedMs);
-        if (expectedMs > 0) this.#node.cluster.readBarrier(untimed()).then(onApplied, onApplied);
+        const onApplied = (): void => this.#onApplied(load);
+        if (load <= 1) onApplied();
+        else this.#node.cluster.readBarrier(untimed()).then(onApplied, onApplied);
+        this.#onWritten();
         return this.#rethrow(error, call);
       },
     );
   }
 
   /** A write that waits here lets other replicas' writes pass, and has no effect if it times out. */
-  #hasRoomFor(command: Command): boolean {
-    return this.#backlogMs < TIME_LIMITS.backlogMs || this.#vetter.expectedMs(command) === 0;
+  #hasRoomFor({ dependsOnData }: Review): boolean {
+    return !dependsOnData || this.#load < FULL_LOAD;
   }
 
-  #onApplied(expectedMs: number): void {
-    this.#backlogMs -= expectedMs;
-    if (this.length > 0) this.#advance();
+  #onApplied(load: number): void {
+    const wasFull = this.#load >= FULL_LOAD;
+    this.#load -= load;
+    if (wasFull && this.#load < FULL_LOAD && this.length > 0) this.#advance();
   }
 
   /** Names the call's timeout, of which a step gets only the rest. */
@@ -263,10 +275,11 @@ export class WriteQueue {
     // A caller that retries on a closed database must not block the event loop.
     if (failure !== undefined) return void realTime.setImmediate(() => this.#rejectAll(failure));
     while (this.#turn === undefined) {
+      if (this.#trying === 'brief') return;
       const next = this.#line.first;
       const isLingering = this.#commitsInFlight > 0 || this.#linger !== undefined;
       if (next === undefined && isLingering && !lock.isWantedByOthers) return;
-      if (next === undefined || this.#isVetting || lock.isTurnOver) return lock.leave();
+      if (next === undefined || this.#trying === 'whole' || lock.isTurnOver) return lock.leave();
       if (!this.#mayStart(next)) return;
       lock.onUsed();
       this.#line.delete(next);
@@ -280,30 +293,44 @@ export class WriteQueue {
     if (!('command' in next)) {
       return this.#lock.hold(next.leaseMs) && this.#writesInFlight === 0;
     }
-    const { command, call } = next;
-    if (!this.#hasRoomFor(command)) {
-      this.#lock.leave();
-      return false;
-    }
-    const suspects = next.isVetted ? 0 : this.#vetter.countSuspects(command, call.options);
-    next.isVetted = suspects === 0;
-    if (next.isVetted) return this.#lock.share();
-    this.#lock.leave();
-    if (this.#writesInFlight + this.#commitsInFlight === 0) void this.#vet(next, suspects);
-    return false;
+    return (next.load !== undefined || this.#vet(next)) && this.#lock.share();
   }
 
-  async #vet(write: Write, suspects: number): Promise<void> {
-    this.#isVetting = true;
+  /** Returns false if the write must wait, or is being tried. */
+  #vet(write: Write): boolean {
+    const command = write.command as WriteCommand;
+    const { options } = write.call;
+    const review = this.#vetter.review(command, options);
+    write.isLong ||= review.needs === 'wholeTry';
+    if (write.isLong || !this.#hasRoomFor(review)) {
+      this.#lock.leave();
+      const isQuiet = this.#writesInFlight + this.#commitsInFlight === 0;
+      if (write.isLong && isQuiet)
+        void this.#try(write, 'whole', this.#vetter.tryWhole(command, options));
+      return false;
+    }
+    if (!this.#lock.share()) return false;
+    if (review.needs === 'nothing') write.load = review.load;
+    else
+      void this.#try(
+        write,
+        'brief',
+        this.#vetter.tryBriefly(command, review, options, this.pending),
+      );
+    return write.load !== undefined;
+  }
+
+  async #try(write: Write, kind: Try, load: Promise<number | undefined>): Promise<void> {
+    this.#trying = kind;
     try {
-      await this.#vetter.vet(write.command as WriteCommand, suspects, write.call.options);
-      write.isVetted = true;
+      write.load = await load;
+      write.isLong ||= write.load === undefined;
     } catch (error) {
       // A refusal needs no I/O, and a caller that retries must not block the event loop.
       await sleep(0);
       this.#reject(write, error as Error);
     }
-    this.#isVetting = false;
+    this.#trying = undefined;
     this.#advance();
   }
 
