@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { findFreePorts } from '@bellwether/testbed';
+import { say } from '../program.ts';
 
 const INSTALLED_IN = '/usr/lib/postgresql';
 const SCHEMA =
@@ -24,7 +25,7 @@ COMMIT;
 const STANDBY_POLLS_MAX = 300;
 
 /** Debian's newest PostgreSQL server, if one is installed. */
-export function findPostgres(): string | undefined {
+function findPostgres(): string | undefined {
   const versions = existsSync(INSTALLED_IN) ? readdirSync(INSTALLED_IN) : [];
   const programs = versions.sort((a, b) => +b - +a).map((it) => join(INSTALLED_IN, it, 'bin'));
   return programs.find((directory) => existsSync(join(directory, 'initdb')));
@@ -41,6 +42,7 @@ function ownerOfServers(): { uid: number; gid: number } | undefined {
 export class Postgres {
   readonly #programs: string;
   readonly #directory: string;
+  readonly #port: number;
   readonly #connection: readonly string[];
   readonly #owner = ownerOfServers();
   readonly #started: string[] = [];
@@ -48,12 +50,18 @@ export class Postgres {
   private constructor(programs: string, parent: string, port: number) {
     this.#programs = programs;
     this.#directory = mkdtempSync(join(parent, 'bellwether-bench-postgres-'));
+    this.#port = port;
     this.#connection = ['-h', '127.0.0.1', '-p', String(port), '-U', 'bench'];
     if (this.#owner !== undefined) chownSync(this.#directory, this.#owner.uid, this.#owner.gid);
     process.on('exit', () => this.stop());
   }
 
-  static async start(programs: string, parent: string): Promise<Postgres> {
+  static async startIfInstalled(parent: string): Promise<Postgres | undefined> {
+    const programs = findPostgres();
+    if (programs === undefined) {
+      say('PostgreSQL is not installed: apt-get install postgresql');
+      return undefined;
+    }
     const [primaryPort, standbyPort] = (await findFreePorts(2)) as [number, number];
     const postgres = new Postgres(programs, parent, primaryPort);
     postgres.#run('initdb', '-D', 'primary', '-U', 'bench', '--auth=trust', '--no-locale');
@@ -68,8 +76,20 @@ export class Postgres {
     return postgres;
   }
 
-  get version(): string {
-    return this.#query('SHOW server_version').split(' ')[0]!;
+  get name(): string {
+    return `PostgreSQL ${this.#query('SHOW server_version').split(' ')[0]!}`;
+  }
+
+  /** Runs the statements in a new database, and returns its URL. */
+  createDatabase(name: string, statements: readonly string[]): string {
+    this.#query(`CREATE DATABASE ${name}`);
+    const commands = statements.flatMap((sql) => ['-c', sql]);
+    this.#run('psql', ...this.#connection, '-X', '-v', 'ON_ERROR_STOP=1', ...commands, name);
+    return `postgres://bench@127.0.0.1:${this.#port}/${name}`;
+  }
+
+  checkStandby(): void {
+    if (!this.#hasSynchronousStandby) throw new Error("PostgreSQL's standby has disconnected");
   }
 
   /** Inserts per second. Each of the connections runs one prepared statement at a time. */
@@ -89,7 +109,7 @@ export class Postgres {
     const pgbench = join(this.#programs, 'pgbench');
     const options = { cwd: this.#directory };
     const { stdout } = await promisify(execFile)(pgbench, [...args, 'postgres'], options);
-    if (!this.#hasSynchronousStandby) throw new Error("PostgreSQL's standby has disconnected");
+    this.checkStandby();
     return Number(/^tps = ([\d.]+)/m.exec(stdout)?.[1]);
   }
 

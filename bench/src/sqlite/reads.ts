@@ -11,7 +11,12 @@ const ROUND_MS = 100;
 export interface PlainDatabase {
   function(name: string, options: object, body: () => unknown): void;
   exec(sql: string): void;
-  prepare(sql: string): { get(id: number): unknown };
+  prepare(sql: string): {
+    get(id: number): unknown;
+    all(...values: unknown[]): unknown[];
+    run(...values: unknown[]): { changes: number | bigint; lastInsertRowid: number | bigint };
+  };
+  close(): void;
 }
 
 type Opener = new (file: string) => PlainDatabase;

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { withReplicas } from '@bellwether/testbed';
 import { builtFile, type Checkout, checkoutsWith } from '../checkout.ts';
 import type { Tasks as LibraryTasks } from '../library/node-process.ts';
-import { checkDirectory, parseNumber, select } from '../options.ts';
+import { checkDirectory, parseNumber, select, splitList, UsageError } from '../options.ts';
 import { checkPart } from '../page.ts';
 import { publish, runProgram, say } from '../program.ts';
 import { mediansOf } from '../report.ts';
@@ -14,11 +14,15 @@ import { measureAppInserts, measureIdleApp } from './in-app.ts';
 import { measureLarge } from './large.ts';
 import { compareRates } from './rates.ts';
 import { leaderFirst, type Replicas, withDatabase } from './replicas.ts';
+import { SIZES_MAX } from './workload/deployment.ts';
+import { measureWorkload } from './workload/measure.ts';
+import { ROWS_MIN } from './workload/shop.ts';
 
 const PARTS = [
   'inserts',
   'transactions',
   'reads',
+  'workload',
   'functions',
   'failover',
   'large',
@@ -29,15 +33,17 @@ const IN_FLIGHT = [100, 1];
 const INSERT_BYTES = 130;
 const CALLERS = 30;
 const FAILOVERS_PER_ROUND = 4;
+const ROWS = '10000,100000,1000000';
 const USAGE = `Measures replicated SQLite on three processes, and PostgreSQL with one synchronous standby
 where Debian's package is installed. Needs Linux.
 
 usage: npm run bench -- sqlite [options]
   --only PART,...   of: ${PARTS.join(', ')} (default: all)
-  --seconds N       of each write load (default 3)
+  --seconds N       of each write load, and of the whole workload (default 3)
   --rounds N        by turns, after a warm-up round; the tables have medians (default 5)
+  --rows N,...      up to ${SIZES_MAX} sizes of the workload's database (default ${ROWS})
   --megabytes N     size of the large database; it needs eight times that on disk (default 5000)
-  --against DIR     another checkout too, in inserts, functions and large
+  --against DIR     another checkout too, in inserts, reads, workload, functions and large
   --data DIR        where the temporary directories are made (default ${tmpdir()})
   --write PART      write the tables into that section of docs/performance.md
   --help            this text`;
@@ -45,6 +51,7 @@ usage: npm run bench -- sqlite [options]
 interface Settings {
   readonly seconds: number;
   readonly rounds: number;
+  readonly rows: readonly number[];
   readonly megabytes: number;
   readonly data: string;
   /** This one, and that of `--against`. */
@@ -209,7 +216,8 @@ const onEachCheckout = (measure: Measure) => async (settings: Settings) => {
 const MEASURE = {
   inserts: onNewDatabase(measureInserts),
   transactions: onNewDatabase(measureTransactions),
-  reads: onNewDatabase(measureReads),
+  reads: onEachCheckout(measureReads),
+  workload: measureWorkload,
   functions: onEachCheckout(measureFunctions),
   failover: onNewDatabase(measureFailovers),
   large: onEachCheckout((replicas, { megabytes }) => measureLarge(replicas, megabytes * 1e6)),
@@ -217,12 +225,21 @@ const MEASURE = {
   'app-inserts': measureAppInserts,
 };
 
+function parseSizes(text: string): number[] {
+  const sizes = new Set(
+    splitList(text).map((it) => parseNumber('--rows', it, ROWS_MIN, 10_000_000)),
+  );
+  if (sizes.size <= SIZES_MAX) return [...sizes];
+  throw new UsageError(`--rows takes at most ${SIZES_MAX} sizes, not ${sizes.size}`);
+}
+
 await runProgram(async () => {
   const { values } = parseArgs({
     options: {
       only: { type: 'string' },
       seconds: { type: 'string', default: '3' },
       rounds: { type: 'string', default: '5' },
+      rows: { type: 'string', default: ROWS },
       megabytes: { type: 'string', default: '5000' },
       data: { type: 'string', default: tmpdir() },
       against: { type: 'string' },
@@ -234,6 +251,7 @@ await runProgram(async () => {
   const settings: Settings = {
     seconds: parseNumber('--seconds', values.seconds, 1, 10_000),
     rounds: parseNumber('--rounds', values.rounds, 1, 100),
+    rows: parseSizes(values.rows),
     megabytes: parseNumber('--megabytes', values.megabytes, 200, 1_000_000),
     data: checkDirectory('--data', values.data),
     checkouts: checkoutsWith(values.against),

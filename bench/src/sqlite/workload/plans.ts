@@ -1,0 +1,57 @@
+/* The systems that run the shop, and their seeded data. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { builtFile, type Checkout } from '../../checkout.ts';
+import { say } from '../../program.ts';
+import { Postgres } from '../postgres.ts';
+import { openPlain } from '../reads.ts';
+import type { System } from './connections.ts';
+import type { Plan } from './deployment.ts';
+import { countsOf, seedOf } from './shop.ts';
+
+export interface Places {
+  readonly rows: readonly number[];
+  readonly data: string;
+  readonly checkouts: readonly Checkout[];
+}
+
+function systemOf(checkout: Checkout): System {
+  const bundle = builtFile(checkout, 'packages/bellwether/bundle');
+  const kysely = builtFile(checkout, 'node_modules/kysely/dist/esm/index.js');
+  return { kind: 'bellwether', bundle, kysely };
+}
+
+function seedFile(directory: string, rows: number) {
+  const source = join(directory, `shop-${rows}.db`);
+  const plain = openPlain(source);
+  for (const sql of seedOf('sqlite', countsOf(rows))) plain.exec(sql);
+  plain.close();
+  return { rows, source };
+}
+
+function seedPostgres(postgres: Postgres, sizes: readonly number[]): Plan {
+  const shops = sizes.map((rows) => ({
+    rows,
+    source: postgres.createDatabase(`shop_${rows}`, seedOf('postgres', countsOf(rows))),
+  }));
+  return { name: postgres.name, system: { kind: 'postgres' }, shops };
+}
+
+/** Runs `work` while the data exists. The first of the rivals is this checkout. */
+export async function withPlans<Result>(
+  { rows, data, checkouts }: Places,
+  work: (plain: Plan, rivals: readonly Plan[]) => Promise<Result>,
+): Promise<Result> {
+  const systems = checkouts.map((it) => ({ name: it.name, system: systemOf(it) }));
+  const directory = mkdtempSync(join(data, 'bellwether-bench-shop-'));
+  process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
+  say('seeding the shops');
+  const shops = rows.map((it) => seedFile(directory, it));
+  const rivals: Plan[] = systems.map((it) => ({ ...it, shops }));
+  const postgres = await Postgres.startIfInstalled(data);
+  if (postgres !== undefined) rivals.push(seedPostgres(postgres, rows));
+  const result = await work({ name: 'plain SQLite', system: { kind: 'plain' }, shops }, rivals);
+  postgres?.checkStandby();
+  postgres?.stop();
+  return result;
+}
