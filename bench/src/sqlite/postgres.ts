@@ -81,10 +81,11 @@ export class Postgres {
   }
 
   /** Runs the statements in a new database, and returns its URL. */
-  createDatabase(name: string, statements: readonly string[]): string {
+  async createDatabase(name: string, statements: readonly string[]): Promise<string> {
     this.#query(`CREATE DATABASE ${name}`);
     const commands = statements.flatMap((sql) => ['-c', sql]);
-    this.#run('psql', ...this.#connection, '-X', '-v', 'ON_ERROR_STOP=1', ...commands, name);
+    const args = [...this.#connection, '-X', '-v', 'ON_ERROR_STOP=1', ...commands, name];
+    await promisify(execFile)(join(this.#programs, 'psql'), args, { cwd: this.#directory });
     return `postgres://bench@127.0.0.1:${this.#port}/${name}`;
   }
 

@@ -29,11 +29,12 @@ function seedFile(directory: string, rows: number) {
   return { rows, source };
 }
 
-function seedPostgres(postgres: Postgres, sizes: readonly number[]): Plan {
-  const shops = sizes.map((rows) => ({
+async function seedPostgres(postgres: Postgres, sizes: readonly number[]): Promise<Plan> {
+  const seed = async (rows: number) => ({
     rows,
-    source: postgres.createDatabase(`shop_${rows}`, seedOf('postgres', countsOf(rows))),
-  }));
+    source: await postgres.createDatabase(`shop_${rows}`, seedOf('postgres', countsOf(rows))),
+  });
+  const shops = await Promise.all(sizes.map(seed));
   return { name: postgres.name, system: { kind: 'postgres' }, shops };
 }
 
@@ -46,10 +47,11 @@ export async function withPlans<Result>(
   const directory = mkdtempSync(join(data, 'bellwether-bench-shop-'));
   process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
   say('seeding the shops');
+  const postgres = await Postgres.startIfInstalled(data);
+  const onPostgres = postgres && seedPostgres(postgres, rows);
   const shops = rows.map((it) => seedFile(directory, it));
   const rivals: Plan[] = systems.map((it) => ({ ...it, shops }));
-  const postgres = await Postgres.startIfInstalled(data);
-  if (postgres !== undefined) rivals.push(seedPostgres(postgres, rows));
+  if (onPostgres !== undefined) rivals.push(await onPostgres);
   const result = await work({ name: 'plain SQLite', system: { kind: 'plain' }, shops }, rivals);
   postgres?.checkStandby();
   postgres?.stop();
