@@ -18,7 +18,8 @@ import { type RunStatement, TransactionEnded } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Call, WriteOptions } from '../writes/write-queue.ts';
 import { Attempt } from './attempt.ts';
-import { Draft } from './draft.ts';
+import type { Draft } from './draft.ts';
+import { statementsWithLargeValues } from './large-values.ts';
 import { stepOf } from './session.ts';
 
 /** A synchronous statement blocks the event loop, so one that may not end is tried elsewhere first. */
@@ -87,14 +88,15 @@ async function rehearse(
       return await attempt.rehearse((rehearsals, job) =>
         rehearsals.runBlocking(job, (run) => {
           const statements = statementsOn(job.draft, tried, run, countersFor);
-          return outcomeOf(newCall(), job.draft, statementsWithPuts(statements, outbox));
+          const unlimited = statementsWithLargeValues(statements);
+          return outcomeOf(newCall(), job.draft, statementsWithPuts(unlimited, outbox));
         }),
       );
     } catch (error) {
       if (!(error instanceof Suspect)) throw error;
       tried.add(error.step.sql).add(attempt.draft.steps.length);
       await attempt.run([error.step]);
-      attempt.draft = new Draft(attempt.draft.header.timeMs);
+      attempt.restart();
     }
   }
 }
