@@ -86,9 +86,13 @@ export const TRANSACTION_LIMITS = {
   sampleMsMax: 1000,
   /** A replica's own writes leave the queue when one transaction has held them up this long. */
   upkeepWaitMs: 250,
-  /** All statements with their parameters, which the caller keeps in memory. */
-  bytesMax: 64 * MIB,
-  statementsMax: 1_000_000,
+  /** All writes with their parameters. Every replica needs several times that on its disk. */
+  bytesMax: 16 * 1024 * MIB,
+  /** The parameters of further writes wait in a file, and further queries are not kept at all. */
+  keptWritesBytes: 16 * MIB,
+  keptQueriesBytes: 64 * MIB,
+  /** What is kept may take this share of the heap, or of the container's memory if that is less. */
+  memoryShare: 0.5,
   /** A replica that does not renew the write lock for this long loses it to the next. */
   leaseMs: 2000,
   renewMs: 100,

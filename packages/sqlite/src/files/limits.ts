@@ -22,6 +22,8 @@ export const UPKEEP_LIMITS = {
   loadSilenceMsMax: 10_000,
   /** One statement of a dump. A string cannot be much longer. */
   dumpStatementBytesMax: 500 * MIB,
+  /** A file of SQL without a line feed in this much is not searched for other line ends. */
+  firstLineBytesMax: 64 * MIB,
   /** An import lists this many findings, and counts the rest. */
   findingsMax: 200,
 } as const;

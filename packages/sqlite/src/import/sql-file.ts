@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
-import { TRANSACTION_LIMITS } from '../limits.ts';
+import { UPKEEP_LIMITS } from '../files/limits.ts';
 import { badArgument } from '../sql/parameters.ts';
 import { replaceTokens } from '../sql/tokens.ts';
 import { DumpReader } from './dump-reader.ts';
@@ -41,7 +41,7 @@ class Transcoder {
     if (held === undefined) return bytes;
     held.push(bytes);
     this.#bytes += bytes.length;
-    if (!bytes.includes(0x0a) && this.#bytes <= TRANSACTION_LIMITS.bytesMax) return NO_BYTES;
+    if (!bytes.includes(0x0a) && this.#bytes <= UPKEEP_LIMITS.firstLineBytesMax) return NO_BYTES;
     this.#firstLine = undefined;
     return Buffer.concat(held);
   }

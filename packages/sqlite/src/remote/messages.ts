@@ -20,7 +20,7 @@ export type SessionRequest =
       readonly type: 'begin';
       readonly limits: TimeLimits;
       readonly timeoutMs: number | undefined;
-      readonly counters?: Counters;
+      readonly counters?: Counters | undefined;
     }
   | { readonly type: 'steps'; readonly id: string; readonly steps: readonly Step[] }
   | { readonly type: 'extend'; readonly id: string; readonly timeoutMs: number }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { SqlError } from '../errors.ts';
@@ -5,6 +6,7 @@ import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
 import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
+import type { CommandOf } from '../sql/command-codec.ts';
 import { withoutKeeping } from '../sql/counter-uses.ts';
 import { type Caller, KEPT_VERSION } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
@@ -14,6 +16,7 @@ import type { TimeLimits } from '../types.ts';
 import { counterUseOn, pragmaFor } from '../writes/own-counters.ts';
 import type { Call, Turn } from '../writes/write-queue.ts';
 import { Draft } from './draft.ts';
+import { ValueFile } from './value-file.ts';
 
 const STALE = { consistency: 'stale' } as const;
 
@@ -25,10 +28,12 @@ export class Attempt {
   signal: AbortSignal | undefined;
   readonly #replica: Replica;
   readonly #turn: Turn;
+  #file: ValueFile;
   #hasLostLock = false;
 
   private constructor(replica: Replica, turn: Turn, limits: TimeLimits) {
-    this.draft = new Draft(replica.clock.forWrite ?? replica.machine.nowMs);
+    this.#file = fileOf(replica);
+    this.draft = new Draft(replica.clock.forWrite ?? replica.machine.nowMs, this.#file);
     this.limits = limits;
     this.#replica = replica;
     this.#turn = turn;
@@ -96,8 +101,15 @@ export class Attempt {
     this.draft.header = { ...this.draft.header, areForeignKeysOff: true };
   }
 
+  /** Begins again without any step, under the same lock. */
+  restart(): void {
+    this.#file.close();
+    this.#file = fileOf(this.#replica);
+    this.draft = new Draft(this.draft.header.timeMs, this.#file);
+  }
+
   abandon(): void {
-    void this.#endRehearsal('discard');
+    void this.#endRehearsal('discard').then(() => this.#file.close());
     this.#replica.writes.end(this.#turn);
   }
 
@@ -120,19 +132,28 @@ export class Attempt {
       await this.#endRehearsal('undo');
     } finally {
       writes.end(this.#turn);
+      this.#file.close();
     }
   }
 
-  /** Lets the next transaction begin at once, if it can build on this one. */
+  /** A large transaction may take long, so `requestTimeoutMs` applies to each of its entries. */
   async #propose(how: 'keep' | 'undo', call: Call): Promise<Outcome> {
-    const { draft } = this;
     const { writes } = this.#replica;
-    const entries = draft.entries(how);
-    const last = entries.pop()!;
-    for (const part of entries) {
-      const outcome = await writes.commit(this.#turn, part, call, undefined);
+    const renewed = (): Call =>
+      call.options.timeoutMs === undefined ? { ...call, beganMs: realTime.nowMs() } : call;
+    let last: CommandOf<'part' | 'replay'> | undefined;
+    for (last of this.draft.entries(how)) {
+      if (last.kind === 'replay') break;
+      const outcome = await writes.commit(this.#turn, last, renewed(), undefined);
       if (!outcome.ok) return outcome;
     }
+    return this.#proposeLast(last!, last!.number > 0 ? renewed() : call);
+  }
+
+  /** Lets the next transaction begin at once, if it can build on this one. */
+  #proposeLast(last: CommandOf<'part' | 'replay'>, call: Call): Promise<Outcome> {
+    const { draft } = this;
+    const { writes } = this.#replica;
     const isEmpty = last.statements.length === 0;
     let statements = draft.writes;
     for (const other of writes.pending.keys()) statements += other.writes;
@@ -147,6 +168,9 @@ export class Attempt {
     await this.#replica.machine.state?.rehearsals.end(this.draft, how).catch(ignore);
   }
 }
+
+/** The state's own directory is removed during a repair. */
+const fileOf = ({ machine }: Replica): ValueFile => new ValueFile(dirname(machine.directory));
 
 /** This replica may wait for space, or repair its file, while the others go on. */
 function explained(cause: unknown): unknown {

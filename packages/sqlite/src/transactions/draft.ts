@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { getHeapStatistics } from 'node:v8';
+import { containerMemoryBytes } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { type CommandOf, type LoggedStep, stepMeter } from '../sql/command-codec.ts';
@@ -9,6 +11,7 @@ import type { Step, StepOutcome } from '../sql/rehearsal.ts';
 import { withLazyRowid } from '../sql/rows.ts';
 import { transactionId } from '../sql/write-lock.ts';
 import type { SqlValue } from '../types.ts';
+import type { Block, ValueFile } from './value-file.ts';
 
 interface Recorded extends Step, LoggedStep {
   values: Step['values'];
@@ -22,6 +25,60 @@ interface Recorded extends Step, LoggedStep {
 /** Small, so that the parts of a large transaction do not hold up heartbeats and renewals. */
 const PART_BYTES = 1024 * 1024;
 const HASHED_FROM_CHARS = 128;
+/** Estimates of memory: for a step and a value besides their contents, and for a list's element. */
+const STEP_BYTES = 200;
+const VALUE_BYTES = 24;
+const ELEMENT_BYTES = 24;
+
+/** Stands for a query that is not kept. No result matches it, so the draft cannot be verified. */
+const FORGOTTEN: Recorded = {
+  sql: 'SELECT NULL',
+  values: [],
+  mode: 'first',
+  hasFailed: false,
+  fingerprint: '',
+  rowid: 0,
+  isRowidRead: true,
+};
+
+/** A write whose values are in a file. They are an own property, so that a copy of it has them. */
+class Filed implements Recorded {
+  static readonly #VALUES = {
+    enumerable: true,
+    get(this: Filed): Step['values'] {
+      return this.#replaced ?? this.#file.read(this.#block, this.#at);
+    },
+    set(this: Filed, values: Step['values']): void {
+      if (values !== this.values) this.#replaced = values;
+    },
+  };
+
+  declare values: Step['values'];
+  readonly sql: string;
+  readonly mode = 'write';
+  readonly hasFailed: boolean;
+  readonly fingerprint: string;
+  rowid: number | bigint;
+  isRowidRead: boolean;
+  readonly #file: ValueFile;
+  readonly #block: Block;
+  readonly #at: number;
+  #replaced: Step['values'] | undefined;
+
+  constructor(step: Recorded, file: ValueFile) {
+    this.sql = step.sql;
+    this.hasFailed = step.hasFailed;
+    this.fingerprint = step.fingerprint;
+    this.rowid = step.rowid;
+    this.isRowidRead = step.isRowidRead;
+    this.#file = file;
+    [this.#block, this.#at] = file.add(step.values, memoryOf(step.values));
+    Object.defineProperty(this, 'values', Filed.#VALUES);
+  }
+}
+
+/** A statement with its parameters does not fit a log entry. */
+export class ParametersTooLarge extends SqlError {}
 
 /** A transaction that has not been committed: its statements, and the results that they had. */
 export class Draft {
@@ -33,13 +90,20 @@ export class Draft {
   after = Number.NaN;
   writes = 0;
   writingMs = 0;
+  readonly #file: ValueFile | undefined;
   readonly #measure = stepMeter();
+  /** The texts that its steps keep in memory. */
+  readonly #texts = new Set<string>();
+  readonly #memoryBytes = { writes: 0, queries: 0 };
   /** The step that has set the counter `rowid`. */
   #lastInsert: Recorded | undefined;
+  /** Of its writes in the log. */
   #bytes = 0;
   #isFinal = true;
 
-  constructor(timeMs: number) {
+  /** @param file without one, all values stay in memory */
+  constructor(timeMs: number, file?: ValueFile) {
+    this.#file = file;
     this.header = { seed: newSeed(), timeMs, areForeignKeysOff: false };
   }
 
@@ -50,32 +114,49 @@ export class Draft {
 
   /** True if its commit cannot fail, and it is cheap to repeat. */
   get canBeBuiltOn(): boolean {
-    const isCheap = this.writingMs <= TIME_LIMITS.quickMs && this.#bytes <= PART_BYTES;
+    const isSmall = Math.max(this.#bytes, this.#memoryBytes.writes) <= PART_BYTES;
+    const isCheap = isSmall && this.writingMs <= TIME_LIMITS.quickMs;
     return isCheap && this.#isFinal && !this.header.areForeignKeysOff;
   }
 
   /** Call it before a step runs. @throws SqlError SQL_TOO_LARGE */
   reserve(step: Step): void {
-    const { bytesMax, statementsMax } = TRANSACTION_LIMITS;
-    const bytes = this.#measure(step);
-    const mayNotFit = step.mode === 'write' && bytes > PART_BYTES;
-    if (mayNotFit && stepMeter()(step) > SQL_LIMITS.commandBytesMax) {
-      throw tooLarge('a statement with its parameters', `${SQL_LIMITS.commandBytesMax} bytes`);
+    const { writes, queries } = this.#memoryBytes;
+    if (writes + queries > memoryBytesMax()) {
+      const limit = `${Math.round(memoryBytesMax() / 2 ** 20)} MiB`;
+      throw new SqlError(
+        'SQL_TOO_LARGE',
+        `the transaction's ${this.steps.length} statements need more than ${limit}, which is half ` +
+          "of this process's memory: split it, or pass its values as parameters",
+      );
     }
-    if (this.#bytes + bytes > bytesMax) throw tooLarge('the transaction', `${bytesMax} bytes`);
-    if (this.steps.length >= statementsMax) {
-      throw tooLarge('the transaction', `${statementsMax} statements`);
+    if (step.mode !== 'write') return;
+    const { bytesMax } = TRANSACTION_LIMITS;
+    const { commandBytesMax } = SQL_LIMITS;
+    const bytes = this.#measure(step);
+    if (bytes > PART_BYTES && stepMeter()(step) > commandBytesMax) {
+      const fault = `a statement with its parameters has more than ${commandBytesMax} bytes`;
+      throw new ParametersTooLarge('SQL_TOO_LARGE', `${fault}: split it`);
+    }
+    if (this.#bytes + bytes > bytesMax) {
+      const fault = `the transaction writes more than ${bytesMax} bytes`;
+      throw new SqlError('SQL_TOO_LARGE', `${fault}: split it`);
     }
     this.#bytes += bytes;
   }
 
   /** Returns the outcome for the caller. */
   record({ sql, values, mode }: Step, outcome: StepOutcome, tookMs: number): StepOutcome {
+    if (mode !== 'write' && this.#memoryBytes.queries > keptQueriesBytes()) {
+      this.#memoryBytes.queries += ELEMENT_BYTES;
+      this.steps.push(FORGOTTEN);
+      return outcome;
+    }
     const fingerprint = fingerprintOf(outcome);
     const rowid = outcome.ok ? outcome.value.lastInsertRowid : 0;
     const hasFailed = !outcome.ok;
-    const step = { sql, values, mode, hasFailed, fingerprint, rowid, isRowidRead: rowid === 0 };
-    this.steps.push(step);
+    const isRowidRead = rowid === 0;
+    const step = this.#keep({ sql, values, mode, hasFailed, fingerprint, rowid, isRowidRead });
     if (mode !== 'write') return outcome;
     this.#count(step, outcome);
     this.writes += 1;
@@ -87,6 +168,18 @@ export class Draft {
       return step.rowid;
     };
     return { ...outcome, value: withLazyRowid({ ...outcome.value }, read) };
+  }
+
+  #keep(step: Recorded): Recorded {
+    const memory = this.#memoryBytes;
+    const kind = step.mode === 'write' ? 'writes' : 'queries';
+    const isFiled = kind === 'writes' && memory.writes > TRANSACTION_LIMITS.keptWritesBytes;
+    const kept = isFiled && this.#file !== undefined ? new Filed(step, this.#file) : step;
+    memory[kind] += STEP_BYTES + (kept === step ? memoryOf(step.values) : 0);
+    if (!this.#texts.has(step.sql)) memory[kind] += STEP_BYTES + step.sql.length;
+    this.#texts.add(step.sql);
+    this.steps.push(kept);
+    return kept;
   }
 
   /** Accepts a step's outcome on another state, unless the caller has seen a different one. */
@@ -111,29 +204,41 @@ export class Draft {
   }
 
   /** An entry without statements only confirms that the results are still those of the database. */
-  entries(how: 'keep' | 'undo'): CommandOf<'part' | 'replay'>[] {
-    const parts: LoggedStep[][] = [[]];
+  *entries(how: 'keep' | 'undo'): Generator<CommandOf<'part' | 'replay'>> {
+    const header = { ...this.header, after: this.after };
+    let statements: LoggedStep[] = [];
     let measure = stepMeter();
-    let bytes = 0;
+    let [number, bytes] = [0, 0];
     for (const step of how === 'keep' ? this.steps : []) {
       if (step.mode !== 'write') continue;
       if (this.#bytes > PART_BYTES) bytes += measure(step);
-      if (bytes > PART_BYTES && parts.at(-1)!.length > 0) {
-        parts.push([]);
+      if (bytes > PART_BYTES && statements.length > 0) {
+        yield { kind: 'part', ...header, number: number++, statements };
+        statements = [];
         bytes = (measure = stepMeter())(step);
       }
-      parts.at(-1)!.push(step);
+      statements.push({ sql: step.sql, values: step.values, hasFailed: step.hasFailed });
     }
-    const { seed, timeMs, areForeignKeysOff } = this.header;
-    return parts.map((statements, number) => {
-      const kind = number === parts.length - 1 ? 'replay' : 'part';
-      return { kind, seed, timeMs, areForeignKeysOff, after: this.after, number, statements };
-    });
+    yield { kind: 'replay', ...header, number, statements };
   }
 }
 
-const tooLarge = (what: string, limit: string): SqlError =>
-  new SqlError('SQL_TOO_LARGE', `${what} has more than ${limit}: split it`);
+let knownMemoryBytes: number | undefined;
+
+function memoryBytesMax(): number {
+  knownMemoryBytes ??= Math.min(getHeapStatistics().heap_size_limit, containerMemoryBytes());
+  return TRANSACTION_LIMITS.memoryShare * knownMemoryBytes;
+}
+
+const keptQueriesBytes = (): number =>
+  Math.min(TRANSACTION_LIMITS.keptQueriesBytes, memoryBytesMax() / 4);
+
+function memoryOf(values: Step['values']): number {
+  let bytes = 0;
+  for (const value of values)
+    bytes += VALUE_BYTES + ((value as { length?: number } | null)?.length ?? 0);
+  return bytes;
+}
 
 export function fingerprintOf(outcome: StepOutcome): string {
   if (!outcome.ok) return `${outcome.error.code} ${outcome.error.message}`;
