@@ -12,4 +12,5 @@ export { loadFile } from './import/load.ts';
 export { scriptCommand } from './sql/commands.ts';
 export { beginsAsDump } from './sql/dump.ts';
 export { countersPragma } from './sql/counters.ts';
+export { savepointSql } from './sql/steps.ts';
 export { isModification } from './sql/executor.ts';

@@ -85,9 +85,22 @@ export function sqlVersionOf(command: Command): number {
   return statements.reduce((highest, { version }) => Math.max(highest, version), 1);
 }
 
+/** A write asks for its statements several times, and a batch may have more than `classify` caches. */
+const classifiedOf = new WeakMap<BoundStatement, Classified>();
+
+function classifyKept(statement: BoundStatement): Classified {
+  const classified = classifiedOf.get(statement) ?? classify(statement.sql);
+  classifiedOf.set(statement, classified);
+  return classified;
+}
+
 /** The statements of a batch, a script or a migration. */
 export function classifyCommand(command: Command): readonly Classified[] {
-  if (command.kind === 'statements') return command.statements.map(({ sql }) => classify(sql));
+  if (command.kind === 'statements') {
+    const { statements } = command;
+    const isCached = statements.length < SQL_LIMITS.cachedStatementsMax;
+    return statements.map(isCached ? ({ sql }) => classify(sql) : classifyKept);
+  }
   return 'sql' in command ? classifyScript(command.sql) : [];
 }
 

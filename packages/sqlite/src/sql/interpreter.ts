@@ -1,5 +1,6 @@
 /** What each kind of write does. The writer surrounds it with an SQLite transaction. */
 import { isSqlError, SqlError } from '../errors.ts';
+import { SQL_LIMITS } from '../limits.ts';
 import type { ResultSet, Transactions } from '../types.ts';
 import type { BoundStatement, CommandOf, WriteCommand } from './command-codec.ts';
 import { argumentsCodec } from './commands.ts';
@@ -67,6 +68,8 @@ export class Interpreter {
   }
 
   #isGroupable(statements: readonly BoundStatement[]): boolean {
+    // Their plans would leave the cache before they run, and a commit of their own costs less.
+    if (statements.length > SQL_LIMITS.cachedStatementsMax) return false;
     try {
       for (const { sql } of statements) if (!this.#executor.plan(sql).isGroupable) return false;
       return true;

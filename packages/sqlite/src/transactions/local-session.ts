@@ -114,13 +114,18 @@ export class LocalSession implements Session {
   async #runAtomically(steps: readonly Step[]): Promise<StepOutcome[]> {
     const all = [...stepsOf('SAVEPOINT'), ...steps];
     const outcomes: StepOutcome[] = [];
+    const { draft } = this.#attempt;
+    const first = draft.steps.length + 1;
+    const rethrowAtStep = (error: unknown): never => {
+      throw atStatement(error, Math.max(0, draft.steps.length - first));
+    };
     let hasFailed = false;
     while (outcomes.length < all.length && !hasFailed) {
       const slice = all.slice(
         outcomes.length,
         outcomes.length + TRANSACTION_LIMITS.sliceStatements,
       );
-      outcomes.push(...(await this.#run(slice)));
+      outcomes.push(...(await this.#run(slice).catch(rethrowAtStep)));
       hasFailed = !outcomes.at(-1)!.ok;
     }
     await this.#run(hasFailed ? stepsOf('ROLLBACK TO', 'RELEASE') : stepsOf('RELEASE'));

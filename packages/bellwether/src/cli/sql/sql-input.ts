@@ -8,7 +8,7 @@ import {
 } from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
 
-/** For one line, and for the lines of one statement or transaction. */
+/** For one line, and for the lines of one statement. */
 export const INPUT_CHARACTERS_MAX = 16 * 1024 * 1024;
 /** Appended to the input, it becomes a part of the statement that is not finished. */
 const SENTINEL = 'x';

@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8';
 import { isSqlError, type Queries, type ResultSet } from '@bellwether/sqlite';
 import { classify } from '@bellwether/sqlite/internal';
 import { UserError } from '../../common/user-error.ts';
@@ -17,6 +18,12 @@ const OF_USER =
   "FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*' AND name NOT GLOB '_bellwether_*'";
 export const TABLES = `SELECT name ${OF_USER} AND type IN ('table', 'view') ORDER BY name`;
 const SCHEMA = `SELECT sql || ';' ${OF_USER} AND tbl_name LIKE ? ORDER BY rowid`;
+
+/** With its result, a short statement takes many times the memory of its text. */
+const TRANSACTION_CHARACTERS_MAX = Math.max(
+  INPUT_CHARACTERS_MAX,
+  getHeapStatistics().heap_size_limit / 32,
+);
 
 interface SessionOptions {
   readonly databases: readonly string[];
@@ -182,7 +189,7 @@ function collect(transaction: Transaction, step: Step): void {
   }
   transaction.steps.push(step);
   transaction.characters += step.text.length;
-  if (transaction.characters <= INPUT_CHARACTERS_MAX) return;
+  if (transaction.characters <= TRANSACTION_CHARACTERS_MAX) return;
   throw new UserError('the transaction is too large: split it, or load the file with --as-dump');
 }
 

@@ -3,16 +3,19 @@
  * application's writes never wait for a person or a pipe.
  */
 import { isClusterError } from '@bellwether/cluster';
-import { isSqlError, type Queries, type ResultSet } from '@bellwether/sqlite';
+import { isSqlError, type Queries, type ResultSet, type Statement } from '@bellwether/sqlite';
+import { savepointSql } from '@bellwether/sqlite/internal';
 import type { Step } from './sql-input.ts';
 
 const KEYS_OFF = 'PRAGMA foreign_keys=OFF;\n';
 const NOT_IN_BATCH = /^(savepoint|release|rollback) |^pragma foreign_keys [=(] (off|false|no|0)/;
+/** One call of an interactive transaction. It fits the replica's cache of statements several times. */
+const BATCH = { statements: 100, characters: 256 * 1024 };
 
 interface Collected {
   readonly steps: readonly Step[];
   readonly areKeysOff: boolean;
-  /** How long the transaction may hold the write lock. */
+  /** How long each call of the transaction may take. */
   readonly timeoutMs: number;
 }
 
@@ -58,18 +61,49 @@ async function interactively(
 ): Promise<ResultSet[]> {
   const { steps, areKeysOff, timeoutMs } = collected;
   const results: ResultSet[] = [];
+  const batches = batchesOf(steps);
   const tx = await database.begin();
   try {
-    tx.extend(timeoutMs);
     if (areKeysOff) await tx.exec(KEYS_OFF);
-    for (const { text: sql } of steps) results.push(await tx.execute({ sql }));
+    for (const batch of batches) {
+      tx.extend(timeoutMs);
+      results.push(...(await tx.executeBatch(batch)));
+    }
     await tx[end]();
   } catch (error) {
     await tx.rollback();
-    if (isSqlError(error)) error.statementIndex = results.length;
+    if (isSqlError(error)) error.statementIndex = results.length + (error.statementIndex ?? 0);
     throw error;
   }
   return results;
+}
+
+/** Other writes wait for a transaction, so it must not spend a round trip on each statement. */
+function batchesOf(steps: readonly Step[]): Statement[][] {
+  const batches: Statement[][] = [];
+  for (let start = 0; start < steps.length; start += batches.at(-1)!.length) {
+    batches.push(steps.slice(start, batchEnd(steps, start)).map(({ text }) => ({ sql: text })));
+  }
+  return batches;
+}
+
+/** A batch has a savepoint of its own, so any other must lie within it, or be sent alone. */
+function batchEnd(steps: readonly Step[], start: number): number {
+  const open: string[] = [];
+  let end = start + 1;
+  let characters = 0;
+  for (let next = start; next < Math.min(steps.length, start + BATCH.statements); next++) {
+    const { text } = steps[next]!;
+    if ((characters += text.length) > BATCH.characters) break;
+    const [, verb, name] = /^(\w+)[^"]*(.*)/s.exec(savepointSql(text) ?? '') ?? [];
+    if (verb === 'SAVEPOINT') open.push(name!);
+    else if (verb !== undefined) {
+      if (open.at(-1) !== name) break;
+      if (verb === 'RELEASE') open.pop();
+    }
+    if (open.length === 0) end = next + 1;
+  }
+  return end;
 }
 
 /** Converts the position of a failed statement in a script to that of its step. */
