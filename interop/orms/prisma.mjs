@@ -131,6 +131,22 @@ serveTasks({
     return count;
   },
 
+  /** With the options that the guide recommends. */
+  async burst(dataDir) {
+    const db = await openDatabase({ dataDir, migrations: readMigrations(MIGRATIONS) });
+    const transactionOptions = { maxWait: 600_000, timeout: 600_000 };
+    const prisma = new PrismaClient({ adapter: adapter(db), transactionOptions });
+    const calls = [
+      (name) => prisma.author.create({ data: { name, books: { create: BOOK } } }),
+      (name) => prisma.$transaction([add(prisma, name)]),
+      (name) => prisma.$transaction((tx) => add(tx, name)),
+    ];
+    await Promise.all(Array.from({ length: 2100 }, (_, at) => calls[at % 3](`n${at}`)));
+    const count = await prisma.author.count();
+    await db.close();
+    return count;
+  },
+
   /** Ours imports the file after the first migration, and is not told the format of its dates. */
   async compare(directory, timestampFormat) {
     const [first, second] = readMigrations(MIGRATIONS);

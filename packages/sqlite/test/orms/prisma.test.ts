@@ -9,6 +9,7 @@ import { PROJECT, whyNotInstalled } from './project.ts';
 interface Tasks {
   putInTransactions(directory: string): { items: string[]; refusal: string };
   deleteAfterLoad(directory: string): number;
+  burst(directory: string): number;
   compare(directory: string, format: string): Record<'ours' | 'theirs', Record<string, string>>;
 }
 
@@ -62,6 +63,10 @@ describe.skipIf(whyNotInstalled)(
 
     it('follows the dates of a dump that is loaded after its first query', async () => {
       expect(await startProgram().ask('deleteAfterLoad', temporaryDirectory())).toBe(10);
+    });
+
+    it('queues a burst of nested writes and transactions', async () => {
+      expect(await startProgram().ask('burst', temporaryDirectory())).toBe(2100);
     });
 
     it.skipIf(whyNoReference).each(['iso8601', 'unixepoch-ms'])(

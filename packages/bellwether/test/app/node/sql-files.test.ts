@@ -77,6 +77,27 @@ describe('bellwether sql', SLOW, () => {
     expect(await db.all('SELECT * FROM p')).toEqual([{ id: 1, more: 'new' }]);
   });
 
+  it('sends a transaction that exceeds a batch, with its savepoints and lines', async () => {
+    await db.run('CREATE TABLE bulk (n UNIQUE)');
+    const inserts = (from: number, count: number): string =>
+      Array.from({ length: count }, (_, at) => `INSERT INTO bulk VALUES (${from + at});\n`).join(
+        '',
+      );
+    const script = `BEGIN; ${inserts(0, 10_000)} SAVEPOINT wide; ${inserts(20_000, 150)}
+      SAVEPOINT a; ${inserts(30_000, 1)} RELEASE a; ROLLBACK TO wide;
+      SAVEPOINT b; ${inserts(10_000, 1)} SAVEPOINT c; ${inserts(40_000, 1)} ROLLBACK TO c; RELEASE b; COMMIT;`;
+    const { code, out } = await sql(script);
+    expect([code, out.split('1 row changed').length - 1]).toEqual([0, 10_153]);
+    for (const verb of ['INSERT', 'INSERT OR ROLLBACK']) {
+      const failing = `BEGIN; SAVEPOINT s;\n${inserts(50_000, 150)}${verb} INTO bulk VALUES (0);\nSELECT 1; COMMIT;`;
+      expect((await sql(failing)).errors).toContain('line 152: UNIQUE');
+    }
+    expect(await db.get('SELECT count(*) AS n, max(n) AS last FROM bulk')).toEqual({
+      n: 10_001,
+      last: 10_000,
+    });
+  });
+
   it('keeps its own last_insert_rowid() and changes() among other writers', async () => {
     await db.exec('CREATE TABLE o (a); CREATE TABLE l (id, n); CREATE TABLE other (a)');
     const done = new AbortController();

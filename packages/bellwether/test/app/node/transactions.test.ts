@@ -61,6 +61,24 @@ it("gives a script's transactions and statements the same guarantees and limits"
   expect(await shop.node(1).db.run('DELETE FROM tally')).toMatchObject({ changes: 303 });
 });
 
+it("ends a script's transaction by default only once it has held up a write", async () => {
+  const heldUp = { code: 'TRANSACTION_TIMED_OUT', message: expect.stringContaining('held up') };
+  for (const [waiter, aloneMs] of [
+    [remote, 6000],
+    [shop.node(1).db, 0],
+  ] as const) {
+    const tx = await remote.begin();
+    const endMs = performance.now() + aloneMs;
+    while (performance.now() < endMs) await tx.get('SELECT 1');
+    const waiting = waiter.run('DELETE FROM tally');
+    const work = async (): Promise<never> => {
+      for (;;) await tx.get('SELECT 1');
+    };
+    await expect(work()).rejects.toMatchObject(heldUp);
+    await waiting;
+  }
+}, 60_000);
+
 interface Attempt {
   readonly operation: Operation;
   readonly results: unknown[];

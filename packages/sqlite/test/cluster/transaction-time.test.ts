@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import type { InteractiveTransaction } from '../../src/index.ts';
+import { TRANSACTION_LIMITS } from '../../src/limits.ts';
+import { countOf, NOTES, useHosts } from '../node/support.ts';
+
+const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const migrations = [NOTES];
+const ADD = "INSERT INTO notes (body) VALUES ('a')";
+
+const timedOut = (cause: string) => ({
+  reason: { code: 'TRANSACTION_TIMED_OUT', message: expect.stringContaining(cause) },
+});
+
+async function workUntil(tx: InteractiveTransaction, isDone: () => boolean): Promise<void> {
+  while (!isDone()) await tx.get('SELECT 1');
+}
+
+describe('the time limit of a transaction', { timeout: 60_000 }, () => {
+  it('spares one that works alone, also from the comparison of replicas', async () => {
+    const start = () => newDatabase().startAll({ migrations });
+    const clusters = await Promise.all([start(), start()]);
+    const seeds = clusters.map(async (dbs, at) => {
+      const db = dbs.find((it) => (it.cluster.leadership.role === 'leader') === (at === 0))!;
+      const other = dbs.find((it) => it !== db)!;
+      await db.run(ADD);
+      const tx = await db.begin();
+      const endMs = performance.now() + 1.6 * TRANSACTION_LIMITS.timeoutMs;
+      await workUntil(tx, () => performance.now() > endMs);
+      const late = other.run(ADD);
+      await workUntil(tx, () => performance.now() > endMs + 4 * TRANSACTION_LIMITS.sampleMs);
+      await tx.run(ADD);
+      await tx.commit();
+      await late;
+      return countOf(db);
+    });
+    expect(await Promise.all(seeds)).toEqual([3, 3]);
+  });
+
+  it('ends one that is idle, holds up others or exceeds a chosen limit, and says which', async () => {
+    const start = () => newDatabase().startAll({ migrations });
+    const [[idle], [bypassed, bypass], [local], [remote, waiter], [counted], [chosen]] =
+      await Promise.all([start(), start(), start(), start(), start(), start()]);
+    const busy = async (db: typeof idle, write: () => Promise<unknown>) => {
+      const tx = await db.begin();
+      const waiting = write();
+      await workUntil(tx, () => false).finally(() => waiting);
+    };
+    const outcomes = await Promise.allSettled([
+      idle.transaction(() => new Promise(() => undefined)),
+      bypassed.transaction(() => bypass.run(ADD).then(() => new Promise(() => undefined))),
+      busy(local, () => local.run(ADD)),
+      busy(remote, () => waiter.transaction((tx) => tx.run(ADD))),
+      busy(counted, () => counted.run('INSERT INTO notes (body) VALUES (last_insert_rowid())')),
+      chosen.with({ transactionTimeoutMs: 200 }).transaction((tx) => workUntil(tx, () => false)),
+    ]);
+    expect(outcomes).toMatchObject([
+      timedOut('ran no statement for 5000 ms'),
+      timedOut('a write that bypasses tx'),
+      timedOut('held up other writes for 5000 ms. Split it'),
+      timedOut('held up other writes for 5000 ms. Split it'),
+      timedOut('held up other writes for 5000 ms. Split it'),
+      timedOut('its time limit of 200 ms'),
+    ]);
+  });
+});
