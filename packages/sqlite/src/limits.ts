@@ -93,6 +93,8 @@ export const TRANSACTION_LIMITS = {
   keptQueriesBytes: 64 * MIB,
   /** What is kept may take this share of the heap, or of the container's memory if that is less. */
   memoryShare: 0.5,
+  /** This many parts of a large transaction are proposed together, and so can share a commit. */
+  partsInFlight: 4,
   /** A replica that does not renew the write lock for this long loses it to the next. */
   leaseMs: 2000,
   renewMs: 100,

@@ -61,7 +61,7 @@ export class Interpreter {
       case 'transaction':
         return this.#functionWork(command, timeMs);
       case 'part':
-        return { run: () => storePart(this.#meta, command) };
+        return { isGroupable: true, run: () => storePart(this.#meta, command) };
       case 'replay':
         return this.#replayWork(command);
     }

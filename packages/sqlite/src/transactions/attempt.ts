@@ -1,3 +1,4 @@
+import { strict as assert } from 'node:assert';
 import { dirname } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
@@ -6,7 +7,7 @@ import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
 import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
-import type { CommandOf } from '../sql/command-codec.ts';
+import type { Command, CommandOf } from '../sql/command-codec.ts';
 import { withoutKeeping } from '../sql/counter-uses.ts';
 import { type Caller, KEPT_VERSION } from '../sql/counters.ts';
 import type { Step, StepOutcome } from '../sql/rehearsal.ts';
@@ -138,16 +139,28 @@ export class Attempt {
 
   /** A large transaction may take long, so `requestTimeoutMs` applies to each of its entries. */
   async #propose(how: 'keep' | 'undo', call: Call): Promise<Outcome> {
-    const { writes } = this.#replica;
     const renewed = (): Call =>
       call.options.timeoutMs === undefined ? { ...call, beganMs: realTime.nowMs() } : call;
-    let last: CommandOf<'part' | 'replay'> | undefined;
-    for (last of this.draft.entries(how)) {
-      if (last.kind === 'replay') break;
-      const outcome = await writes.commit(this.#turn, last, renewed(), undefined);
-      if (!outcome.ok) return outcome;
+    const parts: Command[] = [];
+    for (const entry of this.draft.entries(how)) {
+      const isLast = entry.kind === 'replay';
+      if (parts.length >= (isLast ? 1 : TRANSACTION_LIMITS.partsInFlight)) {
+        const failed = await this.#proposeParts(parts.splice(0), renewed());
+        if (failed !== undefined) return failed;
+      }
+      if (isLast) return this.#proposeLast(entry, entry.number > 0 ? renewed() : call);
+      parts.push(entry);
     }
-    return this.#proposeLast(last!, last!.number > 0 ? renewed() : call);
+    assert.fail('a draft ends with a replay');
+  }
+
+  /** Returns the first outcome that is a failure. */
+  async #proposeParts(parts: readonly Command[], call: Call): Promise<Outcome | undefined> {
+    const { writes } = this.#replica;
+    const outcomes = parts.map((part) => writes.commit(this.#turn, part, call, undefined));
+    // A blocked part returns the turn to the queue, so none may be answered after its end.
+    await Promise.allSettled(outcomes);
+    return (await Promise.all(outcomes)).find(({ ok }) => !ok);
   }
 
   /** Lets the next transaction begin at once, if it can build on this one. */
