@@ -10,18 +10,24 @@ import { TimeLimit } from '../transactions/time-limit.ts';
 import type { ResultSet } from '../types.ts';
 import type { Begun, SessionRequest } from './messages.ts';
 
+type Call = (
+  kind: 'read' | 'write',
+  request: SessionRequest,
+  options: CallOptions,
+) => Promise<unknown>;
+
 interface Script {
-  call(kind: 'read' | 'write', request: SessionRequest, options: CallOptions): Promise<unknown>;
+  readonly call: Call;
   /** True if writes or transactions wait in the script, where the replica cannot see them. */
-  hasWaiters(): boolean;
-  onEnded(): void;
+  readonly hasWaiters: () => boolean;
+  readonly onEnded: () => void;
 }
 
 /** A script's transaction. It belongs to one connection, so a repeated call cannot run twice. */
 export class RemoteSession implements Session {
   readonly timeMs: number;
   readonly #id: string;
-  readonly #call: Script['call'];
+  readonly #call: Call;
   readonly #options: CallOptions;
   readonly #onEnded: () => void;
   readonly #aborted = new AbortController();

@@ -11,7 +11,7 @@ export interface Beginner {
   /** Undefined for a script whose release sends no counters. */
   readonly caller: Caller | undefined;
   /** True if its other writes wait for the transaction, before they can even join the queue. */
-  hasWaitingWrites(): boolean;
+  readonly hasWaitingWrites: () => boolean;
 }
 
 /** An open transaction, on this process's replica or on another's. Its calls must not overlap. */

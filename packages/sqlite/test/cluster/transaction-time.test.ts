@@ -42,8 +42,8 @@ describe('the time limit of a transaction', { timeout: 60_000 }, () => {
       await Promise.all([start(), start(), start(), start(), start(), start()]);
     const busy = async (db: typeof idle, write: () => Promise<unknown>) => {
       const tx = await db.begin();
-      const waiting = write();
-      await workUntil(tx, () => false).finally(() => waiting);
+      const [work] = await Promise.allSettled([workUntil(tx, () => false), write()]);
+      if (work.status === 'rejected') throw work.reason;
     };
     const outcomes = await Promise.allSettled([
       idle.transaction(() => new Promise(() => undefined)),
