@@ -110,7 +110,7 @@ export const APP_OBJECTS = tests(
 );
 
 /** The quick tests among these need an SQLite driver. */
-const SQLITE = tests('sqlite', '**/*');
+const SQLITE = [...tests('sqlite', '**/*'), 'bench/test/workload.test.ts'];
 
 /** These have bounds on the time of a failover, which a third party's test suite would disturb. */
 const NOT_INTEROP = tests('bellwether', 'interop/crash-all interop/failover interop/graceful-stop');

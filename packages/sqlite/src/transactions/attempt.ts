@@ -1,10 +1,11 @@
+import { realTime } from '@bellwether/basics';
 import { strict as assert } from 'node:assert';
 import { dirname } from 'node:path';
-import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Job, Rehearsals } from '../machine/rehearsals.ts';
+import { pace } from '../pace.ts';
 import { ignore, type Replica, untimed, valueOf } from '../replica.ts';
 import { classify } from '../sql/classify.ts';
 import type { Command, CommandOf } from '../sql/command-codec.ts';
@@ -190,16 +191,4 @@ function explained(cause: unknown): unknown {
   if (!isClusterError(cause, 'STOPPED', 'STATE_DAMAGED')) return cause;
   const message = 'the transaction was rolled back, because this replica must reopen its file';
   return new SqlError('TRANSACTION_CONFLICT', `${message}: run it again`, { cause });
-}
-
-let slice: { readonly beganMs: number; readonly ended: Promise<void> } | undefined;
-
-/** Statements resolve without I/O, so a loop of them would starve timers, renewals and requests. */
-function pace(): Promise<void> | undefined {
-  const nowMs = realTime.nowMs();
-  slice ??= {
-    beganMs: nowMs,
-    ended: new Promise((resolve) => realTime.setImmediate(() => resolve((slice = undefined)))),
-  };
-  return nowMs - slice.beganMs > TRANSACTION_LIMITS.sliceMs ? slice.ended : undefined;
 }

@@ -168,7 +168,9 @@ describe('on large tables', () => {
       SELECT i + 1 FROM n WHERE i < 60000) INSERT INTO item SELECT NULL, 1, 1 FROM n`);
     briefly(replica);
     expect(() => replica.run('DELETE FROM t WHERE id = 1')).toThrow(Postponed);
-    expect(() => replica.run('UPDATE item SET price = 2 WHERE id BETWEEN 25001 AND 45000')).toThrow(Postponed);
+    expect(() => replica.run('UPDATE item SET price = 2 WHERE id BETWEEN 25001 AND 45000')).toThrow(
+      Postponed,
+    );
   });
 
   it('a full-text search, which cannot tick, leaves it if a signal or its limit asks for that', () => {

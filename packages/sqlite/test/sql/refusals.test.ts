@@ -3,6 +3,7 @@ import { SQL_LIMITS } from '../../src/limits.ts';
 import { classify } from '../../src/sql/classify.ts';
 import { openConnection } from '../../src/sql/connection.ts';
 import { RecursionLimit } from '../../src/sql/recursion.ts';
+import { Watch } from '../../src/sql/watch.ts';
 import { codeOf, errorOf, Replica } from './replica.ts';
 
 const SCHEMA = 'CREATE TABLE t (a); CREATE VIRTUAL TABLE f USING fts5 (x)';
@@ -136,7 +137,7 @@ describe('limits', () => {
 
   it('ends a recursion that does not end', () => {
     const connection = openConnection(':memory:');
-    new RecursionLimit(connection, 1000).startStatement();
+    new RecursionLimit(connection, new Watch(connection), 1000).startStatement();
     const { executable } = classify(`${ENDLESS} SELECT count(*) FROM n`);
     expect(() => connection.query(executable)).toThrow('check it for a cycle');
     connection.close();
