@@ -5,7 +5,7 @@ import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { Read } from '../process/calls.ts';
 import { interrupted, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
-import { classify } from '../sql/classify.ts';
+import { classifyQuery } from '../sql/classify.ts';
 import { Postponed } from '../sql/failures.ts';
 import { valuesFor } from '../sql/parameters.ts';
 import { type Commits, type ReadMethod, unbound } from '../sql/reader.ts';
@@ -44,7 +44,7 @@ export class Reads {
     options: QueryOptions,
     clock: Pick<DatabaseClock, 'forQuery'>,
   ): unknown {
-    const query = classify(sql);
+    const query = classifyQuery(sql);
     const needsTime = query.mayReadClock || this.readers.usual.hasTimedViews;
     const timeMs = needsTime ? clock.forQuery : undefined;
     const reader = this.readers.at(timeMs);
@@ -90,7 +90,7 @@ export class Reads {
         { limitMs, signal, onTimedOut },
         process.call('read', read),
       );
-      this.#timing.onRun(classify(sql), realTime.nowMs() - beganMs);
+      this.#timing.onRun(classifyQuery(sql), realTime.nowMs() - beganMs);
       return value;
     } catch (error) {
       throw error instanceof ProcessEnded ? interrupted(error) : error;
@@ -103,7 +103,7 @@ export class Reads {
 
   #readBlocking(read: Read, limitMs: number): unknown {
     const reader = this.readers.at(read.timeMs);
-    const query = classify(read.sql);
+    const query = classifyQuery(read.sql);
     const { params } = unbound(read);
     if (reader.costs.tickedOf(query) === undefined) return reader[read.method](read.sql, params);
     try {

@@ -25,7 +25,7 @@ import {
   SCHEMA_COPY,
   USE_QUERY,
 } from './refusals.ts';
-import { callsOf, definitionOf, DML_VERBS, targetOf, verbPosition } from './syntax.ts';
+import { callsOf, definitionOf, DML_VERBS, findOutside, targetOf, verbPosition } from './syntax.ts';
 import {
   fold,
   hasWord,
@@ -35,6 +35,7 @@ import {
   statementTooLarge,
   type Tokens,
   tokensOf,
+  withInsertions,
 } from './tokens.ts';
 
 type StatementKind =
@@ -119,6 +120,24 @@ const cache = new SqlCache((sql) => {
 /** @throws SqlError unless the text is one statement that may run as a query or as a write */
 export function classify(sql: string): Classified {
   return cache.get(sql);
+}
+
+const queries = new SqlCache((sql): Classified => {
+  const query = classify(sql);
+  if (query.kind !== 'query' || !/limit/i.test(sql)) return query;
+  const tokens = [...tokensOf(query.executable)];
+  const limit = findOutside(tokens, 0, 'limit');
+  const bound = limit < 0 ? [] : tokens.slice(limit).filter(({ type }) => type === 'variable');
+  const signs = bound.map(({ start }) => [start, '+'] as const);
+  return { ...query, executable: withInsertions(query.executable, signs) };
+});
+
+/**
+ * For a query that only one replica answers. SQLite would compile it anew for each call if a bare
+ * parameter gave its LIMIT, as it does with every ORM.
+ */
+export function classifyQuery(sql: string): Classified {
+  return queries.get(sql);
 }
 
 /** @throws SqlError SQL_REFUSED if the statement may not run on every replica */

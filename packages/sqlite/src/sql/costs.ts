@@ -2,6 +2,7 @@
 import { isSqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import type { SqlValue } from '../types.ts';
+import { SqlCache } from './cache.ts';
 import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { countersIn } from './counters.ts';
@@ -69,7 +70,9 @@ export class Costs {
   readonly #tables = new Map<string, string>();
   readonly #withTriggers = new Set<string>();
   readonly #sizes = new Map<string, Expiring<number>>();
+  readonly #counts = new SqlCache((select) => this.#connection.compile(`SELECT ${select}`));
   readonly #bytecodes = new WeakMap<Classified, Bytecode>();
+  readonly #bounds = new WeakMap<Bytecode, { sizes: Map<string, number>; value: Bound }>();
   readonly #variants = new WeakMap<Classified, Variant>();
   readonly #visits = new WeakMap<Classified, Expiring<number | undefined>>();
   readonly #ticked = new WeakMap<Classified, Expiring<Ticked | undefined>>();
@@ -175,19 +178,25 @@ export class Costs {
   }
 
   #boundOf({ targets }: Classified, bytecode: Bytecode): Expiring<Bound> {
-    let until = Infinity;
-    const rowsIn = (table: string): number => {
-      const size = this.#sizeOf(table);
-      until = Math.min(until, size.until);
-      return size.value;
-    };
-    const rowsOf = (rootPage: number, database: number): number => {
-      const table = this.#tables.get(`${database} ${rootPage}`);
-      return table === undefined ? this.#tables.size : rowsIn(table);
-    };
-    const cycles = targets.flatMap((target) => this.#schemaOf().cyclesFrom(target));
-    const cycleRows = cycles.reduce((sum, { name }) => sum + rowsIn(quoteName(name)), 0);
-    return { value: bytecode.bound({ rowsOf, cycleRows }), until };
+    let known = this.#bounds.get(bytecode);
+    // The size of a small table expires often, but seldom changes.
+    if (
+      known === undefined ||
+      [...known.sizes].some(([it, rows]) => this.#sizeOf(it).value !== rows)
+    ) {
+      const sizes = new Map<string, number>();
+      const rowsIn = (table: string): number =>
+        sizes.set(table, this.#sizeOf(table).value).get(table)!;
+      const rowsOf = (rootPage: number, database: number): number => {
+        const table = this.#tables.get(`${database} ${rootPage}`);
+        return table === undefined ? this.#tables.size : rowsIn(table);
+      };
+      const cycles = targets.flatMap((target) => this.#schemaOf().cyclesFrom(target));
+      const cycleRows = cycles.reduce((sum, { name }) => sum + rowsIn(quoteName(name)), 0);
+      this.#bounds.set(bytecode, (known = { sizes, value: bytecode.bound({ rowsOf, cycleRows }) }));
+    }
+    const until = Math.min(...Array.from(known.sizes.keys(), (it) => this.#sizeOf(it).until));
+    return { value: known.value, until };
   }
 
   #explain(statement: Classified): Bytecode | undefined {
@@ -218,7 +227,7 @@ export class Costs {
   }
 
   #number(select: string): number | undefined {
-    return unlessInvalid(() => Number(this.#connection.query(`SELECT ${select}`)[0]![0]));
+    return unlessInvalid(() => Number(this.#counts.get(select)()[0]![0]));
   }
 }
 

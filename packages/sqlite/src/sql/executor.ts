@@ -2,7 +2,7 @@
 import { SqlError } from '../errors.ts';
 import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
-import { checkInWrite, type Classified, classify } from './classify.ts';
+import { checkInWrite, type Classified, classify, classifyQuery } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { Costs, type Ticked } from './costs.ts';
 import {
@@ -442,7 +442,7 @@ export class Executor {
 
 function localPlan(sql: string): Plan {
   const effects = { isGroupable: true, tables: [], hasTriggers: false, rowidChecks: [] };
-  return { statement: classify(sql), ...effects, prepared: undefined, columns: undefined };
+  return { statement: classifyQuery(sql), ...effects, prepared: undefined, columns: undefined };
 }
 
 function release(plan: Plan): void {

@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
 import type { ResultSet, Row, SqlParameters, Statement } from '../types.ts';
 import { SqlCache } from './cache.ts';
-import { type Classified, classify, mayReadClock } from './classify.ts';
+import { type Classified, classify, classifyQuery, mayReadClock } from './classify.ts';
 import type { BoundStatement } from './command-codec.ts';
 import type { Connection } from './connection.ts';
 import { Costs } from './costs.ts';
@@ -196,7 +196,7 @@ const READS = {
 };
 
 function prepareQuery(connection: Connection, sql: string, schema: SchemaCounters): Query {
-  const query = classify(sql);
+  const query = classifyQuery(sql);
   const { executable, isQuery, kind, placeholders, callsTotalChanges } = query;
   assert(isQuery, 'a reader gets only queries');
   const [name] = callsTotalChanges ? ['total_changes'] : schema.readsOf(query).map(functionOf);
