@@ -131,11 +131,9 @@ serveTasks({
     return count;
   },
 
-  /** With the options that the guide recommends. */
   async burst(dataDir) {
     const db = await openDatabase({ dataDir, migrations: readMigrations(MIGRATIONS) });
-    const transactionOptions = { maxWait: 600_000, timeout: 600_000 };
-    const prisma = new PrismaClient({ adapter: adapter(db), transactionOptions });
+    const prisma = new PrismaClient({ adapter: adapter(db) });
     const calls = [
       (name) => prisma.author.create({ data: { name, books: { create: BOOK } } }),
       (name) => prisma.$transaction([add(prisma, name)]),

@@ -7,6 +7,7 @@ import type { Queries, ResultSet } from '../types.ts';
 import { type Executor, statementOf, withMethod } from './common.ts';
 import { DateFormats } from './prisma-dates.ts';
 import { adapterError, rethrowForPrisma, rethrowFromCommit } from './prisma-errors.ts';
+import { PrismaQueue } from './prisma-queue.ts';
 import {
   argumentOf,
   isDate,
@@ -60,30 +61,37 @@ export function createAdapter(
   given: TimestampFormat | undefined,
 ): PrismaAdapter {
   const format = given ?? new DateFormats();
+  const queue = new PrismaQueue();
   const connection: PrismaConnection = {
     ...queryable(database, format),
     executeScript: (script) => withMethod(database, 'exec').exec(script).catch(rethrowForPrisma),
-    async startTransaction(level = 'SERIALIZABLE') {
-      if (level && level !== 'SERIALIZABLE')
-        throw adapterError({ kind: 'InvalidIsolationLevel', level });
-      const tx = await withMethod(database, 'begin').begin().catch(rethrowForPrisma);
-      const onSavepoint = (verb: string) => async (name: string) => {
-        await tx.run(`${verb} ${quoteName(name)}`).catch(rethrowForPrisma);
-      };
-      return {
-        ...queryable(tx, format),
-        // Prisma then sends no COMMIT or ROLLBACK as SQL.
-        options: { usePhantomQuery: true },
-        commit: () => tx.commit().catch(rethrowFromCommit),
-        rollback: () => tx.rollback().catch(rethrowForPrisma),
-        createSavepoint: onSavepoint('SAVEPOINT'),
-        rollbackToSavepoint: onSavepoint('ROLLBACK TO'),
-        releaseSavepoint: onSavepoint('RELEASE'),
-      };
-    },
+    startTransaction: (level) => queue.waitFor(begin(database, format, level)),
     dispose: () => Promise.resolve(),
   };
   return { ...IDENTITY, connect: () => Promise.resolve(connection) };
+}
+
+async function begin(
+  database: Executor,
+  format: TimestampFormat | DateFormats,
+  level = 'SERIALIZABLE',
+): Promise<PrismaTransaction> {
+  if (level && level !== 'SERIALIZABLE')
+    throw adapterError({ kind: 'InvalidIsolationLevel', level });
+  const tx = await withMethod(database, 'begin').begin().catch(rethrowForPrisma);
+  const onSavepoint = (verb: string) => async (name: string) => {
+    await tx.run(`${verb} ${quoteName(name)}`).catch(rethrowForPrisma);
+  };
+  return {
+    ...queryable(tx, format),
+    // Prisma then sends no COMMIT or ROLLBACK as SQL.
+    options: { usePhantomQuery: true },
+    commit: () => tx.commit().catch(rethrowFromCommit),
+    rollback: () => tx.rollback().catch(rethrowForPrisma),
+    createSavepoint: onSavepoint('SAVEPOINT'),
+    rollbackToSavepoint: onSavepoint('ROLLBACK TO'),
+    releaseSavepoint: onSavepoint('RELEASE'),
+  };
 }
 
 /** @param linearizable undefined in a transaction */
