@@ -5,7 +5,7 @@
 import { type CallOptions, realTime } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
-import { TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { PutMover } from '../outbox/format.ts';
 import { interrupted, type Limit, ProcessEnded } from '../process/sql-process.ts';
 import { type Classified, classify } from '../sql/classify.ts';
@@ -17,7 +17,7 @@ import { isSavepoint } from '../sql/steps.ts';
 import type { Allowance } from '../sql/watch.ts';
 import type { Writer } from '../sql/writer.ts';
 import type { Timing } from '../timing.ts';
-import { type Draft, fingerprintOf } from '../transactions/draft.ts';
+import { type Draft, fingerprintOf, memoryOf } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
 import { diskTooFull, watchDisks } from './disk-guard.ts';
 import { isLocked } from './foreign-lock.ts';
@@ -235,11 +235,9 @@ export class Rehearsals {
 
   /** The writes have run on the same state, so they need no time limit, and can share round trips. */
   async #repeatInProcess({ signal }: Job, draft: Draft): Promise<void> {
-    const { sliceStatements } = TRANSACTION_LIMITS;
-    const writes = draft.steps.filter(({ mode }) => mode === 'write');
     const limit = { limitMs: Infinity, signal, onTimedOut: conflict };
-    for (let at = 0; at < writes.length; at += sliceStatements) {
-      const call = this.#access.process.call('repeat', writes.slice(at, at + sliceStatements));
+    for (const writes of slicesOfWrites(draft)) {
+      const call = this.#access.process.call('repeat', writes);
       if (!(await this.#supervise(call, limit))) throw conflict();
     }
   }
@@ -315,6 +313,20 @@ export class Rehearsals {
     if (!isSavepoint(step)) this.#timing.onRun(classify(step.sql), tookMs);
     return draft.record(step, outcome, tookMs);
   }
+}
+
+function* slicesOfWrites({ steps }: Draft): Generator<Draft['steps']> {
+  let [slice, bytes]: [Draft['steps'], number] = [[], 0];
+  for (const step of steps) {
+    if (step.mode !== 'write') continue;
+    slice.push(step);
+    bytes += memoryOf(step.values);
+    if (slice.length < TRANSACTION_LIMITS.sliceStatements && bytes < SQL_LIMITS.commandBytesMax)
+      continue;
+    yield slice;
+    [slice, bytes] = [[], 0];
+  }
+  if (slice.length > 0) yield slice;
 }
 
 export const isCostly = (error: unknown): boolean => error instanceof Postponed && !isLocked(error);

@@ -200,4 +200,4 @@ function settle(waiter: Waiter, reply: Reply): void {
 
 const cannotStart = (error: unknown): string =>
   `cannot start a process for long statements: ${(error as Error).message}. They block the event ` +
-  'loop instead, and have no time limit';
+  'loop instead, and some have no time limit';

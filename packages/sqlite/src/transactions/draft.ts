@@ -233,7 +233,7 @@ function memoryBytesMax(): number {
 const keptQueriesBytes = (): number =>
   Math.min(TRANSACTION_LIMITS.keptQueriesBytes, memoryBytesMax() / 4);
 
-function memoryOf(values: Step['values']): number {
+export function memoryOf(values: Step['values']): number {
   let bytes = 0;
   for (const value of values)
     bytes += VALUE_BYTES + ((value as { length?: number } | null)?.length ?? 0);
