@@ -1,4 +1,5 @@
 import { type Operation, PlainSqlite, summaryOf, RandomSql } from '@bellwether/testbed';
+import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SqlError } from '../../src/errors.ts';
@@ -8,6 +9,7 @@ import {
   scriptCommand,
   transactionCommand,
 } from '../../src/sql/commands.ts';
+import type { Gate } from '../../src/sql/executor.ts';
 import type { Outcome } from '../../src/sql/writer.ts';
 import type { Statement, Transaction } from '../../src/types.ts';
 import { Replica, temporaryFile } from './replica.ts';
@@ -31,10 +33,18 @@ function commandOf({ kind, statements }: Operation): Command {
   return kind === 'caught' ? transactionCommand(kind, [statements]) : batchCommand(statements);
 }
 
-/** Commits at random, and sometimes loses its run in a crash and applies it again. */
+/** Commits and ticks at random, and sometimes loses its run in a crash and applies it again. */
 function applyUnsteadily(replica: Replica, log: readonly Command[], random: RandomSql): Outcome {
   if (random.below(6) === 0) replica.commit();
   if (random.below(25) === 0) replica.reopen();
+  const { executor } = replica.writer;
+  const ticking: Gate = (it) =>
+    executor.visitsOf(it) > 0 && executor.canWatch(it)
+      ? { limitMs: Infinity, isWhole: true }
+      : undefined;
+  // A bound sets changes() to 0 in a write that does not ask to keep it.
+  const readsChanges = inspect(log.slice(replica.index), { depth: 3 }).includes('changes()');
+  executor.gate = readsChanges || random.below(3) === 0 ? undefined : ticking;
   while (replica.index < log.length - 1) replica.apply(log[replica.index]!);
   return replica.apply(log.at(-1)!);
 }
