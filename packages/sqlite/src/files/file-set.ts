@@ -1,4 +1,4 @@
-import { constants, fstatSync, readSync, statSync } from 'node:fs';
+import { constants, fstatSync, ftruncateSync, readSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { dirname } from 'node:path';
@@ -20,6 +20,10 @@ export interface WalPosition {
 
 /** Offsets in the header of the -shm file: https://sqlite.org/walformat.html, section 2.1. */
 const SHM = { frames: 16, pages: 20, backfilled: 96, bytes: 100 } as const;
+
+/** https://sqlite.org/fileformat2.html, section 4.1. A frame starts with its page number. */
+export const WAL_HEADER_BYTES = 32;
+export const FRAME_HEADER_BYTES = 24;
 
 const SUFFIXES = ['', '-wal', '-shm'];
 
@@ -70,6 +74,12 @@ export class FileSet {
       backfilled: shmHeader.getUint32(SHM.backfilled, IS_LITTLE_ENDIAN),
       pages: shmHeader.getUint32(SHM.pages, IS_LITTLE_ENDIAN),
     };
+  }
+
+  /** Frees the frames of a transaction that was rolled back. Requires SQLite's write lock. */
+  trimWal(): void {
+    const bytes = WAL_HEADER_BYTES + this.position().frames * (FRAME_HEADER_BYTES + this.pageBytes);
+    if (fstatSync(this.wal.fd).size > bytes) ftruncateSync(this.wal.fd, bytes);
   }
 
   /** Makes all commits durable. SQLite has flushed the database before it reused the WAL. */

@@ -2,12 +2,13 @@ import { fstatSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { StateDamaged } from '@bellwether/cluster';
 import { FILE_LIMITS } from '../limits.ts';
-import type { FileSet, WalPosition } from './file-set.ts';
+import {
+  type FileSet,
+  FRAME_HEADER_BYTES,
+  WAL_HEADER_BYTES,
+  type WalPosition,
+} from './file-set.ts';
 import type { Pin } from './pin.ts';
-
-/** https://sqlite.org/fileformat2.html, section 4.1. A frame starts with its page number. */
-const WAL_HEADER_BYTES = 32;
-const FRAME_HEADER_BYTES = 24;
 
 /**
  * The database as of one commit, read as an ordinary SQLite file without a temporary copy.

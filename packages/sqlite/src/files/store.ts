@@ -135,7 +135,19 @@ export class Store {
     if (this.#snapshots.size > 0) return;
     await this.#checkpointer.close();
     this.files.checkIdentity();
-    await emptyWal(this.files.path);
+    try {
+      await emptyWal(this.files.path);
+    } catch (error) {
+      if (!isTemporary(error)) throw error;
+      // The checkpoint needs room on a disk that the WAL may have filled.
+      this.writing.exec('BEGIN IMMEDIATE');
+      try {
+        this.files.trimWal();
+      } finally {
+        this.writing.exec('ROLLBACK');
+      }
+      await emptyWal(this.files.path);
+    }
   }
 
   #pauseFor(work: Promise<void>): Promise<void> {
