@@ -13,7 +13,7 @@ export const SQL_LIMITS = {
   parametersMax: 32_766,
   columnsMax: 2000,
   batchStatementsMax: 10_000,
-  /** The result of one call, which is held in memory. */
+  /** The result of one write. A query may return more if there is memory for it. */
   resultRowsMax: 100_000,
   resultBytesMax: 64 * MIB,
   /** Steps of one statement's recursive common table expressions; they take some seconds. */
@@ -44,23 +44,35 @@ export const TIME_LIMITS = {
   slowMs: 1000,
   /** The same slow statement or stuck entry is reported this often. */
   reportGapMs: 60_000,
-  /** A statement that may visit more rows than this is watched while it runs on the event loop. */
+  /** A statement that may visit more rows than this is watched on the event loop, and tried. */
+  unwatchedRowsMax: 100,
+  /** A search that cannot be watched stays there up to this many, even with a limit or a signal. */
+  blindRowsMax: 1000,
+  /** The same for any other statement that cannot be watched, and for the rows between two ticks. */
   inlineRowsMax: 20_000,
-  /** It leaves the event loop after this long, and a write also after this many ticks. */
+  /** A statement leaves the event loop after this long, and a write also after this many ticks. */
   inlineMs: 50,
   inlineWriteTicksMax: 50_000,
-  /** So does a call of many statements after this long. */
+  /** Without a limit or a signal, a scan of at most so many rows is not watched if it took this long. */
+  scanRowsMax: 2_000_000,
+  scanMsMin: 0.25,
+  /** A call of many statements leaves the event loop after this long. */
   inlineMsMax: 250,
   /** A write that depends on the data waits while this replica has so much on its way. */
   backlogMs: 500,
   backlogRows: 1000,
   /** A transaction whose writes were this quick is cheap to repeat. */
   quickMs: 20,
-  /** A low guess of SQLite's speed, to decide whether a statement can reach its time limit. */
+  /** A low guess of SQLite's speed. A named transaction runs what fits its limit without a try. */
   rowsPerMs: 200,
+  /** Under the default limit, a write that reads its tables at most so often gets this for each row. */
+  passesMax: 8,
+  msPerRow: 1,
+  /** Maintenance that has a limit gets a millisecond more for this much of the database. */
+  maintainedBytesPerMs: 2000,
   /** A write that has timed out is refused for this long without another try. */
   refusedMs: 60_000,
-  readProcessesMax: 4,
+  readProcessesMax: 5,
   /** A container gets one for this much of its memory, and none without this much to spare. */
   memoryBytesPerReadProcess: 384 * MIB,
   processMemoryBytes: 48 * MIB,
@@ -91,8 +103,6 @@ export const TRANSACTION_LIMITS = {
   /** The parameters of further writes wait in a file, and further queries are not kept at all. */
   keptWritesBytes: 16 * MIB,
   keptQueriesBytes: 64 * MIB,
-  /** What is kept may take this share of the heap, or of the container's memory if that is less. */
-  memoryShare: 0.5,
   /** This many parts of a large transaction are proposed together, and so can share a commit. */
   partsInFlight: 4,
   /** A replica that does not renew the write lock for this long loses it to the next. */
@@ -111,9 +121,10 @@ export const TRANSACTION_LIMITS = {
   sliceMs: 10,
   /** A batch runs this many between two such turns, and the child process repeats this many at once. */
   sliceStatements: 100,
-  /** The writes and transactions of one replica that wait for the lock. */
-  waitingMax: 65_536,
-  /** This many of them learn of their timeouts in one turn of the event loop. */
+  /** Further writes of one replica wait. This is half of what its cluster accepts by default. */
+  proposedMax: 32_768,
+  proposedBytesMax: 32 * MIB,
+  /** This many waiting writes learn of their timeouts in one turn of the event loop. */
   timeoutsPerTurn: 32,
 } as const;
 
@@ -121,6 +132,19 @@ assert(
   TRANSACTION_LIMITS.leaseMs > 4 * TRANSACTION_LIMITS.renewMs,
   'a lease survives late renewals',
 );
+
+/** Limits that follow from the heap, or from the container's memory if that is less. */
+export const MEMORY_LIMITS = {
+  /** For each of these: what a transaction keeps, waiting reads, waiting writes, a query's result. */
+  share: 0.5,
+  /** A waiting call counts for this much, besides its parameters. */
+  callBytes: 4 * KIB,
+  /** So many calls may wait in any case. */
+  waitingMin: 65_536,
+  /** A result counts for this much for each row, and for this many times the size of its values. */
+  rowBytes: 200,
+  resultCopies: 4,
+} as const;
 
 /** Limits of a replica's files. They may differ between replicas. */
 export const FILE_LIMITS = {

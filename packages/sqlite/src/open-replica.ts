@@ -10,7 +10,8 @@ import { repairWhenPossible } from './files/second-opinion.ts';
 import { FunctionGate } from './function-gate.ts';
 import { watchLoads } from './import/load-steps.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
-import { NODE_LIMITS } from './limits.ts';
+import { MEMORY_LIMITS, NODE_LIMITS } from './limits.ts';
+import { memoryBytesMax } from './memory.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
@@ -132,7 +133,10 @@ async function startReplica(
     return { cluster, machine, isAlone: false };
   }
   const retention = { entriesKept: NODE_LIMITS.entriesKept, ...given.retention };
-  const node = { compareReplicas: 'results' as const, ...given, retention };
+  const { callBytes, waitingMin } = MEMORY_LIMITS;
+  const readsMax = Math.max(waitingMin, Math.floor(memoryBytesMax() / callBytes));
+  const limits = { readsMax, ...given.limits };
+  const node = { compareReplicas: 'results' as const, ...given, retention, limits };
   if (app !== undefined) {
     const beforeCreation = importFrom === undefined ? checkNoneLeftBehind : undefined;
     const request = { name, kind: 'sqlite', stateMachine: machine, beforeCreation } as const;

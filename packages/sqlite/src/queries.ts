@@ -2,6 +2,7 @@ import { CALL_OPTIONS, NO_OPTIONS, rethrowLater, type KnownOptions } from '@bell
 import { ClusterError, type ReadOptions } from '@bellwether/cluster';
 import { checkCall, isClusterError } from '@bellwether/cluster/internal';
 import type { Callers } from './callers.ts';
+import type { OpenState } from './machine/open-state.ts';
 import type { OpenReplica, Placement } from './open-replica.ts';
 import { refusePut, sessionWithPuts } from './outbox/puts.ts';
 import { valueOf } from './replica.ts';
@@ -73,7 +74,9 @@ export function localRunner(current: () => OpenReplica): Runner {
   return {
     read(method, sql, params, options, waiting) {
       const { cluster, clock } = current();
-      return cluster.read(({ reads }) => reads.read(method, sql, params, options, clock), waiting);
+      const answer = ({ reads }: OpenState): unknown =>
+        reads.pacer.run(options.signal, () => reads.read(method, sql, params, options, clock));
+      return cluster.read(answer, waiting);
     },
     needsCounters: (command) => counterUseOn(current(), classifyCommand(command)).needed.length > 0,
     write: (...args) => writeWithCounters(current(), ...args),

@@ -1,5 +1,5 @@
 /* The time limits of one database, and the log of its slow statements. */
-import { realTime } from '@bellwether/basics';
+import { type CallOptions, realTime } from '@bellwether/basics';
 import { SqlError } from './errors.ts';
 import { TIME_LIMITS } from './limits.ts';
 import type { Classified } from './sql/classify.ts';
@@ -29,8 +29,10 @@ export class Timing {
     this.#options = options;
   }
 
-  writeLimitMs(call: TimeLimits): number {
-    return this.#chosenLimitMs(call) ?? TIME_LIMITS.writeMs;
+  /** @param passRows see `Costs.passRowsOf` */
+  writeLimitMs(call: TimeLimits, passRows = 0): number {
+    const { writeMs, msPerRow, longMs } = TIME_LIMITS;
+    return this.#chosenLimitMs(call) ?? Math.min(longMs, writeMs + passRows * msPerRow);
   }
 
   /** Undefined unless the program has set one. */
@@ -40,6 +42,11 @@ export class Timing {
 
   readLimitMs(call: TimeLimits): number {
     return this.#chosenLimitMs(call) ?? TIME_LIMITS.longMs;
+  }
+
+  /** Whether the program counts on stopping the call's statements. */
+  isStrict(call: TimeLimits & Pick<CallOptions, 'signal'>): boolean {
+    return call.signal !== undefined || (this.#chosenLimitMs(call) ?? Infinity) < Infinity;
   }
 
   /** For a statement that only this replica has run. Writes are reported when they are applied. */

@@ -141,8 +141,7 @@ export class Applier implements Commits {
     const isLong =
       this.#statements++ > 0 && realTime.nowMs() - this.#beganMs! > TIME_LIMITS.inlineMsMax;
     if (isLong) throw new Postponed('costly');
-    const visits = this.#writer.executor.visitsOf(statement);
-    return visits > TIME_LIMITS.inlineRowsMax ? UNLIMITED : undefined;
+    return this.#writer.executor.mayBeLong(statement) ? UNLIMITED : undefined;
   };
 
   /** For what cannot leave this process. It is postponed only to be named first. */

@@ -3,28 +3,47 @@ import { withSteps, withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
+import { Pacer } from '../pace.ts';
 import type { Read } from '../process/calls.ts';
 import { interrupted, ProcessEnded, SqlProcess } from '../process/sql-process.ts';
-import { classifyQuery } from '../sql/classify.ts';
+import { type Classified, classifyQuery } from '../sql/classify.ts';
+import type { Costs } from '../sql/costs.ts';
 import { Postponed } from '../sql/failures.ts';
 import { valuesFor } from '../sql/parameters.ts';
 import { type Commits, type ReadMethod, unbound } from '../sql/reader.ts';
 import { Readers } from '../sql/readers.ts';
+import { mayBeLong, Stopped } from '../sql/watch.ts';
 import type { Timing } from '../timing.ts';
 import type { QueryOptions, SqlParameters } from '../types.ts';
 
 const READ = { what: 'the read', afterwards: 'nothingHappens' } as const;
 const WAIT = { ...READ, what: 'waiting for other long queries' };
 
+interface Claim {
+  readonly isLong: boolean;
+  take(process: SqlProcess): void;
+}
+
+function isShortPass(costs: Costs, query: Classified): boolean {
+  const rows = costs.passRowsOf(query);
+  return rows > 0 && rows <= TIME_LIMITS.scanRowsMax;
+}
+
 /** Runs queries on the event loop, and those that take long there in child processes. */
 export class Reads {
   readonly readers: Readers;
+  /** Callers read through it, because the reads of one barrier would all run in one turn. */
+  readonly pacer = new Pacer();
   readonly #commits: Commits;
   readonly #timing: Timing;
   readonly #processes: readonly SqlProcess[];
   /** The last one was used last, and so is the likeliest to be running. */
   readonly #idle: SqlProcess[];
-  readonly #waiting: ((process: SqlProcess) => void)[] = [];
+  readonly #waiting: Claim[] = [];
+  /** The queries whose last run was short, but had so many rows that ticks would triple its time. */
+  readonly #scans = new WeakSet<Classified>();
+  /** The processes that queries have which are known to be long. One is left for the others. */
+  #longOnes = 0;
 
   constructor(store: Store, commits: Commits, timing: Timing) {
     this.readers = new Readers(store.files.path, store.reading, commits);
@@ -51,37 +70,51 @@ export class Reads {
     const visits = reader.costs.visitsOf(query) ?? 0;
     if (visits === 0) return reader[method](sql, params);
     const beganMs = realTime.nowMs();
+    const isStrict = this.#timing.isStrict(options);
+    let isLong = false;
     try {
-      if (visits <= TIME_LIMITS.inlineRowsMax) return reader[method](sql, params);
+      const canWatch = (): boolean => reader.costs.tickedOf(query) !== undefined;
+      const isScan = !isStrict && this.#scans.has(query) && isShortPass(reader.costs, query);
+      if (isScan || !mayBeLong(visits, canWatch)) return reader[method](sql, params);
       const limitMs = this.#timing.readLimitMs(options);
-      const hasSignal = options.signal !== undefined;
-      return reader.watched(method, query, params, { limitMs, hasSignal });
+      return reader.watched(method, query, params, { limitMs, isStrict });
     } catch (error) {
       if (!(error instanceof Postponed)) throw error;
+      isLong = error instanceof Stopped;
     } finally {
-      this.#timing.onRun(query, realTime.nowMs() - beganMs);
+      const tookMs = realTime.nowMs() - beganMs;
+      if (tookMs > TIME_LIMITS.scanMsMin && tookMs < TIME_LIMITS.inlineMs && !isLong)
+        this.#scans.add(query);
+      else this.#scans.delete(query);
+      this.#timing.onRun(query, tookMs);
     }
     const { schemaGeneration } = this.#commits;
     const values = valuesFor(query.placeholders, params);
     const read = { method, sql, values, schemaGeneration, timeMs };
     return withSteps(READ, { signal: options.signal }, (signal) =>
-      this.#readElsewhere(read, options, signal),
+      this.#readElsewhere(read, isLong, options, signal),
     );
   }
 
   async close(): Promise<void> {
+    this.pacer.flush();
     this.readers.close();
     const reason = new ProcessEnded('the replica closed its file');
     await Promise.all(this.#processes.map((process) => process.close(reason)));
   }
 
-  async #readElsewhere(read: Read, options: QueryOptions, signal: AbortSignal): Promise<unknown> {
+  async #readElsewhere(
+    read: Read,
+    isLong: boolean,
+    options: QueryOptions,
+    signal: AbortSignal,
+  ): Promise<unknown> {
     const limitMs = this.#timing.readLimitMs(options);
     const { sql } = read;
     const onTimedOut = (): Error => this.#timing.onTimedOut(sql, limitMs);
     // The processes may all be starting, which does not count against a short limit.
     const timeoutMs = options.timeoutMs ?? limitMs + TIME_LIMITS.processRestartMs;
-    const process = this.#idle.pop() ?? (await this.#nextIdle({ signal, timeoutMs }));
+    const process = await this.#claim(isLong, { signal, timeoutMs });
     try {
       signal.throwIfAborted();
       if (!(await process.start())) return this.#readBlocking(read, limitMs);
@@ -95,9 +128,9 @@ export class Reads {
     } catch (error) {
       throw error instanceof ProcessEnded ? interrupted(error) : error;
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#idle.push(process);
-      else next(process);
+      this.#idle.push(process);
+      if (isLong) this.#longOnes -= 1;
+      this.#assign();
     }
   }
 
@@ -113,11 +146,23 @@ export class Reads {
     }
   }
 
-  #nextIdle(options: CallOptions): Promise<SqlProcess> {
+  #claim(isLong: boolean, options: CallOptions): Promise<SqlProcess> {
     return withTimeout(WAIT, options, (waiter) => {
-      const take = (process: SqlProcess): void => waiter.resolve(process);
-      this.#waiting.push(take);
-      return () => this.#waiting.splice(this.#waiting.indexOf(take), 1);
+      const claim = { isLong, take: (process: SqlProcess) => waiter.resolve(process) };
+      this.#waiting.push(claim);
+      this.#assign();
+      return () => this.#waiting.splice(this.#waiting.indexOf(claim), 1);
     });
+  }
+
+  #assign(): void {
+    while (this.#idle.length > 0) {
+      const mayBeLongOne = this.#longOnes < Math.max(1, this.#processes.length - 1);
+      const at = this.#waiting.findIndex(({ isLong }) => mayBeLongOne || !isLong);
+      if (at < 0) return;
+      const [claim] = this.#waiting.splice(at, 1) as [Claim];
+      if (claim.isLong) this.#longOnes += 1;
+      claim.take(this.#idle.pop()!);
+    }
   }
 }

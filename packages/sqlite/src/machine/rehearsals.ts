@@ -97,11 +97,7 @@ export class Rehearsals {
       return work((step, isTried) => {
         const beganMs = realTime.nowMs();
         const at = job.draft.steps.length;
-        const outcome = isTried
-          ? this.#stepBlocking(job, step, at)
-          : this.#stepHere(step, at, (it) =>
-              this.#mayReachLimit(job, it) ? this.#allowanceOf(job) : undefined,
-            );
+        const outcome = this.#stepBlocking(job, step, at, isTried);
         return this.#record(job, step, outcome, beganMs);
       });
     });
@@ -252,21 +248,24 @@ export class Rehearsals {
     if (place === 'process') return this.#stepInProcess(job, step, at);
     return this.#stepHere(step, at, (statement) => {
       if (realTime.nowMs() - this.#beganMs > TIME_LIMITS.inlineMsMax) throw new Postponed('costly');
-      const visits = this.#writer.executor.visitsOf(statement);
-      return visits > TIME_LIMITS.inlineRowsMax ? this.#allowanceOf(job) : undefined;
+      return this.#writer.executor.mayBeLong(statement) ? this.#allowanceOf(job) : undefined;
     });
   }
 
-  #stepBlocking(job: Job, step: Step, at: number): StepOutcome {
-    const limitMs = this.#timing.writeLimitMs(job.limits);
-    const isWatched = (it: Classified): boolean =>
-      this.#mayReachLimit(job, it) && this.#writer.executor.canWatch(it);
+  /** @throws Postponed only if the step has not been tried */
+  #stepBlocking(job: Job, step: Step, at: number, isTried = true): StepOutcome {
+    const { executor } = this.#writer;
+    let limitMs: number | undefined;
     try {
-      return this.#stepHere(step, at, (it) =>
-        isWatched(it) ? { limitMs, isWhole: true } : undefined,
-      );
+      return this.#stepHere(step, at, (it) => {
+        if (!isTried && this.#isSuspect(job, it)) return this.#allowanceOf(job);
+        if (!executor.mayBeLong(it) || !executor.canWatch(it)) return undefined;
+        limitMs = this.#limitOf(job, step, it);
+        return { limitMs, isWhole: true };
+      });
     } catch (error) {
-      throw isCostly(error) ? this.#timing.onTimedOut(step.sql, limitMs) : error;
+      if (limitMs === undefined || !isCostly(error)) throw error;
+      throw this.#timing.onTimedOut(step.sql, limitMs);
     }
   }
 
@@ -284,18 +283,31 @@ export class Rehearsals {
     const timing = this.#timing;
     const transactionMs = timing.transactionLimitMs(limits) ?? Infinity;
     const limitMs = Math.min(timing.writeLimitMs(limits), transactionMs);
-    return { limitMs, hasSignal: limits.signal !== undefined };
+    return { limitMs, isStrict: timing.isStrict(limits) || transactionMs < Infinity };
   }
 
-  #mayReachLimit({ limits }: Job, statement: Classified): boolean {
+  #limitOf({ limits, signal }: Job, { mode }: Step, statement: Classified): number {
+    // An interactive transaction has a signal, and its own limit protects those who wait for it.
+    if (mode !== 'write' && signal !== undefined) return this.#timing.readLimitMs(limits);
+    return this.#timing.writeLimitMs(limits, this.#writer.executor.passRowsOf(statement));
+  }
+
+  /** Whether a statement of a named transaction could block the event loop for all of its limit. */
+  #isSuspect({ limits }: Job, statement: Classified): boolean {
+    const { executor } = this.#writer;
     const rowsMax = this.#timing.writeLimitMs(limits) * TIME_LIMITS.rowsPerMs;
-    return this.#writer.executor.visitsOf(statement) > rowsMax && !isMaintenance(statement);
+    if (executor.visitsOf(statement) <= rowsMax) return false;
+    return !isMaintenance(statement) || executor.graceMsOf(statement) < Infinity;
   }
 
-  #stepInProcess({ limits, signal }: Job, step: Step, at: number): Promise<StepOutcome> {
+  async #stepInProcess(job: Job, step: Step, at: number): Promise<StepOutcome> {
+    const { signal } = job;
     const statement = isSavepoint(step) ? undefined : classify(step.sql);
-    const isLimited = statement !== undefined && !isMaintenance(statement);
-    const limitMs = isLimited ? this.#timing.writeLimitMs(limits) : Infinity;
+    let limitMs = statement === undefined ? Infinity : this.#limitOf(job, step, statement);
+    // Only the process has the schema that the earlier steps have made.
+    if (statement !== undefined && isMaintenance(statement)) {
+      limitMs += await this.#access.process.call('graceMsOf', step.sql);
+    }
     const onTimedOut = (): Error => this.#timing.onTimedOut(step.sql, limitMs);
     const call = this.#access.process.call('step', step, at);
     return this.#supervise(call, { limitMs, signal, onTimedOut });

@@ -1,6 +1,8 @@
 /* What the child process does for its parent. Both run the same release. */
 import type { CommandContext } from '@bellwether/cluster';
 import { TIME_LIMITS } from '../limits.ts';
+import { useMemoryBytes } from '../memory.ts';
+import { classify } from '../sql/classify.ts';
 import type { BoundStatement, Command, TransactionHeader } from '../sql/command-codec.ts';
 import { openConnection } from '../sql/connection.ts';
 import { useDriver } from '../sql/driver.ts';
@@ -34,8 +36,9 @@ export class Calls {
   #writer: Writer | undefined;
   #synced = { parentGeneration: 0, generation: 0, changedRows: 0 };
 
-  open(driver: string, file: string): void {
+  open(driver: string, file: string, memoryBytes: number): void {
     useDriver(driver);
+    useMemoryBytes(memoryBytes);
     this.#file = file;
   }
 
@@ -77,6 +80,10 @@ export class Calls {
 
   step(step: Step, position: number): StepOutcome {
     return this.#writer!.rehearsal.step(step, position);
+  }
+
+  graceMsOf(sql: string): number {
+    return this.#writer!.executor.graceMsOf(classify(sql));
   }
 
   /** Returns false, and stops, at the first write that has another result. */

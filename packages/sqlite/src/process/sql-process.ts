@@ -11,6 +11,7 @@ import { threadOptions } from '@bellwether/cluster/internal';
 import { SqlError } from '../errors.ts';
 import type { Store } from '../files/store.ts';
 import { TIME_LIMITS } from '../limits.ts';
+import { usableMemoryBytes } from '../memory.ts';
 import { loadDriver } from '../sql/driver.ts';
 import { Postponed } from '../sql/failures.ts';
 import { restoreThrown } from '../thrown.ts';
@@ -67,7 +68,8 @@ export class SqlProcess {
     if (realTime.nowMs() - this.#failedMs < TIME_LIMITS.processRetryMs) return false;
     try {
       this.#spawn();
-      const opened = this.call('open', loadDriver().specifier, resolvePath(this.#store.files.path));
+      const file = resolvePath(this.#store.files.path);
+      const opened = this.call('open', loadDriver().specifier, file, usableMemoryBytes());
       const onTimedOut = (): Error => new Error('it does not answer');
       await this.within({ limitMs: TIME_LIMITS.processStartMsMax, onTimedOut }, opened);
     } catch (error) {

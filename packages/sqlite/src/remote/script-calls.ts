@@ -116,7 +116,8 @@ export class ScriptCalls {
     };
     const consistency = this.#index < request.seen ? undefined : request.consistency;
     const options = { signal: call.signal, consistency: consistency ?? 'linearizable' };
-    while ((await this.#replica.cluster.read(answer, options)) !== true) await call.untilRoom();
+    const paced = (state: OpenState) => state.reads.pacer.run(call.signal, () => answer(state));
+    while ((await this.#replica.cluster.read(paced, options)) !== true) await call.untilRoom();
   }
 
   /**

@@ -13,7 +13,7 @@ import { type Bound, Bytecode, type Instruction } from './loops.ts';
 import { nativeArguments } from './parameters.ts';
 import type { Schema, Table } from './schema.ts';
 import { Ticker } from './ticks.ts';
-import { fold } from './tokens.ts';
+import { fold, nameOf, tokensOf } from './tokens.ts';
 import { fromNative, quoteName } from './values.ts';
 
 /** A form of a statement that a `Watch` can stop. */
@@ -45,20 +45,28 @@ interface Expiring<T> {
   readonly until: number;
 }
 
-/** True for what takes time in proportion to the data, as CREATE INDEX does, and always ends. */
+/** True for what takes time in proportion to the data, as CREATE INDEX does, unless it `mayRunQueries`. */
 export function isMaintenance({ kind, isQuery, sql }: Classified): boolean {
   if (isQuery || kind === 'modify' || kind === 'setCounters') return false;
   if (kind === 'insert') return FULL_TEXT_COMMAND.test(sql);
   return kind !== 'createTable' || !/\bselect\b/i.test(sql);
 }
 
-/** True for an INSERT that has no loop. @param withTriggers names of tables, in lower case */
+/** True for maintenance that runs the actions of foreign keys, or may read a view. */
+export const mayRunQueries = ({ kind, sql }: Classified): boolean =>
+  kind === 'dropTable' || (kind === 'insert' && FULL_TEXT_COMMAND.test(sql));
+
+/** True for an INSERT of listed rows without a trigger. @param withTriggers table names, in lower case */
 export const isPlainInsert = (
   { kind, sql, targets }: Classified,
   withTriggers: ReadonlySet<string>,
 ): boolean => kind === 'insert' && !withTriggers.has(fold(targets[0]!)) && !/\bselect\b/i.test(sql);
 
+export const readsChanges = (schema: Schema, { counterCalls }: Classified): boolean =>
+  counterCalls.includes('changes') || schema.callsChanges;
+
 const FULL_TEXT_COMMAND = /values\s*\(\s*'(?:rebuild|optimize|integrity-check)'\s*\)/i;
+const CONTENT_OPTION = /\bcontent\s*=\s*(?:['"`[](.+?)['"`\]]|([^\s,)]+))/i;
 const WITHOUT_ROWS = /^(?:pragma|vacuum|explain|savepoint|release|rollback|begin|commit|end)\b/i;
 
 /** For one connection and one schema. */
@@ -104,6 +112,33 @@ export class Costs {
     return known.value;
   }
 
+  /** For a statement that cannot be prepared yet: the product of the sizes of the tables that it names. */
+  namedRowsOf({ sql }: Classified): number {
+    const schema = this.#schemaOf();
+    let rows = 1;
+    for (const table of new Set([...tokensOf(sql)].map((it) => schema.find(nameOf(it))))) {
+      if (table?.type === 'table') rows *= Math.max(1, this.#sizeOf(quoteName(table.name)).value);
+    }
+    return rows;
+  }
+
+  /** The rows that a statement visits in a few passes over its tables. It is 0 if it may do more. */
+  passRowsOf(statement: Classified): number {
+    const visits = isMaintenance(statement) ? 0 : (this.visitsOf(statement) ?? 0);
+    const bytecode = this.#bytecodes.get(statement);
+    if (bytecode === undefined) return 0;
+    const rows = [...this.#bounds.get(bytecode)!.sizes.values()].reduce((sum, it) => sum + it, 0);
+    return visits <= TIME_LIMITS.passesMax * rows ? Math.min(visits, rows) : 0;
+  }
+
+  /** What maintenance gets beyond the limit: Infinity if it is sure to take time in proportion. */
+  graceMsOf(maintenance: Classified): number {
+    const { passesMax, inlineRowsMax, maintainedBytesPerMs } = TIME_LIMITS;
+    const rows = this.#rowsInFile();
+    const isProportional = this.visitsOf(maintenance)! <= Math.max(inlineRowsMax, passesMax * rows);
+    return isProportional ? Infinity : Math.ceil((rows * ROW_BYTES_MIN) / maintainedBytesPerMs);
+  }
+
   /** Undefined if the statement could go on for long without a tick. */
   tickedOf(statement: Classified): Ticked | undefined {
     let known = this.#ticked.get(statement);
@@ -121,15 +156,39 @@ export class Costs {
     const isCheck = /(?:integrity|quick|foreign_key)_check/i.test(sql);
     if (!isCheck && WITHOUT_ROWS.test(sql)) return free;
     if (isCheck || isMaintenance(statement)) {
-      return kind === 'createTable' ? free : { value: this.#rowsInFile(), until: -1 };
+      if (kind === 'createTable') return free;
+      return { value: Math.max(this.#rowsInFile(), this.#visitsOfQueriesIn(statement)), until: -1 };
     }
-    if (isPlainInsert(statement, this.#withTriggers)) return free;
+    if (isPlainInsert(statement, this.#withTriggers) && !this.#mayAdopt(statement)) return free;
     const bytecode = this.#bytecodes.get(statement) ?? this.#explain(statement);
     if (bytecode === undefined) return { value: undefined, until: -1 };
     if (!bytecode.hasLoops) return free;
     this.#bytecodes.set(statement, bytecode);
     const { value, until } = this.#boundOf(statement, bytecode);
-    return { value: value.visits, until };
+    const { unwatchedRowsMax, inlineRowsMax } = TIME_LIMITS;
+    const mayBeList = value.visits > unwatchedRowsMax && value.visits <= inlineRowsMax;
+    return mayBeList && !bytecode.dependsOnSizes ? free : { value: value.visits, until };
+  }
+
+  /**
+   * While a foreign key is violated, SQLite searches for the children of each new parent. An INSERT
+   * that reads `changes()` must not be explained, because its command does not ask to keep that.
+   */
+  #mayAdopt(insert: Classified): boolean {
+    if (insert.listedRows === 1) return false;
+    const schema = this.#schemaOf();
+    return schema.find(insert.targets[0]!)?.isParent === true && !readsChanges(schema, insert);
+  }
+
+  #visitsOfQueriesIn(maintenance: Classified): number {
+    if (!mayRunQueries(maintenance)) return 0;
+    if (maintenance.kind === 'dropTable') {
+      const bytecode = this.#explain(maintenance);
+      return bytecode === undefined ? 0 : this.#boundOf(maintenance, bytecode).value.visits;
+    }
+    const schema = this.#schemaOf();
+    const option = CONTENT_OPTION.exec(schema.find(maintenance.targets[0]!)?.sql ?? '');
+    return schema.find(option?.[1] ?? option?.[2] ?? '')?.type === 'view' ? Infinity : 0;
   }
 
   #findTicked(statement: Classified): Expiring<Ticked | undefined> {

@@ -4,7 +4,7 @@ import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify, classifyQuery } from './classify.ts';
 import type { Connection } from './connection.ts';
-import { Costs, type Ticked } from './costs.ts';
+import { Costs, readsChanges, type Ticked } from './costs.ts';
 import {
   type Counters,
   countersIn,
@@ -37,7 +37,7 @@ import {
   IS_ACTION,
 } from './temporary.ts';
 import { fromInteger } from './values.ts';
-import { type Allowance, Watch } from './watch.ts';
+import { type Allowance, mayBeLong, Watch } from './watch.ts';
 
 /** A statement, and what it can do under the current schema. */
 export interface Plan {
@@ -136,12 +136,23 @@ export class Executor {
     if (this.hasDefined) this.#forgetSchema();
   }
 
-  /**
-   * A bound that is not cached explains the statement, and for a write that sets `changes()` to 0.
-   * Versions up to 2 leave it so, which their entries must still see. Later ones ask to keep it.
-   */
   visitsOf(statement: Classified): number {
-    return this.#explaining(this.#keepsChanges, (costs) => costs.visitsOf(statement)) ?? 0;
+    return this.#bounding(statement, (costs) => costs.visitsOf(statement)) ?? 0;
+  }
+
+  /** Whether the statement needs an allowance to run on the event loop. */
+  mayBeLong(statement: Classified): boolean {
+    return mayBeLong(this.visitsOf(statement), () => this.canWatch(statement));
+  }
+
+  /** See `Costs.passRowsOf`. */
+  passRowsOf(statement: Classified): number {
+    return this.#bounding(statement, (costs) => costs.passRowsOf(statement));
+  }
+
+  /** See `Costs.graceMsOf`. */
+  graceMsOf(statement: Classified): number {
+    return this.#bounding(statement, (costs) => costs.graceMsOf(statement));
   }
 
   /** Whether an allowance can stop the statement. */
@@ -152,6 +163,15 @@ export class Executor {
   #tickedOf(statement: Classified): Ticked | undefined {
     const keepsChanges = !statement.isQuery && readsChanges(this.currentSchema(), statement);
     return this.#explaining(this.#keepsChanges || keepsChanges, (it) => it.tickedOf(statement));
+  }
+
+  /**
+   * A bound that is not cached explains the statement, and for a write that sets `changes()` to 0.
+   * Versions up to 2 leave it so, which their entries must still see. Later ones ask to keep it.
+   * No version expects it of a DROP TABLE.
+   */
+  #bounding<T>({ kind }: Classified, find: (costs: Costs) => T): T {
+    return this.#explaining(this.#keepsChanges || kind === 'dropTable', find);
   }
 
   #explaining<T>(keepsChanges: boolean, find: (costs: Costs) => T): T {
@@ -277,7 +297,7 @@ export class Executor {
     try {
       const plan = this.#queries.get(sql);
       const own = plan.statement.callsTotalChanges ? this.#withOwnTotal(plan) : plan;
-      return this[mode](own, values, new ResultBudget());
+      return this[mode](own, values, new ResultBudget('local'));
     } finally {
       this.#functions.isLocal = false;
     }
@@ -472,9 +492,6 @@ function refuseShadowTables(schema: Schema, names: readonly string[]): void {
   if (shadow === undefined) return;
   throw refused(`changing ${shadow}`, 'the name belongs to a virtual table; change that instead');
 }
-
-const readsChanges = (schema: Schema, { counterCalls }: Classified): boolean =>
-  counterCalls.includes('changes') || schema.callsChanges;
 
 /**
  * COMMIT checks deferred foreign keys and writes full-text indexes, and `changes()` would count the

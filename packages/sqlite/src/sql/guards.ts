@@ -7,7 +7,7 @@
  * - A value such as 'now' gives an index on date(column) an entry that is never found again. SQLite
  *   prevents that in its own date functions, but a replaced one cannot see where it is called.
  *
- * Further triggers tick, so that a `Watch` can stop the triggers and cascades of a write.
+ * Further triggers tick, so that a `Watch` can stop the triggers and foreign keys of a write.
  */
 import { createHash } from 'node:crypto';
 import type { SqlError } from '../errors.ts';
@@ -89,9 +89,13 @@ function dateGuards({ database, name, key, rowidNames, dateCalls }: Table): stri
   return ['INSERT', 'UPDATE'].map((event) => `AFTER ${event} ON ${table} BEGIN ${body} END`);
 }
 
-/** A first trigger for an UPDATE would change the order of its rows. That of a DELETE has no effect. */
-function tickGuards({ database, name, events, hasActions }: Table): string[] {
-  return [...new Set([...events, ...(hasActions ? ['AFTER DELETE'] : [])])].map(
+/** A first trigger for an UPDATE would change the order of its rows. The others have no effect. */
+function tickGuards({ database, name, type, events, hasActions, isParent }: Table): string[] {
+  const ofKeys = [
+    ...(hasActions ? ['AFTER DELETE'] : []),
+    ...(isParent && type === 'table' ? ['AFTER INSERT'] : []),
+  ];
+  return [...new Set([...events, ...ofKeys])].map(
     (event) => `${event} ON ${database}.${quoteName(name)} BEGIN SELECT ${TICK}(); END`,
   );
 }

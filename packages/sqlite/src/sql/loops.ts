@@ -35,6 +35,8 @@ interface Region {
   readonly end: number;
   readonly times: number;
   readonly unticked: number;
+  /** True for the search for the children of a new parent, which runs only while a key is violated. */
+  readonly isAdoption?: boolean;
 }
 
 /** The rounds of a recursion, or of a virtual table. */
@@ -55,6 +57,16 @@ const BEFORE_TICK = new Set([
 
 const calls = ([, opcode, , , , operand]: Instruction, name: string): boolean =>
   opcode === 'Function' && operand!.startsWith(`${name}(`);
+
+/** Whether a window function does work for each row that grows with the row's frame. */
+function readsWholeFrames(code: readonly Instruction[]): boolean {
+  const copies = new Set(code.filter((it) => it[1] === 'OpenDup').map((it) => it[2]));
+  return code.some(([at, opcode, cursor, , , operand]) => {
+    if (opcode === 'AggValue') return /group_|string_agg/.test(operand!);
+    // This is how a frame with EXCLUDE is scanned.
+    return opcode === 'SeekGE' && copies.has(cursor) && code[at + 1]![1] === 'Rowid';
+  });
+}
 
 /** The output of EXPLAIN: the statement's program, followed by those that it calls. */
 export class Bytecode {
@@ -89,6 +101,13 @@ export class Bytecode {
     return shape;
   }
 
+  /** False if it loops only over lists in its text, as after VALUES or IN. */
+  get dependsOnSizes(): boolean {
+    const visitsWith = (rows: number): number =>
+      this.bound({ rowsOf: () => rows, cycleRows: 0 }).visits;
+    return visitsWith(1) !== visitsWith(2);
+  }
+
   bound(sizes: Sizes): Bound {
     const bound = { visits: 0, unticked: 0, blindRows: 0 };
     // The listing does not say which call leads to which program, so the busiest one counts.
@@ -103,7 +122,8 @@ export class Bytecode {
       bound.blindRows = Math.max(bound.blindRows, walk.blindRows);
       entry = busier(busier(entry, walk.calls), { ...entry, times: sizes.cycleRows });
     }
-    return bound;
+    if (!this.#programs.some(({ code }) => readsWholeFrames(code))) return bound;
+    return { ...bound, visits: bound.visits ** 2, unticked: bound.visits ** 2 };
   }
 }
 
@@ -208,6 +228,12 @@ class Walk {
     if (source?.fills !== undefined) return outer.times <= source.fills ? single : repeated;
     // A range loads its second bound between these two instructions.
     const isEquality = /^Idx[GL]/.test(first) && this.#code[start - 1]![1].startsWith('Seek');
+    if (outer.isAdoption === true) {
+      // It matters if it is repeated, and has no index. A guard ticks for each new parent.
+      if (isEquality || outer.times <= 1) return { end, times: 0, unticked: 0 };
+      this.blindRows = Math.max(this.blindRows, rounds);
+      return single;
+    }
     const isAction = this.#isCalled && this.#code[0]![5] === null;
     const isKeyCheck = body.some((it) => it[1] === 'FkCounter') && !body.some(isWrite);
     const isOfKey = isEquality && (isAction || isKeyCheck);
@@ -281,8 +307,8 @@ class Walk {
     const region = this.#region;
     if (opcode === 'Program') this.calls = busier(region, this.calls);
     else if (opcode === 'Once') this.#regions.push({ ...this.#regions[0]!, end: p2 - 1 });
-    // This part runs only while a foreign key is violated.
-    else if (opcode === 'FkIfZero') this.#regions.push({ end: p2 - 1, times: 0, unticked: 0 });
+    else if (opcode === 'FkIfZero')
+      this.#regions.push({ ...region, end: p2 - 1, isAdoption: true });
     else if (opcode === 'Gosub' && p2 > at) {
       const end = this.#code.findLastIndex((it) => it[1] === 'Return' && it[2] === p1);
       this.#subroutines.set(p2, busier({ ...region, end }, this.#subroutines.get(p2)));

@@ -177,7 +177,10 @@ const READS = {
     try {
       const values = query.native.get(...argumentsFor(query, params));
       if (values === undefined) return undefined;
-      return toRow((query.columns ??= columnsOf(query.native)), new ResultBudget().convert(values));
+      return toRow(
+        (query.columns ??= columnsOf(query.native)),
+        new ResultBudget('local').convert(values),
+      );
     } catch (error) {
       throw translate(error);
     }
@@ -188,7 +191,12 @@ const READS = {
 
   execute(query: Query, params: SqlParameters | undefined): ResultSet {
     try {
-      return readResult(query.native, argumentsFor(query, params), new ResultBudget(), query);
+      return readResult(
+        query.native,
+        argumentsFor(query, params),
+        new ResultBudget('local'),
+        query,
+      );
     } catch (error) {
       throw translate(error);
     }

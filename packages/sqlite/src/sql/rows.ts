@@ -1,7 +1,8 @@
 /** Keeps a statement's rows within the limits, and gives them the shapes of the API. */
 import { inspect } from 'node:util';
 import { SqlError } from '../errors.ts';
-import { SQL_LIMITS } from '../limits.ts';
+import { MEMORY_LIMITS, SQL_LIMITS } from '../limits.ts';
+import { memoryBytesMax } from '../memory.ts';
 import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
 import { type NativeStatement, readRows } from './driver.ts';
 import { fromNative } from './values.ts';
@@ -13,8 +14,14 @@ const VALUE_BYTES = 16;
 export class ResultBudget {
   /** The columns in which the current statement has returned a REAL that looks like an integer. */
   wholeReals: Set<number> | undefined;
+  readonly #isLocal: boolean;
   #rows = 0;
   #bytes = 0;
+
+  /** @param scope 'local' for a query that only this replica answers */
+  constructor(scope: 'replicated' | 'local' = 'replicated') {
+    this.#isLocal = scope === 'local';
+  }
 
   /** Converts a driver's row in place, and throws if it exceeds a limit. */
   convert(row: SqlValue[]): SqlValue[] {
@@ -24,11 +31,16 @@ export class ResultBudget {
       const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
       this.#bytes += hasLength ? VALUE_BYTES + value.length : VALUE_BYTES;
     }
-    if (++this.#rows > SQL_LIMITS.resultRowsMax) throw tooLarge(`${SQL_LIMITS.resultRowsMax} rows`);
-    if (this.#bytes > SQL_LIMITS.resultBytesMax) {
-      throw tooLarge(`${SQL_LIMITS.resultBytesMax} bytes`);
+    const { resultRowsMax, resultBytesMax } = SQL_LIMITS;
+    if (++this.#rows <= resultRowsMax && this.#bytes <= resultBytesMax) return row;
+    if (!this.#isLocal) {
+      throw tooLarge(
+        this.#rows > resultRowsMax ? `${resultRowsMax} rows` : `${resultBytesMax} bytes`,
+      );
     }
-    return row;
+    const bytes = MEMORY_LIMITS.rowBytes * this.#rows + MEMORY_LIMITS.resultCopies * this.#bytes;
+    if (bytes <= memoryBytesMax()) return row;
+    throw tooLarge(`the ${this.#rows - 1} rows for which this process has memory`);
   }
 }
 

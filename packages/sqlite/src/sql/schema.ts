@@ -50,6 +50,8 @@ export interface Table extends Pick<Facts, 'columns' | 'key' | 'rowidNames'> {
   readonly replacesOnConflict: boolean;
   /** Whether a foreign key with an action leads to it, or away from it. */
   hasActions: boolean;
+  /** Whether a foreign key leads to it. */
+  isParent: boolean;
   /** Whether it is the child or parent of a deferred foreign key, which COMMIT checks. */
   isDeferred: boolean;
 }
@@ -145,6 +147,7 @@ export class Schema {
       events: new Set(),
       spreadsTo: new Set(),
       hasActions: false,
+      isParent: false,
     });
   }
 
@@ -160,6 +163,7 @@ export class Schema {
     for (const { name, hasAction } of facts.parents) {
       const parent = this.find(name);
       if (parent === undefined) continue;
+      parent.isParent = true;
       parent.isDeferred ||= facts.isDeferred;
       if (!hasAction) continue;
       parent.spreadsTo.add(table);

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { getHeapStatistics } from 'node:v8';
-import { containerMemoryBytes } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { memoryBytesMax } from '../memory.ts';
 import { type CommandOf, type LoggedStep, stepMeter } from '../sql/command-codec.ts';
 import type { TransactionHeader } from '../sql/command-codec.ts';
 import { newSeed } from '../sql/commands.ts';
@@ -221,13 +220,6 @@ export class Draft {
     }
     yield { kind: 'replay', ...header, number, statements };
   }
-}
-
-let knownMemoryBytes: number | undefined;
-
-function memoryBytesMax(): number {
-  knownMemoryBytes ??= Math.min(getHeapStatistics().heap_size_limit, containerMemoryBytes());
-  return TRANSACTION_LIMITS.memoryShare * knownMemoryBytes;
 }
 
 const keptQueriesBytes = (): number =>

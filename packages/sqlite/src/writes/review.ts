@@ -1,7 +1,7 @@
 /* What the text of a write and the sizes of the tables say about it, whatever its parameters are. */
 import { TIME_LIMITS } from '../limits.ts';
 import type { Classified } from '../sql/classify.ts';
-import { type Costs, isMaintenance } from '../sql/costs.ts';
+import { type Costs, isMaintenance, mayRunQueries } from '../sql/costs.ts';
 
 export interface Review {
   /** What must precede its proposal. */
@@ -10,8 +10,6 @@ export interface Review {
   readonly dependsOnData: boolean;
   /** The number of its statements up to the last that may be long. */
   readonly suspects: number;
-  /** The same for the last that may reach the time limit. */
-  readonly unbounded: number;
   /** Until a try has measured it. */
   readonly load: number;
 }
@@ -30,13 +28,8 @@ const MAY_LOOP = /\b(?:select|update|delete)\b/i;
 const ADDED_ROWS_MAX = 16;
 
 /** @param costs undefined if the file cannot be read */
-export function reviewOf(
-  statements: readonly Classified[],
-  costs: Costs | undefined,
-  limitMs: number,
-): Review {
-  const rowsMax = limitMs * TIME_LIMITS.rowsPerMs;
-  let [suspects, unbounded, rows] = [0, 0, 0];
+export function reviewOf(statements: readonly Classified[], costs: Costs | undefined): Review {
+  let [suspects, rows] = [0, 0];
   let [dependsOnData, hasDefined, hasCopied, isUnknown] = [false, false, false, false];
   let hasTrigger = false;
   for (let at = 0; at < statements.length; at++) {
@@ -45,7 +38,7 @@ export function reviewOf(
     let visits = hasDefined ? undefined : costs?.visitsOf(statement);
     if (visits === undefined) {
       const mayFire = statement.kind === 'insert' && (hasTrigger || costs?.visitsOf(statement));
-      visits = mayFire || MAY_LOOP.test(statement.sql) ? Infinity : 0;
+      visits = mayFire || mayRunQueries(statement) || MAY_LOOP.test(statement.sql) ? Infinity : 0;
       isUnknown ||= visits > 0;
     } else if (visits > 0 && (hasCopied || rows > ADDED_ROWS_MAX)) visits = Infinity;
     rows += statement.listedRows;
@@ -55,12 +48,17 @@ export function reviewOf(
     dependsOnData = true;
     const copies = statement.inserts !== 'never' && /\bselect\b/i.test(statement.sql);
     hasCopied ||= copies;
-    if (isMaintenance(statement)) continue;
-    if (copies || visits > Math.min(rowsMax, TIME_LIMITS.inlineRowsMax)) suspects = at + 1;
-    if (visits > rowsMax) unbounded = at + 1;
+    const mayBeLong = isMaintenance(statement)
+      ? mayRunQueries(statement) && (visits === Infinity || costs!.graceMsOf(statement) < Infinity)
+      : copies || visits > TIME_LIMITS.unwatchedRowsMax;
+    if (mayBeLong) suspects = at + 1;
   }
   const load = hasDefined ? FULL_LOAD : Math.min(FULL_LOAD, rows);
   const isBrief = !hasDefined && !isUnknown;
-  const needs = isBrief && suspects > 0 ? 'briefTry' : unbounded > 0 ? 'wholeTry' : 'nothing';
-  return { needs, dependsOnData, suspects, unbounded, load };
+  const needs = suspects === 0 ? 'nothing' : isBrief ? 'briefTry' : 'wholeTry';
+  return { needs, dependsOnData, suspects, load };
 }
+
+/** For each statement, a number that grows with the tables that it reads. */
+export const extentsOf = (statements: readonly Classified[], costs: Costs): number[] =>
+  statements.map((it) => (isMaintenance(it) ? 0 : (costs.visitsOf(it) ?? costs.namedRowsOf(it))));

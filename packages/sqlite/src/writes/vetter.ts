@@ -19,9 +19,19 @@ import { KEYS_OFF } from '../sql/steps.ts';
 import { timedOut } from '../timing.ts';
 import { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
-import { FULL_LOAD, loadOf, type Review, reviewOf } from './review.ts';
+import { extentsOf, FULL_LOAD, loadOf, type Review, reviewOf } from './review.ts';
 
 const STALE = { consistency: 'stale' } as const;
+
+/** What a whole try has found. */
+export interface Tried {
+  readonly load: number;
+  /** See `extentsOf`. */
+  readonly extents: readonly number[];
+}
+
+/** A try holds until a statement's extent has grown by this factor. */
+const GROWTH_MAX = 4;
 
 export class Vetter {
   readonly #node: Node;
@@ -33,9 +43,9 @@ export class Vetter {
     node.machine.on('replaced', () => this.#refused.clear());
   }
 
-  review(command: Command, limits: TimeLimits): Review {
+  review(command: Command): Review {
     const statements = classifyCommand(command);
-    const review = this.#reviewOf(statements, this.#limitOf(command, limits));
+    const review = this.#reviewOf(statements);
     const isDoubtful =
       (review.dependsOnData && this.#isBehind) || this.#missingFunction(statements) !== undefined;
     return isDoubtful ? { ...review, needs: 'wholeTry' } : review;
@@ -48,21 +58,22 @@ export class Vetter {
    */
   async tryBriefly(
     command: WriteCommand,
-    { suspects, unbounded, load }: Review,
+    { suspects, load }: Review,
     limits: TimeLimits,
     pending: Job['pending'],
   ): Promise<number | undefined> {
     await pace();
     const limitMs = this.#limitOf(command, limits);
-    const { job, steps } = this.#rehearsalOf(command, suspects, limitMs, pending);
+    const { job, steps } = this.#rehearsalOf(command, suspects, limits, pending);
     const outcomes = (await this.#node.cluster
       .read(({ rehearsals }) => rehearsals.tryBriefly(job, steps), STALE)
       // It was postponed, or has met a failure that the whole try reports or outlasts.
       .catch(ignore)) as StepOutcome[] | undefined;
     const { writingMs } = job.draft;
-    if (outcomes === undefined || writingMs > limitMs) return unbounded > 0 ? undefined : FULL_LOAD;
-    // On the current state, it might not have failed.
-    if (unbounded > 0 && !outcomes.at(-1)!.ok) return undefined;
+    // A statement that has failed might go on in the current state.
+    if (outcomes === undefined || writingMs > limitMs || !outcomes.at(-1)!.ok) {
+      return limitMs < Infinity ? undefined : FULL_LOAD;
+    }
     const changes = outcomes.reduce((sum, it) => sum + (it.ok ? it.value.changes : 0), 0);
     return Math.max(load, loadOf(changes, writingMs));
   }
@@ -70,10 +81,9 @@ export class Vetter {
   /**
    * Tries a write on the current state, up to its limit, unless it turns out to be bounded there.
    *
-   * @returns its load
    * @throws SqlError SQL_TIMED_OUT, or another reason why the try did not finish
    */
-  async tryWhole(command: WriteCommand, limits: TimeLimits): Promise<number> {
+  async tryWhole(command: WriteCommand, limits: Job['limits']): Promise<Tried> {
     const limitMs = this.#limitOf(command, limits);
     const missing = this.#missingFunction(classifyCommand(command));
     if (missing !== undefined) throw missing;
@@ -83,19 +93,39 @@ export class Vetter {
     if ((this.#refused.get(key) ?? 0) >= limitMs) throw timedOut(limitMs);
     for (;;) {
       try {
-        return await this.#rehearse(command, limitMs);
+        return await this.#rehearse(command, limits);
       } catch (error) {
         if (isSqlError(error, 'SQL_TIMED_OUT')) {
           this.#refused.set(key, limitMs);
           realTime.setTimeout(() => this.#refused.delete(key), TIME_LIMITS.refusedMs).unref();
         }
         // OR ROLLBACK ends a rehearsal. The log decides about that, as about any statement's error.
-        if (isSqlError(error, 'SQLITE_CONSTRAINT')) return FULL_LOAD;
+        if (isSqlError(error, 'SQLITE_CONSTRAINT')) return { load: FULL_LOAD, extents: [] };
         const isRepaired = isClusterError(error, 'STOPPED', 'STATE_DAMAGED');
         if (!isRepaired || this.#node.cluster.failure !== undefined) throw error;
         this.#node.machine.reportIfDamage(error);
         await sleep(TIME_LIMITS.lockedRetryMsMax);
       }
+    }
+  }
+
+  /** True if other replicas have added so much since a try that it proves nothing. */
+  isOutdated(command: Command, { extents }: Tried): boolean {
+    return this.#extentsOf(command, extents.length).some(
+      (now, at) => now > GROWTH_MAX * extents[at]! + TIME_LIMITS.unwatchedRowsMax,
+    );
+  }
+
+  /** @param count of the command's first statements */
+  #extentsOf(command: Command, count: number): number[] {
+    try {
+      return extentsOf(
+        classifyCommand(command).slice(0, count),
+        this.#node.machine.state!.reader.costs,
+      );
+    } catch {
+      // The file cannot be read, which the node finds out itself.
+      return [];
     }
   }
 
@@ -106,12 +136,12 @@ export class Vetter {
     return cluster.status.raft.commitIndex - cluster.appliedIndex > FULL_LOAD;
   }
 
-  #reviewOf(statements: readonly Classified[], limitMs: number): Review {
+  #reviewOf(statements: readonly Classified[]): Review {
     try {
-      return reviewOf(statements, this.#node.machine.state?.reader.costs, limitMs);
+      return reviewOf(statements, this.#node.machine.state?.reader.costs);
     } catch {
       // The file cannot be read, which the node finds out itself.
-      return reviewOf(statements, undefined, limitMs);
+      return reviewOf(statements, undefined);
     }
   }
 
@@ -131,19 +161,23 @@ export class Vetter {
     return command.kind === 'migrate' ? Math.max(limitMs, TIME_LIMITS.longMs) : limitMs;
   }
 
-  async #rehearse(command: WriteCommand, limitMs: number): Promise<number> {
-    const { rehearsals } = await readCurrent(this.#node, (state) => state, untimed());
-    const { needs, unbounded, load } = this.#reviewOf(classifyCommand(command), limitMs);
-    if (unbounded > 0) {
-      const { job, steps } = this.#rehearsalOf(command, unbounded, limitMs, new Map());
-      await rehearsals.run(job, steps);
+  async #rehearse(command: WriteCommand, limits: Job['limits']): Promise<Tried> {
+    const { signal } = limits;
+    const { rehearsals } = await readCurrent(this.#node, (state) => state, untimed(signal));
+    const { needs, suspects, load } = this.#reviewOf(classifyCommand(command));
+    const extents = this.#extentsOf(command, suspects);
+    if (suspects > 0 && this.#limitOf(command, limits) < Infinity) {
+      const { job, steps } = this.#rehearsalOf(command, suspects, limits, new Map());
+      await rehearsals.run({ ...job, signal }, steps);
       await rehearsals.end(job.draft, 'discard');
+      // The replica has applied nothing meanwhile, and `isOutdated` must see what it has missed.
+      await readCurrent(this.#node, ignore, untimed(signal));
     }
-    return needs === 'nothing' ? load : FULL_LOAD;
+    return { load: needs === 'nothing' ? load : FULL_LOAD, extents };
   }
 
   /** @param count of the command's first statements */
-  #rehearsalOf(command: WriteCommand, count: number, limitMs: number, pending: Job['pending']) {
+  #rehearsalOf(command: WriteCommand, count: number, limits: TimeLimits, pending: Job['pending']) {
     const statements = classifyCommand(command);
     const steps = statements.slice(0, count).map(({ kind, sql }, at): Step => {
       const values = 'statements' in command ? command.statements[at]!.values : [];
@@ -152,6 +186,8 @@ export class Vetter {
     const draft = new Draft(this.#node.machine.nowMs);
     const areForeignKeysOff = statements.some(({ kind }) => kind === 'foreignKeysOff');
     draft.header = { ...draft.header, areForeignKeysOff };
-    return { job: { draft, pending, limits: { statementTimeoutMs: limitMs } }, steps };
+    const statementTimeoutMs =
+      command.kind === 'migrate' ? this.#limitOf(command, limits) : limits.statementTimeoutMs;
+    return { job: { draft, pending, limits: { statementTimeoutMs } }, steps };
   }
 }

@@ -2,9 +2,10 @@ import { NO_OPTIONS, realTime, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
 import { withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
-import { TRANSACTION_LIMITS } from '../limits.ts';
+import { MEMORY_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
+import { memoryBytesMax } from '../memory.ts';
 import { type Node, untimed } from '../replica.ts';
-import type { Command, WriteCommand } from '../sql/command-codec.ts';
+import { type Command, encodedBytes, type WriteCommand } from '../sql/command-codec.ts';
 import { forProposal } from '../sql/script.ts';
 import { misused } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
@@ -13,7 +14,7 @@ import type { TimeLimits } from '../types.ts';
 import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
 import { FULL_LOAD, type Review } from './review.ts';
-import { Vetter } from './vetter.ts';
+import { type Tried, Vetter } from './vetter.ts';
 
 export type WriteOptions = CallOptions & TimeLimits;
 
@@ -34,11 +35,13 @@ export interface Turn {
 interface Write {
   readonly number: number;
   readonly command: Command;
+  readonly bytes: number;
   readonly call: Call;
   /** Set once it may enter the log. */
   load?: number | undefined;
   /** True if it needs a whole try. */
   isLong?: boolean;
+  tried?: Tried | undefined;
   waiter?: Waiter<Promise<Outcome>> | undefined;
 }
 
@@ -50,6 +53,7 @@ interface Waiter<T = void> {
 }
 
 const WAIT = { what: 'waiting for the write lock', afterwards: 'nothingHappens' } as const;
+const WRITE = { ...WAIT, what: 'trying the write, or waiting for the write lock' };
 
 /** Starts this replica's writes and transactions in the order of their calls. */
 export class WriteQueue {
@@ -67,6 +71,7 @@ export class WriteQueue {
   #isRefusing = false;
   #trying: Try | undefined;
   #writesInFlight = 0;
+  #bytesInFlight = 0;
   #commitsInFlight = 0;
   /** Of the writes that are proposed, but not applied. */
   #load = 0;
@@ -114,9 +119,14 @@ export class WriteQueue {
   #write(command: Command, options: WriteOptions): Promise<Outcome> {
     const isTimed = (options.timeoutMs ?? this.#timeoutMs) !== undefined;
     const call = { options, beganMs: isTimed ? realTime.nowMs() : 0 };
-    const write: Write = { number: this.#nextNumber(), command, call };
-    if (this.length > 0 || !this.#lock.isUnused) return this.#sendLater(write);
-    const review = this.#vetter.review(command, options);
+    const write: Write = {
+      number: this.#nextNumber(),
+      command,
+      bytes: encodedBytes(command),
+      call,
+    };
+    if (this.length > 0 || !this.#lock.isUnused || this.#isSaturated) return this.#sendLater(write);
+    const review = this.#vetter.review(command);
     if (review.needs !== 'nothing' || !this.#hasRoomFor(review)) return this.#sendLater(write);
     write.load = review.load;
     return this.#send(write);
@@ -198,11 +208,12 @@ export class WriteQueue {
     if (write.isLong !== true) write.load = undefined;
     this.#load += load;
     this.#writesInFlight += 1;
+    this.#bytesInFlight += write.bytes;
     return this.#node.cluster.propose(timed, this.optionsOf(call)).then(
       (outcome) => {
         const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
         this.#onApplied(load);
-        this.#onWritten();
+        this.#onWritten(write);
         return result;
       },
       (error: unknown) => {
@@ -210,7 +221,7 @@ export class WriteQueue {
         const onApplied = (): void => this.#onApplied(load);
         if (load <= 1) onApplied();
         else this.#node.cluster.readBarrier(untimed()).then(onApplied, onApplied);
-        this.#onWritten();
+        this.#onWritten(write);
         return this.#rethrow(error, call);
       },
     );
@@ -237,12 +248,19 @@ export class WriteQueue {
     throw new ClusterError(code, message.replace(/after \d+ ms/, whole), { indeterminate });
   }
 
-  #onWritten(): void {
-    if (--this.#writesInFlight === 0 && this.length > 0) this.#advance();
+  get #isSaturated(): boolean {
+    const { proposedMax, proposedBytesMax } = TRANSACTION_LIMITS;
+    return this.#writesInFlight >= proposedMax || this.#bytesInFlight >= proposedBytesMax;
+  }
+
+  #onWritten({ bytes }: Write): void {
+    const wasSaturated = this.#isSaturated;
+    this.#bytesInFlight -= bytes;
+    if ((--this.#writesInFlight === 0 || wasSaturated) && this.length > 0) this.#advance();
   }
 
   async #sendLater(write: Write): Promise<Outcome> {
-    return await withTimeout<Promise<Outcome>>(WAIT, this.optionsOf(write.call), (waiter) => {
+    return await withTimeout<Promise<Outcome>>(WRITE, this.optionsOf(write.call), (waiter) => {
       write.waiter = waiter;
       return this.#enter(write);
     }).catch((error: unknown) => this.#rethrow(error, write.call));
@@ -254,7 +272,7 @@ export class WriteQueue {
       this.#line.delete(item);
       this.#line.add(item);
     }
-    if (this.#line.size > TRANSACTION_LIMITS.waitingMax) this.#reject(item, overloaded());
+    if (isTooLong(this.#line)) this.#reject(item, overloaded(this.#line.size - 1));
     // The running transaction has built on what was blocked, so it goes on after that.
     if (this.#turn !== undefined && this.#turn.number > item.number) {
       this.#line.add(this.#turn);
@@ -293,6 +311,13 @@ export class WriteQueue {
     if (!('command' in next)) {
       return this.#lock.hold(next.leaseMs) && this.#writesInFlight === 0;
     }
+    if (this.#isSaturated) {
+      this.#lock.leave();
+      return false;
+    }
+    if (next.tried !== undefined && this.#vetter.isOutdated(next.command, next.tried)) {
+      next.load = next.tried = undefined;
+    }
     return (next.load !== undefined || this.#vet(next)) && this.#lock.share();
   }
 
@@ -300,13 +325,18 @@ export class WriteQueue {
   #vet(write: Write): boolean {
     const command = write.command as WriteCommand;
     const { options } = write.call;
-    const review = this.#vetter.review(command, options);
+    const review = this.#vetter.review(command);
     write.isLong ||= review.needs === 'wholeTry';
     if (write.isLong || !this.#hasRoomFor(review)) {
       this.#lock.leave();
       const isQuiet = this.#writesInFlight + this.#commitsInFlight === 0;
-      if (write.isLong && isQuiet)
-        void this.#try(write, 'whole', this.#vetter.tryWhole(command, options));
+      if (!write.isLong || !isQuiet) return false;
+      const tried = this.#vetter.tryWhole(command, options);
+      void this.#try(
+        write,
+        'whole',
+        tried.then((it) => (write.tried = it).load),
+      );
       return false;
     }
     if (!this.#lock.share()) return false;
@@ -359,8 +389,13 @@ function inTurn(): Promise<void> {
   return latestTurn.begun;
 }
 
-const overloaded = (): ClusterError =>
+function isTooLong({ size, bytes }: Line<Turn | Write>): boolean {
+  const { callBytes, waitingMin } = MEMORY_LIMITS;
+  return bytes + (size > waitingMin ? size * callBytes : 0) > memoryBytesMax();
+}
+
+const overloaded = (count: number): ClusterError =>
   new ClusterError(
     'OVERLOADED',
-    `${TRANSACTION_LIMITS.waitingMax} writes are waiting for the write lock: await earlier ones`,
+    `${count} writes are waiting, and there is no memory for more: await earlier ones`,
   );

@@ -58,7 +58,7 @@ const childrenFile = (pid: number): string => `/proc/${pid}/task/${pid}/children
 it.runIf(existsSync(childrenFile(process.pid)))(
   'a committed write outlives its process, which does not outlive the replica',
   async () => {
-    const replica = (await layOut(1, { statementTimeoutMs: 1e15 }))[0]!;
+    const replica = (await layOut(1, { statementTimeoutMs: Infinity }))[0]!;
     await replica.start();
     await replica.value('statement', [{ sql: 'CREATE TABLE sums (n)' }]);
     const sql = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1e15)

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { classify } from '../../src/sql/classify.ts';
 import { statementCommand } from '../../src/sql/commands.ts';
 import { Postponed } from '../../src/sql/failures.ts';
+import { Timing } from '../../src/timing.ts';
 import { Replica } from './replica.ts';
 
 const SCHEMA = `CREATE TABLE t (id INTEGER PRIMARY KEY, name UNIQUE, owner INTEGER, n INTEGER);
@@ -41,6 +42,14 @@ const BOUNDS: [sql: string, power: number][] = [
   ['INSERT INTO t VALUES (?, ?, ?, ?), (1, 1, 1, 1)', 0],
   ['UPDATE t SET n = n + 1 WHERE name = :name RETURNING *', 0],
   ['DELETE FROM item WHERE id IN (?, ?, ?)', 0],
+  [`INSERT INTO t (id) VALUES (0)${', (?)'.repeat(500)}`, 0],
+  [`REPLACE INTO item (id) VALUES (0)${', (?)'.repeat(500)}`, 0],
+  ['INSERT INTO parent (id) VALUES (?), (?)', 1],
+  ['SELECT sum(n) OVER (ORDER BY id ROWS 9 PRECEDING), lag(n) OVER () FROM t', 1],
+  ['SELECT sum(n) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING EXCLUDE TIES) FROM t', 4],
+  ['SELECT group_concat(n) OVER (ORDER BY id) FROM t', 2],
+  ['DROP TABLE sums', 1],
+  ['DROP TABLE parent', 3],
   ['INSERT INTO parent VALUES (?, ?) ON CONFLICT DO NOTHING', 0],
   ['UPDATE t SET n = 1 WHERE owner = ?', 1],
   ['DELETE FROM item', 1],
@@ -70,6 +79,15 @@ it('bounds how the work of a statement grows with the tables', () => {
   const powerOf = (visits = 0) => Math.round(Math.log(Math.max(1, visits)) / Math.log(rows));
   expect(BOUNDS.map(([sql]) => [sql, powerOf(costs.visitsOf(classify(sql)))])).toEqual(BOUNDS);
   expect(costs.visitsOf(classify('SELECT * FROM missing'))).toBeUndefined();
+});
+
+it('extends the default limit of a write only for a pass over its tables', () => {
+  const { costs } = filled(2000).reader;
+  const limitOf = (sql: string, call = {}) =>
+    new Timing().writeLimitMs(call, costs.passRowsOf(classify(sql)));
+  expect(limitOf('UPDATE parent SET n = n + 1')).toBe(12_000);
+  expect(limitOf('UPDATE parent SET n = n + 1', { statementTimeoutMs: 50 })).toBe(50);
+  expect(limitOf('UPDATE parent SET n = (SELECT sum(n) FROM t WHERE n = parent.id)')).toBe(10_000);
 });
 
 const FEW_ROWS = [
@@ -173,12 +191,11 @@ describe('on large tables', () => {
     );
   });
 
-  it('a full-text search, which cannot tick, leaves it if a signal or its limit asks for that', () => {
+  it('a full-text search, which cannot tick, leaves it if it has a signal or a chosen limit', () => {
     const { reader } = filled(rows);
     const search = classify("SELECT rowid FROM docs WHERE docs MATCH 'word7'");
     expect(reader.watched('all', search, [], { limitMs: 1000 })).toEqual([{ rowid: 7 }]);
-    for (const allowance of [{ limitMs: 50 }, { limitMs: 1000, hasSignal: true }]) {
-      expect(() => reader.watched('all', search, [], allowance)).toThrow(Postponed);
-    }
+    const strict = { limitMs: 30_000, isStrict: true };
+    expect(() => reader.watched('all', search, [], strict)).toThrow(Postponed);
   });
 });

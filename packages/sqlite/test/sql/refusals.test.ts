@@ -124,8 +124,8 @@ describe('limits', () => {
       'a batch',
       (r) => r.batch(...Array<string>(SQL_LIMITS.batchStatementsMax + 1).fill('SELECT 1')),
     ],
-    ['the rows of a query', (r) => r.reader.all(`${ENDLESS} SELECT x FROM n`)],
-    ['the bytes of a query', (r) => r.reader.all(`${ENDLESS} SELECT zeroblob(1e6) FROM n`)],
+    ['the rows of a write', (r) => r.run(`${ENDLESS} SELECT x FROM n`)],
+    ['the bytes of a write', (r) => r.run(`${ENDLESS} SELECT zeroblob(1e6) FROM n`)],
     ['a returned value', (r) => r.batch('INSERT INTO t VALUES (1) RETURNING zeroblob(7e7)')],
     ['a random blob', (r) => r.run('INSERT INTO t VALUES (randomblob(1e9))')],
   ])('refuses too much in %s, and goes on', (_, action) => {

@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { serialize } from 'node:v8';
 import { once } from 'node:events';
 import { expect, onTestFinished } from 'vitest';
 import type { Outcome } from '../../src/sql/writer.ts';
@@ -33,7 +34,7 @@ export class ReplicaProcess {
 
   async start(environment: NodeJS.ProcessEnv = {}): Promise<void> {
     const script = new URL('replica-process.mjs', import.meta.url);
-    this.#child = fork(script, [JSON.stringify(this.#options)], {
+    this.#child = fork(script, [serialize(this.#options).toString('base64')], {
       execPath: RUNTIMES[this.#options.id - 1] ?? process.execPath,
       env: { ...process.env, ...environment },
       execArgv: ['--no-warnings'],

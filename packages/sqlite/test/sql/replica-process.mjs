@@ -1,4 +1,5 @@
 // One replica for replica-parent.ts, which sends it calls and receives their results.
+import { deserialize } from 'node:v8';
 import { openDatabase } from '@bellwether/sqlite';
 
 function caught(tx, statements) {
@@ -23,7 +24,7 @@ async function caughtInCallback(tx, statements) {
 process.on('disconnect', () => process.exit());
 
 const db = await openDatabase({
-  ...JSON.parse(process.argv[2]),
+  ...deserialize(Buffer.from(process.argv[2], 'base64')),
   transactions: { caught },
   onEvent: (event) => process.send({ event }),
   onDivergence: (divergence) => process.send({ divergence }),

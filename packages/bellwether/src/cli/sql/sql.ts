@@ -167,5 +167,6 @@ async function runShell(session: SqlSession, name: string): Promise<number> {
 
 function textOf(error: unknown): string {
   const { message, code } = error as NodeJS.ErrnoException;
-  return nameForTerminal(code === undefined ? message : `${message} (${code})`);
+  const text = message.replace('db.with({ statementTimeoutMs })', '--statement-timeout');
+  return nameForTerminal(code === undefined ? text : `${text} (${code})`);
 }

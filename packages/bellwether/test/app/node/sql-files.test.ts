@@ -180,7 +180,7 @@ describe('bellwether sql', SLOW, () => {
   it('ends a statement after --statement-timeout', async () => {
     const endless = `WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9999)
       SELECT count(*) FROM n a, n b, n c`;
-    const errors = expect.stringContaining('200 ms');
+    const errors = expect.stringMatching(/200 ms.* --statement-timeout /);
     expect(await sql(endless, '--statement-timeout', '200')).toMatchObject({ code: 1, errors });
   });
 });
