@@ -72,7 +72,8 @@ export const TIME_LIMITS = {
   maintainedBytesPerMs: 2000,
   /** A write that has timed out is refused for this long without another try. */
   refusedMs: 60_000,
-  readProcessesMax: 5,
+  /** For long queries. A further one is kept for those that may be short. */
+  readProcessesMax: 4,
   /** A container gets one for this much of its memory, and none without this much to spare. */
   memoryBytesPerReadProcess: 384 * MIB,
   processMemoryBytes: 48 * MIB,

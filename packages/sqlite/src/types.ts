@@ -74,7 +74,7 @@ export type Migration = string | { readonly name: string; readonly sql: string }
 
 /** Time limits in ms, which may be Infinity. */
 export interface TimeLimits {
-  /** Stops a statement with SQL_TIMED_OUT. Default: 10 s for a write, and 5 minutes for a query. */
+  /** Stops a statement with SQL_TIMED_OUT. Default: 10 s for most writes, and 5 minutes for a query. */
   readonly statementTimeoutMs?: number | undefined;
   /**
    * Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. By default, that happens only

@@ -42,7 +42,7 @@ export class Reads {
   readonly #waiting: Claim[] = [];
   /** The queries whose last run was short, but had so many rows that ticks would triple its time. */
   readonly #scans = new WeakSet<Classified>();
-  /** The processes that queries have which are known to be long. One is left for the others. */
+  /** The running queries that are known to be long. They leave one process to the others. */
   #longOnes = 0;
 
   constructor(store: Store, commits: Commits, timing: Timing) {
@@ -50,7 +50,7 @@ export class Reads {
     this.#commits = commits;
     this.#timing = timing;
     const fitting = Math.floor(containerMemoryBytes() / TIME_LIMITS.memoryBytesPerReadProcess);
-    const length = Math.max(1, Math.min(fitting, TIME_LIMITS.readProcessesMax));
+    const length = 1 + Math.min(fitting, TIME_LIMITS.readProcessesMax);
     this.#processes = Array.from({ length }, () => new SqlProcess(store, timing.log));
     this.#idle = [...this.#processes];
   }
