@@ -11,9 +11,9 @@ import { FunctionGate } from './function-gate.ts';
 import { watchLoads } from './import/load-steps.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
 import { MEMORY_LIMITS, NODE_LIMITS } from './limits.ts';
-import { memoryBytesMax } from './memory.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
+import { memoryBytesMax } from './memory.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
 import { Relay } from './outbox/relay.ts';
 import {

@@ -145,9 +145,9 @@ export class Executor {
     return mayBeLong(this.visitsOf(statement), () => this.canWatch(statement));
   }
 
-  /** See `Costs.passRowsOf`. */
+  /** See `Costs.passRowsOf`. It writes nothing, so the child process may have the file's lock. */
   passRowsOf(statement: Classified): number {
-    return this.#bounding(statement, (costs) => costs.passRowsOf(statement));
+    return this.#explaining(false, (costs) => costs.passRowsOf(statement));
   }
 
   /** See `Costs.graceMsOf`. */

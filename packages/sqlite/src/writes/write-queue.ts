@@ -331,12 +331,8 @@ export class WriteQueue {
       this.#lock.leave();
       const isQuiet = this.#writesInFlight + this.#commitsInFlight === 0;
       if (!write.isLong || !isQuiet) return false;
-      const tried = this.#vetter.tryWhole(command, options);
-      void this.#try(
-        write,
-        'whole',
-        tried.then((it) => (write.tried = it).load),
-      );
+      const load = this.#vetter.tryWhole(command, options).then((it) => (write.tried = it).load);
+      void this.#try(write, 'whole', load);
       return false;
     }
     if (!this.#lock.share()) return false;
