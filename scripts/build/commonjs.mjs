@@ -5,16 +5,18 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
 import { minifyModules, SHORT_LINKS } from './compact.mjs';
-import { HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
+import { BUNDLE, HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
 import { COMMENTS, filesBeside, INLINE_MANIFEST } from './plugins.mjs';
 import { SQL_PROGRAM } from './sql-program.mjs';
 import { CLUSTER_THREAD } from './thread-source.mjs';
 
 /** `bellwether` contains its dependencies. */
-const SELF_CONTAINED = { external: ['#start-thread', ...PEERS] };
+const SELF_CONTAINED = { external: ['#start-thread', '#sql-program', ...PEERS] };
 const WITH_DEPENDENCIES = {
   external: /^(?:@|[\w-]+(?:\/|$)|node:)/,
-  resolve: { alias: { '#start-thread': CLUSTER_THREAD } },
+  resolve: {
+    alias: { '#start-thread': CLUSTER_THREAD, '#sql-program': join(BUNDLE, 'sql-program.js') },
+  },
 };
 
 /**
@@ -42,7 +44,10 @@ export async function buildCommonJs(home) {
     esModule: true,
     // Jest has no import() without a flag.
     dynamicImportInCjs: false,
-    paths: { '#start-thread': '../bundle/start-thread.cjs' },
+    paths: {
+      '#start-thread': '../bundle/start-thread.cjs',
+      '#sql-program': '../bundle/sql-program.cjs',
+    },
     comments: COMMENTS,
     plugins: home === HOME ? [minifyModules(''), SHORT_LINKS] : [],
     minifyInternalExports: home === HOME,

@@ -31,7 +31,13 @@ export function updateBundle() {
     rmSync(join(HOME, 'cjs'), { recursive: true, force: true });
     const { buildConsensusProcess, buildModules } = await import('./modules.mjs');
     const { writeThreadModules } = await import('./thread-source.mjs');
-    await Promise.all([buildModules(), buildConsensusProcess(), writeThreadModules()]);
+    const { writeSqlProgramModules } = await import('./sql-program.mjs');
+    await Promise.all([
+      buildModules(),
+      buildConsensusProcess(),
+      writeThreadModules(),
+      writeSqlProgramModules(),
+    ]);
   });
 }
 

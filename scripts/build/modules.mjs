@@ -44,7 +44,7 @@ export async function buildModules() {
   const bundle = await rolldown({
     ...INPUT,
     input: { cli, ...Object.fromEntries(facades) },
-    external: ['#start-thread', ...PEERS],
+    external: ['#start-thread', '#sql-program', ...PEERS],
     preserveEntrySignatures: 'strict',
     plugins: [
       FACADES,
@@ -57,6 +57,7 @@ export async function buildModules() {
   const { output: chunks } = await bundle.generate({ minify: false });
   await bundle.write({
     ...OUTPUT,
+    paths: { '#sql-program': './sql-program.js' },
     codeSplitting: mergeByUse(chunks),
     chunkFileNames: '[name].chunk.js',
     plugins: [APP_LOADERS, minifyModules('node_modules/'), ONE_BYTE_TEXT, NO_INDENTATION],

@@ -2,20 +2,33 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { PACKAGES, SQL_PROGRAM_FILE } from './layout.mjs';
+import { BUNDLE, PACKAGES, SQL_PROGRAM_FILE } from './layout.mjs';
+import { defineReadSource, defineSource } from './source-modules.mjs';
 
-let source;
+const ORIGIN = 'sqlite/src/process/main.ts';
 
-/** Replaces packages/sqlite/src/process/program.ts. */
+/** Replaces packages/sqlite/src/process/program.ts with a module of `writeSqlProgramModules`. */
 export const SQL_PROGRAM = {
   name: 'the program of the SQL process',
   load: {
     filter: { id: /sqlite[\\/]dist[\\/]process[\\/]program\.js$/ },
-    async handler() {
-      return `export const programSource = () => ${JSON.stringify(await (source ??= build()))};`;
-    },
+    handler: () => "export { programSource } from '#sql-program';",
   },
 };
+
+/** Writes the targets of `#sql-program`. */
+export async function writeSqlProgramModules() {
+  const source = defineSource(ORIGIN, await build());
+  mkdirSync(BUNDLE, { recursive: true });
+  writeFileSync(
+    join(BUNDLE, 'sql-program.js'),
+    `${source}\nconst programSource = () => SOURCE;\n\nexport { programSource, SOURCE };\n`,
+  );
+  writeFileSync(
+    join(BUNDLE, 'sql-program.cjs'),
+    `${defineReadSource(ORIGIN, 'sql-program.js')}\nexports.programSource = readSource;\n`,
+  );
+}
 
 /** Minified, because its errors reach the parent without their stacks. */
 async function build() {

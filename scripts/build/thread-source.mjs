@@ -7,6 +7,7 @@ import { rolldown } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
 import { minifyModules, withoutIndentation } from './compact.mjs';
 import { BUNDLE, PACKAGES } from './layout.mjs';
+import { defineReadSource, defineSource } from './source-modules.mjs';
 
 /** The file name in the thread's stack traces. */
 const NAME = 'bellwether-consensus-thread.js';
@@ -22,8 +23,7 @@ export function startThread(options) {
 }
 `;
 
-const HEAD = `// Generated from cluster/src/consensus/channel/consensus-thread.ts.
-const SOURCE = `;
+const ORIGIN = 'cluster/src/consensus/channel/consensus-thread.ts';
 
 /** @param source the expression that yields the thread's code */
 const startWith = (source) => `function startThread(options) {
@@ -32,33 +32,17 @@ const startWith = (source) => `function startThread(options) {
 }
 `;
 
-/**
- * Rollup reads only ES modules, and Jest only CommonJS. To publish the string once, this module reads
- * it from the text of the other. Bundlers and file tracers follow the `require` instead.
- */
-const COMMON_JS = `function readSource() {
-  try {
-    const { readFileSync } = process.getBuiltinModule('node:fs');
-    const text = readFileSync(__dirname + '/start-thread.js', 'utf8');
-    return JSON.parse(text.slice(${HEAD.length}, text.indexOf(';\\n')));
-  } catch {
-    return require('./start-thread.js').SOURCE;
-  }
-}
-
+const COMMON_JS = `${defineReadSource(ORIGIN, 'start-thread.js')}
 ${startWith('readSource()')}
 exports.startThread = startThread;
 `;
 
 /** Writes the targets of `#start-thread` in `@bellwether/cluster` and in `bellwether`. */
 export async function writeThreadModules() {
-  const source = JSON.stringify(await threadSource());
+  const source = defineSource(ORIGIN, await threadSource());
   for (const file of [CLUSTER_THREAD, join(BUNDLE, 'start-thread.js')]) {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(
-      file,
-      `${HEAD}${source};\n\n${startWith('SOURCE')}\nexport { SOURCE, startThread };\n`,
-    );
+    writeFileSync(file, `${source}\n${startWith('SOURCE')}\nexport { SOURCE, startThread };\n`);
   }
   writeFileSync(join(BUNDLE, 'start-thread.cjs'), COMMON_JS);
   writeFileSync(join(BUNDLE, 'start-thread-on-demand.js'), ON_DEMAND);
