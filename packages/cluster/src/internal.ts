@@ -88,6 +88,7 @@ export {
 } from './shared/transport/secure-socket.ts';
 export { problemsInSecrets } from './shared/transport/shared-secret.ts';
 export { DirectOutput, readDirectly, readIntoSharedBuffer } from './shared/transport/shortcuts.ts';
+export { OutwardPort } from './shared/transport/outward-port.ts';
 export type { ListenAddress } from './shared/transport/transport.ts';
 export type * from './shared/transport/transport.ts';
 export type { PeerHistories } from './shared/transport/transport.ts';

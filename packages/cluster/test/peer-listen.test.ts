@@ -28,5 +28,6 @@ it('listens at the address that its name servers give, also after an outage or a
   expect(lookup.mock.calls).toEqual(Array.from({ length: 5 }, () => ['db1.test']));
   expect(onEvent.mock.calls).toEqual([
     [expect.stringContaining('db1.test'), { event: 'waitingForName' }],
+    [`listening on 127.0.0.1:${port} for peers`, { event: 'portOpened' }],
   ]);
 });

@@ -21,7 +21,8 @@ async function fixture(clusterIds = ['c', 'c'], protocols = [PEER_PROTOCOL, PEER
   const events: string[] = [];
   const start = async (id: NodeId) => {
     const recorder = new Recorder(signal);
-    const onEvent = (text: string): void => {
+    const onEvent = (text: string, { event }: { event: string }): void => {
+      if (event === 'portOpened') return;
       events.push(`${id}: ${text}`);
       signal.changed();
     };

@@ -15,7 +15,8 @@ export async function transports(count: number) {
   const events: string[] = [];
   const start = async (id: NodeId, options: Partial<TcpTransportOptions> = {}, peers = members) => {
     const recorder = new Recorder(signal);
-    const onEvent = (text: string): void => {
+    const onEvent = (text: string, { event }: { event: string }): void => {
+      if (event === 'portOpened') return;
       events.push(`${id}: ${text}`);
       signal.changed();
     };

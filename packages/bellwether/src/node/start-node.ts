@@ -76,7 +76,7 @@ export async function startNode<S extends ProtocolService>(
   const [problem] = problemsInWitness(given.witness);
   if (problem !== undefined) throw new UserError(problem, EXIT_USAGE);
   // The probes answer first, so that a long start is not mistaken for a dead node.
-  const health = given.health && probeListener(given.health, given.nodeId, condition, log);
+  const health = given.health && probeListener(given.health, given, condition, log);
   await awaitOwnName(given.health?.address, log);
   await listenWithRetry(() => health?.listen());
   const ports = new StartupPorts(protocol.discovery, condition);

@@ -110,7 +110,7 @@ describe('the Host and Origin rule', () => {
     condition.observe(visitor.server.replica);
     const place = { address: '127.0.0.1', port: 0 };
     const metrics = visitor.server.metrics({ ...METRICS_DEFAULT, ...place });
-    const health = probeListener(place, 1, condition, visitor.server.log);
+    const health = probeListener(place, { nodeId: 1, members: [] }, condition, visitor.server.log);
     onTestFinished(async () => void (await Promise.all([metrics.close(), health.close()])));
     const routes = [
       [visitor.port, '/commands/monitor'],

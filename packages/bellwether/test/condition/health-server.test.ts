@@ -13,7 +13,12 @@ beforeEach(async () => {
   node = await TestServer.startLeaderless();
   condition = new NodeCondition();
   condition.observe(node.replica);
-  const health = probeListener({ address: '127.0.0.1', port: 0 }, 1, condition, node.log);
+  const health = probeListener(
+    { address: '127.0.0.1', port: 0 },
+    { nodeId: 1, members: [] },
+    condition,
+    node.log,
+  );
   const { port } = await health.listen();
   url = `http://127.0.0.1:${port}`;
   onTestFinished(async () => {

@@ -40,7 +40,7 @@ const LISTENERS: Readonly<Record<string, () => Promise<string>>> = {
     condition.observe(node.replica);
     condition.onStarted();
     onTestFinished(() => condition.onStopping());
-    const health = probeListener(PLACE, 1, condition, node.log);
+    const health = probeListener(PLACE, { nodeId: 1, members: [] }, condition, node.log);
     onTestFinished(() => health.close());
     return `http://127.0.0.1:${(await health.listen()).port}/heartbeat`;
   },

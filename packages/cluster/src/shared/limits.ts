@@ -161,6 +161,8 @@ export const LIMITS = {
   secretsMax: 8,
   /** A starting node retries resolving its own name for this long while DNS fails. */
   ownLookupMsMax: 30_000,
+  /** Interval between attempts to find and open the address that a peer reaches. */
+  outwardRetryMs: 1_000,
   /** Interval between checks for silent connections. */
   linkCheckMs: 1_000,
   /** Consecutive checks without traffic after which a connection is closed. */

@@ -29,6 +29,8 @@ export type LogNoteEvent =
   | 'peerRefused'
   | 'peerTls'
   | 'peerUnreachable'
+  | 'portOpened'
+  | 'portUnavailable'
   | 'repairBlocked'
   | 'repairDone'
   | 'repairProgress'

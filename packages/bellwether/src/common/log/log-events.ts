@@ -180,6 +180,11 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   peerMisunderstood: { level: 'warn', advice: 'run the same version on all nodes' },
   peerRefused: { level: 'warn' },
   peerTls: NOTE,
+  portOpened: STEP,
+  portUnavailable: {
+    level: 'warn',
+    advice: 'free the port: other machines cannot reach this one there',
+  },
   peerUnreachable: {
     level: 'warn',
     advice: 'start that node, or allow connections to its peer port',

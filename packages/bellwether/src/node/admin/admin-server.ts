@@ -58,6 +58,7 @@ export class AdminServer<S extends ProtocolService = ProtocolService> {
     this.#listener = new HttpListener({
       name: 'admin',
       listen: config,
+      settings,
       limits: ADMIN_LIMITS,
       log,
       tls: tls && { listener: tls, accept: settings.security?.admin?.accept ?? 'tls' },

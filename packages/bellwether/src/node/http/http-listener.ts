@@ -1,10 +1,12 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
+import type { OutwardPort } from '@bellwether/cluster/internal';
 import type { ListenConfig } from '../../common/addresses.ts';
 import { type Logger, onReportFailed } from '../../common/log/logger.ts';
 import { Refusal } from '../../common/refusal.ts';
 import type { TlsListener } from '../../tls/tls-listener.ts';
+import { openOutward, type PeerSettings } from '../outward-port.ts';
 import { descriptorLimit, HTTP_DESCRIPTOR_SHARE } from '../resources/budgets.ts';
 import { send, sendJson, TEXT } from './bodies.ts';
 import { HttpConnections } from './http-connections.ts';
@@ -38,6 +40,7 @@ export interface HttpLimits {
 export interface HttpOptions {
   readonly name: 'admin' | 'health' | 'metrics';
   readonly listen: ListenConfig;
+  readonly settings: PeerSettings;
   readonly limits: HttpLimits;
   readonly log: Logger;
   readonly tls?: { readonly listener: TlsListener; readonly accept: 'tls' | 'both' } | undefined;
@@ -50,6 +53,8 @@ export interface HttpOptions {
   readonly errors: 'text' | 'json';
 }
 
+const USES = { admin: 'the admin server', health: 'health probes', metrics: 'metrics' } as const;
+
 /** An HTTP port of the node, with its limits, its TLS, and the Host and Origin rule. */
 export class HttpListener {
   readonly #options: HttpOptions;
@@ -57,6 +62,7 @@ export class HttpListener {
   /** The listening socket: the HTTP server itself, unless TLS comes first. */
   readonly #port: Server | ReturnType<typeof createTcpServer>;
   readonly #connections: HttpConnections;
+  #outward: OutwardPort | undefined;
 
   constructor(options: HttpOptions) {
     const { limits, tls } = options;
@@ -84,11 +90,17 @@ export class HttpListener {
 
   /** @throws the system's error, such as EADDRINUSE */
   async listen(): Promise<AddressInfo> {
-    const { name, listen, log } = this.#options;
+    const { name, listen, settings, log } = this.#options;
     this.#port.listen({ port: listen.port, host: listen.address });
     await once(this.#port, 'listening');
     this.#port.on('error', (error) => {
       log.event(`${name}PortFailed`, `${name} port failed`, { error });
+    });
+    this.#outward = openOutward(this.#port, {
+      host: listen.address,
+      use: USES[name],
+      settings,
+      log,
     });
     return this.#port.address() as AddressInfo;
   }
@@ -96,6 +108,7 @@ export class HttpListener {
   /** Closes the port and all connections. */
   close(): Promise<void> {
     return new Promise((resolve) => {
+      void this.#outward?.close();
       this.#port.close(() => resolve());
       this.#http.closeAllConnections();
       if (this.#port !== this.#http) this.#http.close();

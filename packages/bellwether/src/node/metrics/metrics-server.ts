@@ -55,6 +55,7 @@ export class MetricsServer {
     this.#listener = new HttpListener({
       name: 'metrics',
       listen: config,
+      settings: replica.settings,
       limits: METRICS_LIMITS,
       log: replica.options.log,
       node: () => replica,

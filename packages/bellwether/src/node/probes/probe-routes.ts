@@ -14,6 +14,7 @@ import {
   type Route,
 } from '../http/http-listener.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
+import type { PeerSettings } from '../outward-port.ts';
 import { peerViewOf } from '../reports/node-view.ts';
 import { GroupConditions } from './group-conditions.ts';
 import type { NodeCondition } from './node-condition.ts';
@@ -37,7 +38,7 @@ const METHODS = ['GET', 'HEAD', 'OPTIONS'];
  */
 export function probeListener(
   listen: ListenConfig,
-  nodeId: NodeId,
+  settings: PeerSettings & { readonly nodeId: NodeId },
   condition: NodeCondition,
   log: Logger,
 ): HttpListener {
@@ -56,7 +57,7 @@ export function probeListener(
     return name === undefined ? condition : await groups.of(name);
   };
   add('/heartbeat', async (exchange) => {
-    const heartbeat = heartbeatOf(await subjectOf(exchange), condition, nodeId);
+    const heartbeat = heartbeatOf(await subjectOf(exchange), condition, settings.nodeId);
     send(exchange.response, 200, 'application/json', `${JSON.stringify(heartbeat)}\n`);
   });
   // All groups share the process, so they share its liveness.
@@ -74,6 +75,7 @@ export function probeListener(
   return new HttpListener({
     name: 'health',
     listen,
+    settings,
     limits: HEALTH_LIMITS,
     log,
     node: () => condition.replica,

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { DataError } from '../../common/data-error.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { awaitOwnName, listenWithRetry } from '../../node/listen-retry.ts';
+import { openOutward } from '../../node/outward-port.ts';
 import { CONTROL_IDENTITY, CONTROL_TLS, type ControlLink, controlPortOf } from './control-link.ts';
 import { TAKEOVER_LIMITS } from './limits.ts';
 import { COMMAND_NAMES, type Commands, type Plan } from './commands.ts';
@@ -52,6 +53,7 @@ export async function listenForCommands(
     throw new DataError(`cannot open the control port (${message}): ${advice}`);
   });
   server.on('error', (error) => log.event('adminPortFailed', 'the control port failed', { error }));
+  openOutward(server, { host, use: 'takeover commands', settings: link.config, log });
   log.event('following', 'waiting for the takeover command', { port });
 }
 

@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { OutwardPort } from '@bellwether/cluster/internal';
 import type { Identity } from '@bellwether/protocol';
 import { type ListenConfig, plainAddress } from '../../common/addresses.ts';
 import { assert } from '../../common/assert.ts';
+import { openOutward } from '../../node/outward-port.ts';
 import type { ClaimSlot, ClientSlots } from '../../node/resources/client-slots.ts';
 import { certifiedIdentities } from '../../tls/certified.ts';
 import { SERVER_LIMITS } from '../limits.ts';
@@ -13,6 +15,7 @@ import { ConnectionLimits, type ConnectionLimitsParts } from './connection-limit
 import type { ServerStats } from './server-stats.ts';
 
 const NONE: readonly Identity[] = [];
+const USE_SUFFIXES = { plain: '', tls: ' with TLS', both: ' with or without TLS' } as const;
 
 export interface ClientListenerParts extends ConnectionLimitsParts {
   /** `tls` is present if the settings have TLS for clients. */
@@ -35,6 +38,7 @@ export class ClientListener {
   readonly #reads: ReadGuarantee;
   readonly #limits: ConnectionLimits;
   readonly #servers: Server[] = [];
+  readonly #outward: OutwardPort[] = [];
   /** The TLS-only port, if there is one. */
   secureAddress: AddressInfo | undefined;
 
@@ -56,6 +60,7 @@ export class ClientListener {
       return await this.#openAll();
     } catch (error) {
       // All or none, so that a retry does not find a port held by this attempt.
+      for (const port of this.#outward.splice(0)) void port.close();
       for (const server of this.#servers.splice(0)) server.close();
       throw error;
     }
@@ -104,14 +109,18 @@ export class ClientListener {
     server.on('error', (error) =>
       this.#options.log.event('clientPortFailed', 'client port failed', { error }),
     );
+    const { settings, log } = this.#options;
+    const use = `${reads === this.#reads ? '' : 'linearizable '}clients${USE_SUFFIXES[takes]}`;
+    this.#outward.push(openOutward(server, { host: address, use, settings, log }));
     return server.address() as AddressInfo;
   }
 
   /** Stops accepting. Resolves when the last connection has closed. */
   async close(): Promise<void> {
-    await Promise.all(
-      this.#servers.map((server) => new Promise((resolve) => server.close(resolve))),
-    );
+    await Promise.all([
+      ...this.#outward.map((port) => port.close()),
+      ...this.#servers.map((server) => new Promise((resolve) => server.close(resolve))),
+    ]);
   }
 
   /** Accepts a connection that did not come through a port. */

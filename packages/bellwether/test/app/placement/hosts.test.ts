@@ -61,6 +61,50 @@ async function startOn(machines: readonly number[], setup: Setup) {
   return { programs, joined };
 }
 
+type Machines = Awaited<ReturnType<typeof createMachines>>;
+
+const POLL = { timeout: 40_000 };
+
+function startOnMachine(
+  machines: Machines,
+  at: number,
+  args: string[],
+  files: Record<string, string>,
+) {
+  const command = machines.commandOn(at, [process.execPath, ...args], files);
+  const environment = { BELLWETHER_DNS: undefined };
+  const program = new ManagedProcess(command, { name: `app${at}`, environment });
+  program.start();
+  onTestFinished(() => program.kill());
+  return program;
+}
+
+function startServer(machines: Machines, at: number, settings: object): ManagedProcess {
+  const files = { 'node.yaml': JSON.stringify({ dataDir: 'data', ...settings }) };
+  return startOnMachine(machines, at, [BUILT_COMMAND, 'serve', 'node.yaml'], files);
+}
+
+async function expectCluster({ addressOf }: Machines): Promise<void> {
+  const modes = async () =>
+    new Set(await Promise.all([1, 2].map((at) => askMode(`${addressOf(at)}:2181`))));
+  await expect.poll(modes, POLL).toEqual(new Set(['leader', 'follower']));
+}
+
+/** The IPv4 addresses on which anything listens in the network namespace of this process. */
+function listeningBeside({ pid }: ManagedProcess): string[] {
+  const table = readFileSync(`/proc/${pid}/net/tcp`, 'utf8');
+  const sockets = [...table.matchAll(/: (\w{8}):(\w{4}) 0{8}:0000 0A/g)];
+  return sockets
+    .map(
+      ([, host, port]) =>
+        `${Buffer.from(host!, 'hex').toReversed().join('.')}:${parseInt(port!, 16)}`,
+    )
+    .sort();
+}
+
+const loggedBy = ({ output }: ManagedProcess): string[] =>
+  [...new Set(output.match(/(?<=listening on )[\d.:]+/g))].sort();
+
 const title = titled('replicas on separate machines', whyNoNetworks());
 
 describe.skipIf(whyNoNetworks())(title, { timeout: 60_000 }, () => {
@@ -133,25 +177,11 @@ describe.skipIf(whyNoNetworks())(title, { timeout: 60_000 }, () => {
 
   it('form one cluster as servers, if a hosts entry hides every name', async () => {
     const setup = { hosts: '127.0.1.1 NAME.test NAME shop', shop: [1, 2], prepare: BIND_ANY };
-    const { addressOf, commandOn } = await createMachines(setup);
+    const machines = await createMachines(setup);
     for (const nodeId of [1, 2]) {
-      const config = { nodeId, dataDir: 'data', discovery: { name: 'shop', initialMembers: 2 } };
-      const files = { 'node.yaml': JSON.stringify(config) };
-      const command = commandOn(
-        nodeId,
-        [process.execPath, BUILT_COMMAND, 'serve', 'node.yaml'],
-        files,
-      );
-      const server = new ManagedProcess(command, {
-        name: `node ${nodeId}`,
-        environment: { BELLWETHER_DNS: undefined },
-      });
-      server.start();
-      onTestFinished(() => server.kill());
+      startServer(machines, nodeId, { nodeId, discovery: { name: 'shop', initialMembers: 2 } });
     }
-    const modes = async () =>
-      new Set(await Promise.all([1, 2].map((at) => askMode(`${addressOf(at)}:2181`))));
-    await expect.poll(modes, { timeout: 40_000 }).toEqual(new Set(['leader', 'follower']));
+    await expectCluster(machines);
   });
 
   it('do not doubt the address of a first replica', async () => {
@@ -184,3 +214,76 @@ describe.skipIf(whyNoNetworks())(title, { timeout: 60_000 }, () => {
     await expect(joined).rejects.toThrow(message);
   });
 });
+
+describe.skipIf(whyNoNetworks())(
+  titled('nodes with `peers`', whyNoNetworks()),
+  { timeout: 60_000 },
+  () => {
+    const peers = [1, 2].map((id) => ({ id, host: `app${id}`, port: 2888 }));
+
+    it.for(Object.entries(MACHINE_SETUPS))('form a cluster on %s', async ([, setup]) => {
+      const machines = await createMachines(setup);
+      for (const nodeId of [1, 2]) startServer(machines, nodeId, { nodeId, peers });
+      await expectCluster(machines);
+    });
+
+    it('open and log every port that has the name of their machine', async () => {
+      const machines = await createMachines(MACHINE_SETUPS.Debian);
+      const [first] = [1, 2].map((nodeId) => {
+        const on = (port: number) => ({ address: `app${nodeId}`, port });
+        const ports = { client: on(2181), admin: on(8080), health: on(8090), metrics: on(7000) };
+        return startServer(machines, nodeId, { nodeId, peers, ...ports });
+      });
+      await expectCluster(machines);
+      const expected = ['127.0.1.1', machines.addressOf(1)].flatMap((host) =>
+        [2181, 2888, 7000, 8080, 8090].map((port) => `${host}:${port}`),
+      );
+      await expect.poll(() => loggedBy(first!), POLL).toEqual(expected);
+      expect(listeningBeside(first!)).toEqual(expected);
+      expect((await fetch(`http://${machines.addressOf(1)}:8090/live`)).status).toBe(200);
+      await first!.stop();
+    });
+
+    it('form a cluster if the name of a peer appears later', async () => {
+      const machines = await createMachines(MACHINE_SETUPS.Debian);
+      machines.dns.addresses.delete('app2.test');
+      const first = startServer(machines, 1, { nodeId: 1, peers });
+      await expect.poll(() => first.output, POLL).toContain('event=listening');
+      expect(loggedBy(first)).toEqual(['127.0.1.1:2888']);
+      machines.dns.addresses.set('app2.test', [machines.addressOf(2)]);
+      startServer(machines, 2, { nodeId: 2, peers });
+      await expectCluster(machines);
+    });
+
+    it('stay on loopback if all their names resolve to it', async () => {
+      const machines = await createMachines({ hosts: '127.0.1.1 NAME\n127.0.1.2 app2' });
+      const [first] = [1, 2].map((nodeId) =>
+        startServer(machines, 1, {
+          nodeId,
+          peers,
+          client: { address: `app${nodeId}`, port: 2181 },
+        }),
+      );
+      await expect.poll(() => first!.output, POLL).toContain('serving=true');
+      const expected = ['127.0.1.1:2181', '127.0.1.1:2888', '127.0.1.2:2181', '127.0.1.2:2888'];
+      await expect.poll(() => listeningBeside(first!), POLL).toEqual(expected);
+    });
+
+    it('form a cluster with the library', async () => {
+      const machines = await createMachines(MACHINE_SETUPS.Debian);
+      const library = new URL('../../../dist/index.js', import.meta.url).href;
+      const programs = [1, 2].map((id) => {
+        const main = `
+        import { Cluster, valueRestore, valueSnapshot } from '${library}';
+        const stateMachine = { apply: () => 'applied', snapshot: () => valueSnapshot(0),
+          restore: () => valueRestore(() => {}) };
+        const options = ${JSON.stringify({ id, peers, dataDir: 'data' })};
+        const cluster = await Cluster.start({ ...options, stateMachine, onEvent: console.log });
+        console.log(await cluster.propose(Buffer.of(1), { timeoutMs: 40_000 }));`;
+        return startOnMachine(machines, id, ['main.mjs'], { 'main.mjs': main });
+      });
+      await expect.poll(() => programs[0]!.output, POLL).toContain('applied');
+      expect(loggedBy(programs[0]!)).toEqual(['127.0.1.1:2888', `${machines.addressOf(1)}:2888`]);
+    });
+  },
+);

@@ -1,9 +1,15 @@
 import { realTime } from '@bellwether/basics';
 import type { Address } from './announcement.ts';
 import type { Discovery } from './discovery.ts';
-import { isLoopback, mayBeShared, remoteAmong, sourceAddressAmong } from './interfaces.ts';
+import {
+  isLoopback,
+  isMachineName,
+  mayBeShared,
+  remoteAmong,
+  sourceAddressAmong,
+} from '../../shared/transport/interfaces.ts';
 import { FORMATION_LIMITS } from './limits.ts';
-import { isMachineName, lookUpDiscovery } from './listing.ts';
+import { lookUpDiscovery } from './listing.ts';
 import { isAnsweredLocally } from './shadowed-name.ts';
 
 interface Replica {

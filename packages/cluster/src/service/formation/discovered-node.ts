@@ -7,7 +7,7 @@ import { SecureSockets } from '../../shared/transport/secure-socket.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import { requireNodeJs } from '../node-runtime.ts';
 import { checkedLookUp } from './address-warnings.ts';
-import { type Address, isSameAddress } from './announcement.ts';
+import { type Address, addressText, isSameAddress } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
 import { DirectoryWatch } from './directory-watch.ts';
 import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
@@ -300,7 +300,7 @@ export class DiscoveredNode {
       dueMs = realTime.nowMs() + FORMATION_LIMITS.reportMs;
       onEvent(`waiting for a cluster: ${reason}`, 'warn');
     };
-    return listenOnOwnAddress({
+    const address = await listenOnOwnAddress({
       discovery,
       options,
       // The membership probably has this port, and an older release finds the folder by it.
@@ -310,6 +310,8 @@ export class DiscoveredNode {
       onWaiting,
       inUseAdvice: IN_USE_ADVICE[this.#options.product],
     });
+    onEvent(`listening on ${addressText(address)} for discovery`, 'info');
+    return address;
   }
 
   #environment({ host, port }: Address): FormationEnvironment {

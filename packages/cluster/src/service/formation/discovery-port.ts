@@ -11,7 +11,7 @@ import {
   type Announcement,
   type ProbeResult,
 } from './announcement.ts';
-import { isLoopback } from './interfaces.ts';
+import { isLoopback } from '../../shared/transport/interfaces.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import type { LocalApplication } from './local-application.ts';
 import type { ScriptHost } from './scripts.ts';

@@ -1,20 +1,24 @@
 import { isIP } from 'node:net';
 import { isUnknownName, lookUpAddresses } from '@bellwether/basics';
+import {
+  addressesForOthers,
+  isLoopback,
+  isMachineName,
+  needsScope,
+  preferredAmong,
+  remoteAmong,
+  sourceAddressAmong,
+  withoutAliases,
+} from '../../shared/transport/interfaces.ts';
 import type { Address } from './announcement.ts';
 import type { Discovery } from './discovery.ts';
-import { isLoopback, needsScope, remoteAmong, sourceAddressAmong } from './interfaces.ts';
-import { isLocalhost, lookUpSharedName } from './shadowed-name.ts';
+import { lookUpSharedName } from './shadowed-name.ts';
 
 /** An entry of `discovery`, as this machine resolves it. */
 interface Resolved extends Address {
   readonly found: readonly string[];
   readonly failure?: string;
 }
-
-/** True for a name other than localhost. On other machines it may have another address. */
-export const isMachineName = (host: string): boolean => isIP(host) === 0 && !isLocalhost(host);
-
-const isRoutable = (host: string): boolean => !isLoopback(host) && !needsScope(host);
 
 /**
  * Resolves the entries to IP addresses. A name that does not exist has none: its replica may not
@@ -35,28 +39,16 @@ export async function lookUpDiscovery(
   if (problem !== undefined) return problem;
   const hostsOf = ({ host, found }: Resolved): readonly string[] => {
     if (own === undefined || isLoopback(own) || !isMachineName(host)) return found;
+    if (kind === 'list') return addressesForOthers(found, remote, own);
     // A name that is nothing but an alias must not pass for a registration of this replica.
     if (kind === 'name' && remote.length === 0 && !found.includes(own)) return found;
-    if (kind === 'list' && found.includes(own) && !found.some((it) => remote.includes(it))) {
-      return [own];
-    }
-    const owned = found.filter((it) => !remote.includes(it));
-    const hasOnlyAliases = owned.length > 0 && !owned.some(isRoutable);
-    return [...found.filter(isRoutable), ...(hasOnlyAliases ? [own] : [])];
+    return withoutAliases(found, remote, own);
   };
   const listed = resolved.flatMap((entry) =>
     preferredAmong(hostsOf(entry)).map((host) => ({ host, port: entry.port })),
   );
   // Some resolvers report a failure, not an unknown name, for a container that is down.
   return listed.length > 0 ? listed : (failureAmong(resolved) ?? []);
-}
-
-/** Only the best kind counts, so that each replica has one address: IPv4, IPv6, then link-local. */
-export function preferredAmong(hosts: readonly string[]): readonly string[] {
-  const usable = [...new Set(hosts)].filter((host) => !needsScope(host)).sort();
-  const wide = usable.filter((host) => !host.startsWith('169.254.'));
-  const v4 = wide.filter((host) => isIP(host) === 4);
-  return [v4, wide].find((some) => some.length > 0) ?? usable;
 }
 
 async function resolve(entry: Address, kind: Discovery['kind']): Promise<Resolved> {

@@ -4,9 +4,16 @@ import { addressText, type Address } from './announcement.ts';
 import type { DiscoveryOptions } from './discovery-options.ts';
 import type { DiscoveryPort } from './discovery-port.ts';
 import { addressesFrom, sharesHost, type Discovery } from './discovery.ts';
-import { isLoopback, isOwnAddress, remoteAmong, sourceAddressAmong } from './interfaces.ts';
+import {
+  isLoopback,
+  isMachineName,
+  isOwnAddress,
+  preferredAmong,
+  remoteAmong,
+  sourceAddressAmong,
+} from '../../shared/transport/interfaces.ts';
 import { FORMATION_LIMITS } from './limits.ts';
-import { isMachineName, lookUpDiscovery, preferredAmong } from './listing.ts';
+import { lookUpDiscovery } from './listing.ts';
 
 interface Search {
   readonly discovery: Discovery;

@@ -2,12 +2,10 @@ import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { lookUpAddresses } from '@bellwether/basics';
-import { remoteAmong } from './interfaces.ts';
+import { isLocalhost, remoteAmong } from '../../shared/transport/interfaces.ts';
 
 /** Short, because a machine that relies on its hosts file may have no DNS server. */
 const RESOLVER_OPTIONS = { timeout: 500, tries: 2 };
-
-export const isLocalhost = (name: string): boolean => /(^|\.)localhost(\.localdomain)?$/.test(name);
 
 /**
  * Resolves a name that stands for all nodes. If this machine takes it for its own name, as in a

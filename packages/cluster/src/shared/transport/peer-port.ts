@@ -15,6 +15,7 @@ import {
 } from '../wire/handshake.ts';
 import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
+import { OutwardPort } from './outward-port.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { takeSnapshot } from './snapshot-stream.ts';
 import { callerAddress, remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
@@ -61,6 +62,7 @@ export class PeerPort {
   readonly #options: PeerPortOptions;
   readonly #server: Server;
   readonly #logged = new LoggedOnce();
+  #outward: OutwardPort | undefined;
   #isClosed = false;
 
   constructor(options: PeerPortOptions) {
@@ -83,6 +85,14 @@ export class PeerPort {
         if (this.#isClosed) return;
         // Exclusive: the workers of `node:cluster` would otherwise share one port.
         await once(this.#server.listen({ port, host: address, exclusive: true }), 'listening');
+        const { lookup, onEvent } = this.#options;
+        this.#outward = new OutwardPort({
+          server: this.#server,
+          host,
+          use: 'peers',
+          lookup,
+          onEvent,
+        });
         return;
       } catch (cause) {
         const { code, message } = cause as NodeJS.ErrnoException;
@@ -109,8 +119,14 @@ export class PeerPort {
     }
   }
 
+  /** Lets these hosts reach the port, once it is listening. */
+  openTo(hosts: readonly string[]): void {
+    this.#outward?.setPeers(hosts);
+  }
+
   close(): void {
     this.#isClosed = true;
+    void this.#outward?.close();
     this.#server.close();
   }
 

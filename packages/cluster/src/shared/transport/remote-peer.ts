@@ -50,6 +50,6 @@ export function callerAddress({ remoteAddress = 'nowhere' }: Socket): string {
   return bracketed(remoteAddress.replace(/^::ffff:(?=\d+\.)/, ''));
 }
 
-function bracketed(host: string): string {
+export function bracketed(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }

@@ -113,6 +113,7 @@ export class TcpTransport implements DirectTransport {
         .catch((error: ClusterError) => this.#doWithout(listenOn, error));
     }
     this.#isListening = true;
+    this.#openToPeers();
     this.#linkChecker = setInterval(() => this.#checkLinks(), LIMITS.linkCheckMs).unref();
     for (const link of this.#links.values()) this.#dialFirst(link);
   }
@@ -143,6 +144,7 @@ export class TcpTransport implements DirectTransport {
       if (link.isDialled) this.#dialler.dial(link);
       else this.#dialler.dialOnce(link);
     }
+    this.#openToPeers();
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -158,6 +160,7 @@ export class TcpTransport implements DirectTransport {
       const link = this.#addLink(id, this.#addressesOf(id));
       if (this.#isListening) this.#dialNew(link);
     }
+    this.#openToPeers();
   }
 
   send(message: PeerMessage): void {
@@ -247,6 +250,11 @@ export class TcpTransport implements DirectTransport {
     clearInterval(this.#linkChecker);
     this.#port.close();
     this.#sockets.destroy();
+  }
+
+  #openToPeers(): void {
+    const addresses = [...this.#links.values()].flatMap((link) => link.addresses);
+    this.#port.openTo(addresses.map(({ host }) => host));
   }
 
   /** A single node can run without its peer port. */

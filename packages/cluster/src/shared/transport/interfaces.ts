@@ -1,7 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { isIP, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { FORMATION_LIMITS } from './limits.ts';
+
+/** Any port would do for finding a route. */
+const ROUTE_PORT = 7400;
 
 /** The devices of container runtimes and load balancers, which have one address on many hosts. */
 const SHARED_DEVICE = /^(docker|br-[\da-f]{12}|podman|cni|virbr|lx[cd]br|kube-|dummy|tunl)|:/;
@@ -10,6 +12,48 @@ export const isLoopback = (host: string): boolean => host === '::1' || /^127(\.\
 
 /** Such an address is unusable without the name of a device, which differs between hosts. */
 export const needsScope = (host: string): boolean => /^fe[89ab][\da-f]:[^%]*$/i.test(host);
+
+export const isLocalhost = (name: string): boolean => /(^|\.)localhost(\.localdomain)?$/.test(name);
+
+/** True for a name other than localhost. On other machines it may have another address. */
+export const isMachineName = (host: string): boolean => isIP(host) === 0 && !isLocalhost(host);
+
+const isRoutable = (host: string): boolean => !isLoopback(host) && !needsScope(host);
+
+/** Only the best kind counts, so that each replica has one address: IPv4, IPv6, then link-local. */
+export function preferredAmong(hosts: readonly string[]): readonly string[] {
+  const usable = [...new Set(hosts)].filter((host) => !needsScope(host)).sort();
+  const wide = usable.filter((host) => !host.startsWith('169.254.'));
+  const v4 = wide.filter((host) => isIP(host) === 4);
+  return [v4, wide].find((some) => some.length > 0) ?? usable;
+}
+
+/**
+ * The addresses at which other machines reach the one machine that a name stands for.
+ *
+ * @param found the name's addresses, as this machine resolves it
+ * @param remote includes those among them that belong to other machines
+ * @param own the address from which this machine reaches the others
+ */
+export function addressesForOthers(
+  found: readonly string[],
+  remote: readonly string[],
+  own: string,
+): readonly string[] {
+  const isOwnName = found.includes(own) && !found.some((it) => remote.includes(it));
+  return isOwnName ? [own] : withoutAliases(found, remote, own);
+}
+
+/** Like `addressesForOthers`, for a name that may stand for several machines. */
+export function withoutAliases(
+  found: readonly string[],
+  remote: readonly string[],
+  own: string,
+): readonly string[] {
+  const owned = found.filter((it) => !remote.includes(it));
+  const hasOnlyAliases = owned.length > 0 && !owned.some(isRoutable);
+  return [...found.filter(isRoutable), ...(hasOnlyAliases ? [own] : [])];
+}
 
 /** A successful bind does not show this: with `ip_nonlocal_bind`, every bind succeeds. */
 export async function isOwnAddress(host: string): Promise<boolean> {
@@ -55,7 +99,7 @@ function sourceAddressFor(host: string): Promise<string | undefined> {
     socket.once('error', () => end(undefined));
     // Exclusive, because in a `node:cluster` worker the primary would otherwise own the socket.
     socket.bind({ exclusive: true }, () =>
-      socket.connect(FORMATION_LIMITS.port, host, (error?: Error) =>
+      socket.connect(ROUTE_PORT, host, (error?: Error) =>
         end(error ? undefined : socket.address().address),
       ),
     );
