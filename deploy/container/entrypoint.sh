@@ -111,7 +111,8 @@ fi
 
 bellwether serve "$config" "$@" &
 node=$!
-trap 'kill -TERM "$node" 2>/dev/null || true' TERM INT HUP
+trap 'kill -TERM "$node" 2>/dev/null || true' TERM INT
+trap 'kill -HUP "$node" 2>/dev/null || true' HUP
 code=0
 wait "$node" || code=$?
 # A signal interrupts the wait before the node has exited.

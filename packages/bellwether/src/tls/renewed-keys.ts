@@ -72,7 +72,7 @@ export class RenewedKeys {
     return this.#fault;
   }
 
-  /** Checks the files now, without waiting for them to settle. For SIGHUP and the admin command. */
+  /** Checks the files now, without waiting for them to settle. */
   async check(): Promise<void> {
     await this.#queue(() => this.#poll('atOnce'));
   }

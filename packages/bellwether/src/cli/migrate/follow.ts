@@ -12,7 +12,7 @@ import { FollowingNode } from '../../tools/takeover/following-node.ts';
 import { readOldServers } from '../../tools/takeover/old-servers.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { withFileErrors } from '../file-work.ts';
-import { logFindings, runNode } from '../serve/serve.ts';
+import { logFindings, logReopenings, runNode } from '../serve/serve.ts';
 import { asArgument, linkOf, type LinkOptions } from './takeover-link.ts';
 
 export interface FollowOptions extends LinkOptions {
@@ -35,6 +35,7 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   // The warning that ZooKeeper's data is not read applies only to `serve`.
   const warnings = loaded.warnings.filter(({ what }) => !what.startsWith('ZooKeeper data in'));
   logFindings({ ...loaded, warnings }, log);
+  logReopenings(log);
   ignoreClosedOutput();
   const peers = config.security?.peers;
   const dialer = new LeaderDialer(

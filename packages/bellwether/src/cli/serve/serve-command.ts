@@ -7,7 +7,7 @@ const SERVE_HELP = `
 CONFIG is a YAML file (docs/reference/configuration.md) or a ZooKeeper zoo.cfg. The format is detected
 from the extension (.yaml, .yml; .cfg, .conf, .properties), or else from the contents. All errors are
 reported at once. The log goes to standard error (docs/operating/monitoring.md). SIGINT, SIGTERM and
-SIGHUP stop the node gracefully; under nohup it ignores SIGHUP.`;
+a closed terminal stop the node gracefully. Without a terminal, or under nohup, SIGHUP reopens its logs.`;
 
 export function addServe(program: Command, onExitCode: (code: number) => void): void {
   program

@@ -2,12 +2,14 @@ import { resolve } from 'node:path';
 import { withDefaults } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
 import { describeFileError } from '../../common/file-errors.ts';
+import { onTerminalClosed } from '../../common/hangups.ts';
 import {
   createLogger,
   type LogFormat,
   type Logger,
   type LogLevel,
 } from '../../common/log/logger.ts';
+import { onReopenLogs } from '../../common/log/reopen.ts';
 import { setCommandTarget, shellWord } from '../../common/printed-commands.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
@@ -54,7 +56,9 @@ export async function serve(file: string, options: ServeOptions): Promise<number
   const loaded = await load(new ConfigFile(file));
   const { logLevel: level, logFormat: format } = options;
   const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
-  logFindings(loaded, createLogger(config.log, 'serve'));
+  const log = createLogger(config.log, 'serve');
+  logFindings(loaded, log);
+  logReopenings(log);
   ignoreClosedOutput();
   return await runNode(config, options);
 }
@@ -121,6 +125,14 @@ export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): voi
   for (const note of notes) log.event('settingsNote', formatFinding(note));
 }
 
+export function logReopenings(log: Logger): void {
+  onReopenLogs((failures) => {
+    for (const error of failures) log.event('logNotReopened', 'cannot reopen the log', { error });
+    if (failures.length === 0)
+      log.event('logsReopened', 'reopened the logs', { because: 'SIGHUP' });
+  });
+}
+
 async function start(config: ServerConfig, condition: NodeCondition): Promise<RunningServer> {
   try {
     return await startServer(config, condition);
@@ -172,8 +184,8 @@ function directoriesFor({ message }: Error, { dataDir, dataLogDir }: ServerConfi
 
 /**
  * Resolves with the reason to stop. A second signal exits at once. A supervised node ignores SIGINT
- * and SIGHUP: they reach the whole process group, and `bellwether dev` decides the order of the
- * shutdown.
+ * and a closed terminal: they reach the whole process group, and `bellwether dev` decides the order
+ * of the shutdown.
  */
 function stopRequest(isSupervised: boolean, log: Logger): Promise<string> {
   return new Promise((resolve) => {
@@ -185,9 +197,9 @@ function stopRequest(isSupervised: boolean, log: Logger): Promise<string> {
     };
     if (!isSupervised) return void onStopSignals(onSignal);
     process.on('SIGTERM', onSignal);
-    for (const signal of ['SIGINT', 'SIGHUP'] as const) {
-      process.on(signal, () => log.debug(`${signal} is left to the parent process`));
-    }
+    const leave = (signal: string): void => log.debug(`${signal} is left to the parent process`);
+    process.on('SIGINT', leave);
+    onTerminalClosed(() => leave('SIGHUP'));
     process.on('disconnect', () => resolve('the parent process is gone'));
     if (!process.connected) resolve('the parent process is gone');
   });

@@ -89,6 +89,11 @@ const OWN_EVENTS = {
     level: 'warn',
     advice: "compare the client's user and password with those of this node",
   },
+  logNotReopened: {
+    level: 'warn',
+    advice: "create the new file for the node's user, or rotate with copytruncate",
+  },
+  logsReopened: STEP,
   loginMissing: {
     level: 'warn',
     advice: 'give the client credentials, or remove the scheme from client.requiredSchemes',

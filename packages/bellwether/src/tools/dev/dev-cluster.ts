@@ -77,6 +77,13 @@ export class DevCluster {
     this.#endIfAlone();
   }
 
+  /** Leaves out a node that has not reported yet, because the signal could end it. */
+  reopenLogs(): void {
+    for (const { child, view } of this.#members) {
+      if (view.report !== undefined) child?.kill('SIGHUP');
+    }
+  }
+
   #start(member: Member): void {
     member.child = startChild(member.node, this.#options.program, {
       onReport: (report) => this.#onReport(member, report),

@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { onReopenLogs } from '../../common/log/reopen.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import type { NodeProgram } from './child-node.ts';
 import { numberOfNodes, prepareDirectory } from './data-directory.ts';
@@ -51,7 +52,9 @@ export async function dev(options: DevOptions, program: NodeProgram = SERVE): Pr
     screen.line(`${signal}: stopping ${count === 1 ? 'the node' : `${count} nodes`}`);
     cluster.stop(0);
   });
+  const leaveReopening = onReopenLogs(() => cluster.reopenLogs());
   const exitCode = await cluster.run();
+  leaveReopening();
   screen.close();
   removeSignalHandlers();
   return exitCode;

@@ -8,6 +8,7 @@ import {
   PRIVATE_DIRECTORY,
   PRIVATE_FILE,
 } from '@bellwether/storage';
+import { isStillAt, onReopenLogs } from '../../common/log/reopen.ts';
 
 export interface AuditFileOptions {
   readonly file: string;
@@ -26,7 +27,9 @@ const RETRY_MS = 10_000;
 export class AuditFile {
   readonly #options: AuditFileOptions;
   readonly #onError: (message: string, error?: unknown) => void;
+  readonly #leaveReopening: () => void;
   #stream: Writable | undefined;
+  #fd = -1;
   /** The regular file behind any links; undefined for a pipe or a device, which is not rotated. */
   #file: string | undefined;
   #bytes = 0;
@@ -43,6 +46,7 @@ export class AuditFile {
     this.#options = options;
     this.#onError = onError;
     this.#open();
+    this.#leaveReopening = onReopenLogs(() => this.#followMove());
   }
 
   write(line: string): void {
@@ -58,6 +62,7 @@ export class AuditFile {
 
   /** Resolves when all is written. */
   close(): Promise<void> {
+    this.#leaveReopening();
     const stream = this.#stream;
     this.#stream = undefined;
     return new Promise((resolve) => {
@@ -90,6 +95,7 @@ export class AuditFile {
     mkdirSync(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
     const fd = openSync(file, 'a', this.#mode);
     const stats = fstatSync(fd);
+    this.#fd = fd;
     this.#bytes = stats.size;
     this.#mode = stats.mode & 0o777;
     this.#file = stats.isFile() ? followLinks(file) : undefined;
@@ -104,6 +110,22 @@ export class AuditFile {
       return this.#open();
     } catch {
       return undefined;
+    }
+  }
+
+  /** Another program may have moved or truncated the file. After a failure, the old one is used. */
+  #followMove(): void {
+    if (this.#file === undefined) return;
+    const previous = this.#stream;
+    try {
+      if (previous !== undefined && isStillAt(this.#options.file, this.#fd)) {
+        this.#bytes = fstatSync(this.#fd).size + previous.writableLength;
+        return;
+      }
+      this.#open();
+      previous?.end();
+    } catch (error) {
+      this.#onError('the audit log cannot be reopened', error);
     }
   }
 

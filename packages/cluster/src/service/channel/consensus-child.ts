@@ -25,7 +25,8 @@ export function startConsensusAhead(): void {
 export function takeConsensusChild(): ConsensusChild {
   const child = spare;
   spare = undefined;
-  return child === undefined || child.ending !== undefined ? new ConsensusChild() : child;
+  const isAlive = child !== undefined && child.ending === undefined && !child.stream?.destroyed;
+  return isAlive ? child : new ConsensusChild();
 }
 
 /** The service's handle on the consensus process (see consensus-main.ts). */
@@ -60,6 +61,11 @@ export class ConsensusChild {
     if (this.#ending === undefined)
       await once(this.#child, 'exit', { signal }).catch(() => undefined);
     return this.#ending;
+  }
+
+  /** True if SIGHUP came before the process could ignore it, and so before it had read anything. */
+  get wasHungUp(): boolean {
+    return this.#child.signalCode === 'SIGHUP';
   }
 
   kill(): void {

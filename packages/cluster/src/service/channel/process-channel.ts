@@ -24,6 +24,8 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   readonly #options: ConsensusOptions;
   readonly #pace = new SnapshotPace();
   #socket: ChannelSocket | undefined;
+  /** The messages for a process that has not answered yet, in case it has to be replaced. */
+  #unanswered: (ToConsensus | Begin)[] | undefined = [];
   #collector: YoungCollector | undefined;
   #early: EarlyRestore | undefined;
   #uncollectedBytes = 0;
@@ -36,15 +38,30 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   }
 
   open(handlers: ChannelHandlers): void {
+    this.#connect(handlers, shrinkWhenIdle());
+    this.#restoreEarly(handlers);
+    this.#write({ type: 'begin', options: this.#options });
+  }
+
+  #connect(handlers: ChannelHandlers, stopShrinking: () => void): void {
     const child = takeConsensusChild();
-    const onLost = (): void => void this.#onLost(handlers, child);
-    const stopShrinking = shrinkWhenIdle();
-    const onClose = (): void => {
+    const onEnded = (): void => {
       stopShrinking();
       this.#early?.stop();
-      setTimeout(onLost, LIMITS.consensusLostMs);
+      setTimeout(() => void this.#onLost(handlers, child), LIMITS.consensusLostMs);
+    };
+    // A log rotation that signals the whole process group can hit a process that is still loading.
+    const replaceIfHungUp = (): void => {
+      if (!child.wasHungUp || this.#isTerminated) return onEnded();
+      this.#connect(handlers, stopShrinking);
+      for (const message of this.#unanswered?.splice(0) ?? []) this.#write(message);
+    };
+    const onClose = (): void => {
+      if (this.#unanswered === undefined || this.#isTerminated) return onEnded();
+      void child.waitForEnding().then(replaceIfHungUp);
     };
     const onBody = (body: Uint8Array): void => {
+      this.#unanswered = undefined;
       const message = readToService(body);
       if (message.type === 'restoreBegin') this.#early?.stop();
       this.#onMessage(handlers, message);
@@ -52,8 +69,6 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     const { stream } = child;
     if (stream === undefined) onClose();
     else this.#socket = new ChannelSocket({ stream }, { onBody, onClose });
-    this.#restoreEarly(handlers);
-    this.#write({ type: 'begin', options: this.#options });
   }
 
   #restoreEarly(handlers: ChannelHandlers): void {
@@ -90,6 +105,7 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
   }
 
   #write(message: ToConsensus | Begin): void {
+    this.#unanswered?.push(message);
     this.#socket?.write((writer) => writeToConsensus(writer, message));
   }
 
