@@ -128,6 +128,14 @@ groups:
           summary: >-
             at its current rate, the {{ $labels.disk }} disk of {{ $labels.instance }} is full within
             4 hours
+      - alert: BellwetherNeedsAttention
+        # The problems that have no alert of their own.
+        expr: >-
+          bellwether_health_problems{code=~"directoryUnwritable|keyFilesFaulty|unimportedData|notAdded|notMember|witnessMissing|earlierBackup"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}'
       - alert: BellwetherManyFailovers
         expr: max by (job) (sum by (job, instance) (increase(bellwether_failover_seconds_count[15m]))) > 3
         labels: { severity: warning }

@@ -3,7 +3,7 @@ import { packageVersion } from '../common/release.ts';
 import { DEV_NODES_MAX, DEV_SUPER_USER } from '../tools/dev/dev-limits.ts';
 import type { DevOptions } from '../tools/dev/dev.ts';
 import { addKeep } from './app/keep-command.ts';
-import { portArgument, timeoutArgument, wholeArgument } from './arguments.ts';
+import { portArgument, wholeArgument } from './arguments.ts';
 import { addBackup, addRecover } from './backup/backup-command.ts';
 import { addCertificates } from './certificates/certificates-command.ts';
 import { addGroups } from './cluster/groups-command.ts';
@@ -20,12 +20,12 @@ import { addPlan } from './plan/plan-command.ts';
 import { addRecipes } from './recipes/recipes-command.ts';
 import { bareProgram } from './run-program.ts';
 import { addServe } from './serve/serve-command.ts';
-import { addTls, serverOption } from './server-option.ts';
+import { addTls } from './server-option.ts';
 import { simulate } from './simulate.ts';
 import { addSql } from './sql/sql-command.ts';
 import { addFailovers } from './status/failovers-command.ts';
 import { addHealth } from './status/health-command.ts';
-import type { StatusOptions } from './status/status.ts';
+import { addStatus } from './status/status-command.ts';
 import { addUpgradeCheck } from './status/upgrade-check-command.ts';
 
 const PROGRAM_HELP = `
@@ -122,21 +122,6 @@ function addDev(program: Command, onExitCode: (code: number) => void): void {
     .action(async (options: DevOptions) => {
       const { dev } = await import('../tools/dev/dev.ts');
       onExitCode(await dev(options));
-    });
-}
-
-function addStatus(program: Command, onExitCode: (code: number) => void): void {
-  program
-    .command('status')
-    .description('show the status of servers (Bellwether or ZooKeeper)')
-    .addOption(serverOption())
-
-    .option('--word <word>', 'the four-letter word to send: srvr, mntr, stat', 'srvr')
-    .option('--json', 'print JSON', false)
-    .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)
-    .action(async (options: StatusOptions) => {
-      const { showStatus } = await import('./status/status.ts');
-      onExitCode(await showStatus(options));
     });
 }
 

@@ -15,7 +15,7 @@ import {
   startMsOf,
   subjectOf,
 } from '@bellwether/basics';
-import { KeyFileError } from '../tls/key-file-error.ts';
+import { KeyFileError, UnreadableKeyFile } from '../tls/key-file-error.ts';
 import { type KeyFiles, type LoadedKeys, loadKeys } from '../tls/load-keys.ts';
 import type { PortCheck } from '../tls/node-security.ts';
 import type { PeerTlsConfig, TlsConfig } from '../tls/security-config.ts';
@@ -109,9 +109,9 @@ async function checkAsOwnClient(material: KeyMaterial, { security, discovery }: 
 }
 
 /** Only a warning if unreadable: configurations are often checked on a machine without the keys. */
-function unusableFile({ file, what, advice }: KeyFileError): KeyFinding {
-  const isElsewhere = what.startsWith('cannot be read');
-  return { severity: isElsewhere ? 'warning' : 'error', file, what, advice };
+function unusableFile(error: KeyFileError): KeyFinding {
+  const { file, what, advice } = error;
+  return { severity: error instanceof UnreadableKeyFile ? 'warning' : 'error', file, what, advice };
 }
 
 /** An expired CA in a trust store matters only if it is used, which the handshake shows. */

@@ -67,7 +67,9 @@ export function askWord(
       chunks.push(chunk);
       bytes += chunk.length;
       if (bytes > ANSWER_BYTES_MAX)
-        fail(new NoAnswer('the answer is too long', 'check that this is a client port'));
+        fail(
+          new NoAnswer('wrongPort', 'the answer is too long', 'check that this is a client port'),
+        );
     });
     socket.on('error', (error) => explain(error, (why) => fail(noAnswerBecause(why))));
     socket.on('end', () => {
@@ -76,7 +78,8 @@ export function askWord(
         const closed = closedWithoutAnswer();
         return explain(closed, (why) => fail(why === closed ? closed : noAnswerBecause(why)));
       }
-      if (text.startsWith('HTTP/')) return fail(new NoAnswer('this is an HTTP port', WEB_ADVICE));
+      if (text.startsWith('HTTP/'))
+        return fail(new NoAnswer('wrongPort', 'this is an HTTP port', WEB_ADVICE));
       clearTimer(tlsCheck);
       endLimit();
       socket.end();

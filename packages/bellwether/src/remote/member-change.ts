@@ -5,8 +5,9 @@ import { nameOf, type Server } from './ask-word.ts';
 import { type ClusterHealth, describeOutage } from './cluster-check/cluster-health.ts';
 import type { MemberList } from './cluster-check/configuration-text.ts';
 import { groupObstacleTo, type RoleChange } from './cluster-check/member-verdict.ts';
-import { groupOutages } from './cluster-check/group-problems.ts';
+import { problemsOfGroups } from './cluster-check/group-problems.ts';
 import { findMembers, type ReportedMember } from './cluster-check/members-report.ts';
+import { worded } from './cluster-check/wording/worded.ts';
 import { NO_PEER_PORT } from './growth-steps.ts';
 
 /** A validated membership change, with notes for the user. */
@@ -49,7 +50,8 @@ export async function checkedChange(
   const planned = plan(report?.members ?? [], stillLeaving(health));
   const obstacle = groupObstacleTo(health, planned.roles);
   if (obstacle) throw new UserError(`refused: ${obstacle.reason}\n  ${obstacle.advice}`);
-  const outages = groupOutages(health.groups ?? []).map(({ what }) => `warning: ${what}`);
+  const down = health.groups?.filter(({ state }) => state === 'down') ?? [];
+  const outages = problemsOfGroups(down).map((it) => `warning: ${worded(it).what}`);
   return { ...planned, notes: [...planned.notes, ...outages], health };
 }
 

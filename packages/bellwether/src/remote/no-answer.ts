@@ -1,14 +1,35 @@
 import { TlsError } from '@bellwether/basics';
 
+/**
+ * - certificate: either side rejects the other's certificate.
+ * - tls: the two sides disagree on TLS for another reason.
+ * - wrongPort: something else listens there.
+ * - notAllowed: the server's whitelist lacks the four-letter word.
+ */
+export type NoAnswerCode =
+  | 'refused'
+  | 'closed'
+  | 'timeout'
+  | 'unknownHost'
+  | 'lookupFailed'
+  | 'unreachable'
+  | 'certificate'
+  | 'tls'
+  | 'wrongPort'
+  | 'notAllowed'
+  | 'failed';
+
 /** A server could not be queried. */
 export class NoAnswer extends Error {
   override readonly name = 'NoAnswer';
+  readonly code: NoAnswerCode;
   /** The cause in a few words, for a table. */
   readonly reason: string;
   readonly advice: string;
 
-  constructor(reason: string, advice: string, cause?: unknown) {
+  constructor(code: NoAnswerCode, reason: string, advice: string, cause?: unknown) {
     super(`${reason}: ${advice}`, { cause });
+    this.code = code;
     this.reason = reason;
     this.advice = advice;
   }
@@ -17,45 +38,58 @@ export class NoAnswer extends Error {
 /** The kind of port that was expected. */
 type PortKind = 'its client port' | 'its admin port';
 
-export const REFUSED = 'connection refused';
-export const CLOSED = 'connection closed without a response';
-const UNREACHABLE = 'host unreachable';
-const CHECK = 'check the address and the network';
+const REASONS = {
+  refused: 'connection refused',
+  closed: 'connection closed without a response',
+  unknownHost: 'unknown host',
+  lookupFailed: 'DNS lookup failed',
+  unreachable: 'host unreachable',
+} as const;
 
-/** Descriptions of system error codes. */
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: REFUSED,
-  ENOTFOUND: 'unknown host',
-  EAI_AGAIN: 'DNS lookup failed',
-  ECONNRESET: CLOSED,
-  EPIPE: CLOSED,
-  EHOSTUNREACH: UNREACHABLE,
-  ENETUNREACH: UNREACHABLE,
-  EADDRNOTAVAIL: UNREACHABLE,
+const SYSTEM_CODES: Readonly<Record<string, keyof typeof REASONS>> = {
+  ECONNREFUSED: 'refused',
+  ENOTFOUND: 'unknownHost',
+  EAI_AGAIN: 'lookupFailed',
+  ECONNRESET: 'closed',
+  EPIPE: 'closed',
+  EHOSTUNREACH: 'unreachable',
+  ENETUNREACH: 'unreachable',
+  EADDRNOTAVAIL: 'unreachable',
 };
+
+const NOT_OF_CERTIFICATES: readonly TlsError['failure'][] = [
+  'plainServer',
+  'tlsServer',
+  'nothingInCommon',
+  'badOptions',
+];
 
 /** Converts a connection error. */
 export function noAnswerBecause(error: Error, port: PortKind = 'its client port'): NoAnswer {
-  if (error instanceof TlsError) return new NoAnswer(...partsOf(error), error);
-  const reason = REASONS[(error as NodeJS.ErrnoException).code ?? ''] ?? error.message;
-  return new NoAnswer(reason, adviceOn(reason, port), error);
+  if (error instanceof TlsError) {
+    const code = NOT_OF_CERTIFICATES.includes(error.failure) ? 'tls' : 'certificate';
+    return new NoAnswer(code, ...partsOf(error), error);
+  }
+  const code = SYSTEM_CODES[(error as NodeJS.ErrnoException).code ?? ''];
+  const reason = code === undefined ? error.message : REASONS[code];
+  return new NoAnswer(code ?? 'failed', reason, adviceOn(code, port), error);
 }
 
-function adviceOn(reason: string, port: PortKind): string {
-  if (reason === REFUSED) return `is the server running, and is this ${port}?`;
-  return reason === CLOSED ? `is this ${port}?` : CHECK;
+function adviceOn(code: NoAnswerCode | undefined, port: PortKind): string {
+  if (code === 'refused') return `is the server running, and is this ${port}?`;
+  return code === 'closed' ? `is this ${port}?` : 'check the address and the network';
 }
 
 export function noAnswerWithin(timeoutMs: number, port: PortKind = 'its client port'): NoAnswer {
   const seconds = (timeoutMs / 1_000).toFixed(1).replace('.0', '');
   const time = timeoutMs < 1_000 ? `${Math.round(timeoutMs)} ms` : `${seconds} s`;
   const advice = `is its machine up and reachable, and is this ${port}?`;
-  return new NoAnswer(`no answer in ${time}`, advice);
+  return new NoAnswer('timeout', `no answer in ${time}`, advice);
 }
 
 /** The error for a server that closed the connection without a response. */
 export function closedWithoutAnswer(): NoAnswer {
-  return new NoAnswer(CLOSED, adviceOn(CLOSED, 'its client port'));
+  return new NoAnswer('closed', REASONS.closed, adviceOn('closed', 'its client port'));
 }
 
 /** Splits a TlsError's message into reason and advice. */

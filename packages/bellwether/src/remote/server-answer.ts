@@ -1,8 +1,9 @@
 import { prepareNames } from '@bellwether/basics';
 import { askWord, type Server } from './ask-word.ts';
 import { NoAnswer } from './no-answer.ts';
+import { startingCodeOf, viewWithCodes } from './older-reports.ts';
 import type { GroupReport } from './reports/group-report.ts';
-import type { FullView, NodeView } from './reports/node-view.ts';
+import type { FullView, NodeView, StartingCode } from './reports/node-view.ts';
 
 /** A server's applied position. ZooKeeper restarts its counter in each epoch. */
 export interface Progress {
@@ -30,6 +31,7 @@ export interface ServerAnswer {
   readonly groups?: readonly GroupReport[] | undefined;
   /** The status message of a node that is still starting. */
   readonly starting?: string | undefined;
+  readonly startingCode?: StartingCode | undefined;
   /** The version of its software, as the server reports it. */
   readonly version?: string | undefined;
   /** How long the first answer took, in ms. */
@@ -52,14 +54,14 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
     if (isApacheZooKeeper(summary)) {
       return { ...answerIn(server, summary), ...(await zooKeeperFacts(server, untilMs)), answerMs };
     }
-    const { view, groups, starting } = await viewOf(server, untilMs);
+    const { view, ...details } = await viewOf(server, untilMs);
     const id = view?.node ?? (await idWithoutView(server, summary, untilMs));
-    return { ...answerIn(server, summary, view), id, groups, starting, answerMs };
+    return { ...answerIn(server, summary, view), id, ...details, answerMs };
   } catch (error) {
     const failure =
       error instanceof NoAnswer
         ? error
-        : new NoAnswer(String(error), 'check that this is a client port');
+        : new NoAnswer('failed', String(error), 'check that this is a client port');
     return { ...silentAnswer(server), state: 'silent', failure };
   }
 }
@@ -71,7 +73,11 @@ export function leftMs(untilMs: number): number {
 
 function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswer {
   if (/not in the whitelist/.test(summary) && view === undefined) {
-    const failure = new NoAnswer('srvr is not whitelisted', 'enable it in fourLetterWords');
+    const failure = new NoAnswer(
+      'notAllowed',
+      'srvr is not whitelisted',
+      'enable it in fourLetterWords',
+    );
     return { ...silentAnswer(server), failure };
   }
   // The view is fetched after the summary, and the node's role may have changed in between.
@@ -84,7 +90,7 @@ function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswe
     failure: undefined,
     mode,
     progress: progressIn(summary, view),
-    view,
+    view: view && viewWithCodes(view),
     id: view?.node,
     leadingSinceMs: view?.leadingSinceMs ?? undefined,
     version: /^Zookeeper version: (?:.*-bellwether-)?([\w.]+)/m.exec(summary)?.[1],
@@ -127,14 +133,19 @@ async function zooKeeperFacts(
 async function viewOf(
   server: Server,
   untilMs: number,
-): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting'>> {
+): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting' | 'startingCode'>> {
   try {
     const text = await askWord(server, 'view', leftMs(untilMs));
     if (!text.startsWith('{')) {
-      return { view: undefined, starting: /^Starting: (.*)/.exec(text)?.[1] };
+      const [, starting, code] = /^Starting: (.*)(?:\nCode: (\w+))?/.exec(text) ?? [];
+      if (starting === undefined) return { view: undefined };
+      const startingCode = (code as StartingCode | undefined) ?? startingCodeOf(starting);
+      return { view: undefined, starting, startingCode };
     }
     const { groups, ...view } = JSON.parse(text) as FullView;
-    return { view, groups, starting: view.waitsFor && `the node is waiting: ${view.waitsFor}` };
+    if (view.waitsFor === undefined) return { view, groups };
+    const starting = `the node is waiting: ${view.waitsFor}`;
+    return { view, groups, starting, startingCode: 'discovering' };
   } catch {
     return { view: undefined };
   }

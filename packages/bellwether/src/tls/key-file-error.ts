@@ -12,3 +12,6 @@ export class KeyFileError extends Error {
     this.advice = advice;
   }
 }
+
+/** The file is missing or forbidden, so nothing is known about its contents. */
+export class UnreadableKeyFile extends KeyFileError {}

@@ -5,7 +5,7 @@ import { describeFileError } from '../common/file-errors.ts';
 import { shellWord } from '../common/printed-commands.ts';
 import { decodeSettings } from '../common/settings-file.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
-import { KeyFileError } from './key-file-error.ts';
+import { KeyFileError, UnreadableKeyFile } from './key-file-error.ts';
 import { isPem, readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { certificatesInPkcs7, isPkcs7 } from './pkcs7.ts';
@@ -41,7 +41,7 @@ export function readKeyFile(path: string): Buffer {
     return readFileSync(path);
   } catch (error) {
     const advice = 'correct the path in the settings, or let this user read the file';
-    throw new KeyFileError(path, `cannot be read (${describeFileError(error)})`, advice);
+    throw new UnreadableKeyFile(path, `cannot be read (${describeFileError(error)})`, advice);
   }
 }
 

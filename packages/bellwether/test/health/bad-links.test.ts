@@ -37,8 +37,9 @@ describe('a bad link', () => {
     expect(health).toMatchObject({ status: 'impaired', votersAlive: 3 });
     const addresses = ['10.0.0.1:2888', '10.0.0.3:2888'];
     expect(health.badLinks).toEqual([{ nodes: [1, 3], addresses, state: 'relayed', via: [2] }]);
-    expect(health.problems).toEqual([
+    expect(health.problems).toMatchObject([
       {
+        code: 'linkRelayed',
         what: 'the link between nodes 1 and 3 is bad; their messages are relayed by node 2',
         advice:
           'check the network and firewalls between 10.0.0.1:2888 and 10.0.0.3:2888, both ways; ' +
@@ -80,7 +81,12 @@ describe('a bad link', () => {
 
   test('is not reported for a node that cannot start on its full disk', async () => {
     const answers = answersOf(3, { '1>3': { connected: false }, '2>3': { connected: false } });
-    const full = { ...answerOf(3, { mode: null }), view: undefined, starting: 'the disk is full' };
+    const full = {
+      ...answerOf(3, { mode: null }),
+      view: undefined,
+      starting: 'no space',
+      startingCode: 'diskFull' as const,
+    };
     const first = answers.with(2, full);
     const servers = first.map(({ server }) => server);
     // A repeated query may run out of time between its two words.

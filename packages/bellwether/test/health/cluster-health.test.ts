@@ -48,7 +48,11 @@ describe('the health of a cluster', () => {
   });
 
   test('with a node that only the leader can reach is healthy', async () => {
-    const health = await healthOf(answerOf(1), answerOf(2), silence(3, 'no answer in 1.5 s'));
+    const health = await healthOf(
+      answerOf(1),
+      answerOf(2),
+      silence(3, 'no answer in 1.5 s', 'timeout'),
+    );
     expect(health).toMatchObject({ status: 'well', votersAlive: 3 });
     expect(health.nodes[2]).toMatchObject({ node: 3, state: 'heard' });
   });
@@ -110,7 +114,6 @@ describe('the health of a cluster', () => {
     expect(health.nodes.map(({ behind }) => behind)).toEqual([0, 12_300, null]);
     expect(health.problems.map(({ what }) => what)).toEqual([
       'node 1 has 1,020 MiB left on its disk',
-      'node 2 lags by 12,300 entries',
       'node 2 is stalled by its disk',
       'node 3 is up, but has no leader',
       'the link between nodes 2 and 3 is down',
@@ -155,7 +158,7 @@ describe('the health of a cluster', () => {
   });
 
   test('lists the error of each given server when none answers', async () => {
-    const health = await healthOf(silence(1, 'unknown host'), silence(2));
+    const health = await healthOf(silence(1, 'unknown host', 'unknownHost'), silence(2));
     expect(health.status).toBe('down');
     expect(problemsIn(health)).toEqual([
       '10.0.0.1:2181 does not answer: unknown host: look at it',

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { replicaProblems } from '../../src/remote/cluster-check/group-problems.ts';
+import { problemsOfGroups } from '../../src/remote/cluster-check/group-problems.ts';
 import { groupObstacleTo, stillInGroups } from '../../src/remote/cluster-check/member-verdict.ts';
 import { resizeObstacle, restartObstacle } from '../../src/remote/cluster-check/resize-verdict.ts';
 import { type AllowedOutages, stopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
+import { worded } from '../../src/remote/cluster-check/wording/worded.ts';
 import { answersOf, healthOf, type Imagined } from './group-support.ts';
 import { answerOf } from './support.ts';
 
@@ -53,7 +54,7 @@ test('a full disk is named as the reason why a replica does not serve', async ()
   const repair = { cause: 'diskFull', phase: 'waiting', message: 'no space left' } as const;
   const answers = answersOf(closedOn2);
   const health = await healthOf(answers.with(1, { ...answers[1], ...answerOf(2, { repair }) }));
-  expect(replicaProblems(health.groups ?? [])).toEqual([
+  expect(problemsOfGroups(health.groups ?? []).map((it) => worded(it))).toMatchObject([
     {
       what: 'group wide: node 2 is not serving: its disk is full',
       advice: 'free space on that disk, or enlarge it',

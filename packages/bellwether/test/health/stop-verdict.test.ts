@@ -34,6 +34,7 @@ function cluster(size: number, change: Readonly<Record<number, ServerAnswer>> = 
 test('a node can be stopped when the others are healthy, the leader last', async () => {
   const follower = await verdictOn(2, cluster(3));
   expect(follower).toEqual({
+    code: null,
     node: 2,
     clients: '10.0.0.2:2182',
     canStop: true,
@@ -83,7 +84,7 @@ test('says what is wrong when there is no leader', async () => {
 });
 
 test("relies on the peers' reports for an unreachable node", async () => {
-  const unreached = silence(3, 'no answer in 1.5 s');
+  const unreached = silence(3, 'no answer in 1.5 s', 'timeout');
   const leaderThat = (committed: number | undefined): ServerAnswer =>
     answerOf(1, {
       applied: 100_000,

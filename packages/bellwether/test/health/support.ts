@@ -1,4 +1,4 @@
-import { NoAnswer } from '../../src/remote/no-answer.ts';
+import { NoAnswer, type NoAnswerCode } from '../../src/remote/no-answer.ts';
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 
@@ -53,13 +53,17 @@ export function answerOf(id: number, change: Partial<NodeView> = {}): ServerAnsw
   };
 }
 
-export function silence(id: number, reason = 'connection refused'): ServerAnswer {
+export function silence(
+  id: number,
+  reason = 'connection refused',
+  code: NoAnswerCode = 'refused',
+): ServerAnswer {
   const unknown = { mode: undefined, progress: undefined, view: undefined, id: undefined };
   const server = { host: `10.0.0.${id}`, port: portOf(id) };
   return {
     server,
     state: 'silent',
-    failure: new NoAnswer(reason, 'look at it'),
+    failure: new NoAnswer(code, reason, 'look at it'),
     ...unknown,
     leadingSinceMs: undefined,
   };

@@ -76,7 +76,8 @@ describe('two voters with a witness', () => {
     const health = await healthOf([silence(1), one(2, STALE, { mode: null, leader: null })]);
     const what = `node 2 may not lead: ${STALE.refusal}`;
     expect(health).toMatchObject({ status: 'down', groups: [{ refusal: what }] });
-    expect(health.problems[0]).toEqual({
+    expect(health.problems[0]).toMatchObject({
+      code: 'witnessRefuses',
       what,
       advice: expect.stringContaining('#when-a-replica'),
     });

@@ -147,6 +147,9 @@ describe.skipIf(SERVER === 'zookeeper')('a cluster whose disks fail', { timeout:
     await expect.poll(first, PATIENTLY).toMatch(held);
     const { code, problems } = await health();
     expect(code).not.toBe(0);
+    await expect
+      .poll(async () => (await health()).problems, PATIENTLY)
+      .toMatchObject([{ code: 'twoHistories' }]);
     expect(problems[0]?.advice).toMatch(/nodes 1, 2, stop node 3.*node 3, stop all .*recover/);
     for (const node of nodes) {
       await expect.poll(() => node.output, PATIENTLY).toContain('they refuse each other');

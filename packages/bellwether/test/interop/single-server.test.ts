@@ -36,6 +36,10 @@ describe.runIf(canRun)(
     it('does so while it still runs without a peer port, and grows as their logs say', async () => {
       const machines = await ThreeMachines.create('cfg');
       const first = await machines.startWithData(1, []);
+      expect(await outcomeOf('members', '--server', first.address)).toMatchObject({
+        code: 0,
+        out: expect.stringMatching(/^1 .* voter +serving\n.* 1 of 1 voters up/m),
+      });
       for (const id of [2, 3]) await machines.start(id, ALL);
       for (const id of [2, 3])
         await machines.expectWaiting(id, 'the first election waits for node 1');

@@ -5,6 +5,7 @@ import { WORK_METRICS } from '../../src/app/handler/work-metrics.ts';
 import { DIVERGENCE_METRICS } from '../../src/node/handler/divergences.ts';
 import { STANDALONE_METRICS } from '../../src/node/handler/standalone-metrics.ts';
 import { GROUP_METRICS, MACHINE_METRICS } from '../../src/node/metrics/group-metrics.ts';
+import { HEALTH_METRICS } from '../../src/node/metrics/health-metrics.ts';
 import { NODE_METRICS } from '../../src/node/metrics/node-metrics.ts';
 import { ZOOKEEPER_GROUP_DETAILS } from '../../src/zookeeper/metrics/zookeeper-group-details.ts';
 import {
@@ -45,6 +46,7 @@ it('every metric is in the metrics reference', () => {
   const all = [
     ...ZOOKEEPER_METRICS,
     ...NODE_METRICS,
+    ...HEALTH_METRICS,
     ...SERVICE_METRICS,
     ...WORK_METRICS,
     ...ofGroups,

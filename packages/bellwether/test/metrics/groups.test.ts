@@ -6,7 +6,7 @@ import {
   groupGauge,
 } from '../../src/node/metrics/group-details.ts';
 import { GROUP_METRICS, selectGroups } from '../../src/node/metrics/group-metrics.ts';
-import { judgeGroups } from '../../src/node/metrics/group-quorums.ts';
+import { ownHealth } from '../../src/node/metrics/health-metrics.ts';
 import { prometheusText } from '../../src/node/metrics/prometheus-text.ts';
 import { ScrapeTurns } from '../../src/node/metrics/scrape-turns.ts';
 import type { MetricsConfig } from '../../src/node/node-config.ts';
@@ -18,7 +18,7 @@ const manyGroups = (count: number): Imagined['groups'] =>
 /** The series of node 1. */
 async function scrape(cluster: Imagined, config: Partial<MetricsConfig> = {}) {
   const { view, groups = [] } = answersOf(cluster)[0]!;
-  const quorums = await judgeGroups({ ...view!, groups }, new ScrapeTurns());
+  const { groups: quorums } = await ownHealth({ ...view!, groups }, undefined, new ScrapeTurns());
   const replicas = groups
     .filter(({ state }) => state !== 'elsewhere')
     .map(({ name, state, leader }) => {
@@ -58,7 +58,7 @@ describe('the metrics of groups', () => {
   it('judge no group on a node without a leader', async () => {
     const { view, groups } = answersOf({ groups: { solo: [3] }, down: [2, 3] })[0]!;
     const cutOff = { ...view!, mode: null, leader: null, groups: groups! };
-    expect(await judgeGroups(cutOff, new ScrapeTurns())).toBeUndefined();
+    expect((await ownHealth(cutOff, undefined, new ScrapeTurns())).groups).toBeUndefined();
   });
 
   it('keep the basic series of every group by default', async () => {

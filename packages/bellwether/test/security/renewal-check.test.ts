@@ -10,7 +10,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { renewalCheck } from '../../src/node/check-keys.ts';
 import { clusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
-import { certificateObstacle } from '../../src/remote/cluster-check/expiries.ts';
+import { restartProblem } from '../../src/remote/cluster-check/expiries.ts';
 import { askServer } from '../../src/remote/server-answer.ts';
 import { RenewedKeys } from '../../src/tls/renewed-keys.ts';
 import { TestServer } from '../server/support/test-server.ts';
@@ -112,6 +112,9 @@ describe.skipIf(missing !== undefined)(titled('a renewal', missing), () => {
       .poll(async () => (await clusterHealth([address], 10_000)).problems[0]?.advice, WAIT)
       .toContain(path);
     const { view } = await askServer(address, performance.now() + 10_000);
-    expect(certificateObstacle('node 1', view)?.advice).toContain(path);
+    expect(restartProblem({ node: 1 }, view)).toMatchObject({
+      code: 'keyFilesFaulty',
+      detail: expect.stringContaining(path),
+    });
   });
 });

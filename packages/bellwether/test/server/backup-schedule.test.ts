@@ -13,6 +13,7 @@ import type { Logger } from '../../src/common/log/logger.ts';
 import { completeConfig } from '../../src/config/complete-config.ts';
 import { MessageKind, PeerMessages } from '../../src/node/peer-messages.ts';
 import { backupProblems } from '../../src/remote/cluster-check/backup-problems.ts';
+import { worded } from '../../src/remote/cluster-check/wording/worded.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const EVERY_MS = 100_000;
@@ -113,7 +114,7 @@ class Nodes {
 
   get problems(): readonly string[] {
     const views = [...this.schedules.values()].map(({ status }) => ({ backups: status }));
-    return backupProblems(views).map(({ what }) => what);
+    return backupProblems(views).map((it) => worded(it).what);
   }
 
   async #save(nodeId: number, path: string, downGroups: string): ReturnType<BackupSource['save']> {

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { SPARE_CONNECTIONS } from '../../src/node/resources/sessionless-sockets.ts';
 import { resourceProblems } from '../../src/remote/cluster-check/resource-problems.ts';
+import { worded } from '../../src/remote/cluster-check/wording/worded.ts';
 import { SERVER_LIMITS } from '../../src/zookeeper/limits.ts';
 import { dataOf, exchange } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
@@ -87,7 +88,7 @@ describe("the server's limits", () => {
     'answers four-letter words at %s, and reports it until a connection closes',
     async (setting) => {
       server = await TestServer.start({ limits: { [setting]: 1 } });
-      const problems = () => resourceProblems(server!.replica.view());
+      const problems = () => resourceProblems(server!.replica.view()).map((it) => worded(it));
       const client = await server.client();
       expect(problems()).toEqual([]);
       expect(await exchange(server.port, Buffer.from('srvr'))).toContain('Mode:');

@@ -14,6 +14,7 @@ import { MessageKind, numbersMessage } from '../../src/node/peer-messages.ts';
 import { replicaBudgets, serverBudgets } from '../../src/node/resources/budgets.ts';
 import { GroupAccount } from '../../src/node/resources/group-account.ts';
 import { resourceProblems } from '../../src/remote/cluster-check/resource-problems.ts';
+import { worded } from '../../src/remote/cluster-check/wording/worded.ts';
 import type { TestClient } from './support/test-client.ts';
 import { TestServer } from './support/test-server.ts';
 
@@ -28,7 +29,7 @@ const errorsOf = async (...answers: Answer[]): Promise<number[]> =>
   (await Promise.all(answers)).map(({ error }) => error);
 const problems = (): string =>
   resourceProblems(server.replica.view())
-    .map(({ what }) => what)
+    .map((it) => worded(it).what)
     .join();
 const usage = () => server.replica.resources.usage;
 

@@ -56,6 +56,8 @@ export interface LogNote {
   /** `host:port` */
   readonly address?: string;
   readonly reason?: string;
+  /** The `finding` of a repair. */
+  readonly finding?: string;
   /** Duration. */
   readonly ms?: number;
   /** Size of the log. */

@@ -1,7 +1,10 @@
 /* Adds to the node's report what only the application knows: its name, and the use of its groups. */
 import { hostname } from 'node:os';
+import { machineOf } from '../../node/groups/machine-report.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
 import { peerViews } from '../../node/peer-views.ts';
+import { type FailoversJson, failoversJson } from '../../node/reports/failover-report.ts';
+import { MachineReporter } from '../../node/reports/machine-reporter.ts';
 import type { GroupFigures } from '../../node/reports/node-report.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
@@ -13,10 +16,16 @@ import { memoryOnlyNotes } from '../memory-only.ts';
 export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {
   const { defaultGroup } = node;
   const groupReports = () => withUse(node.groups.report(), groups);
-  const views = peerViews(defaultGroup, () => ({
+  const failoversOf = (group: true | string): FailoversJson | null => {
+    if (group === true) return failoversJson(defaultGroup.report());
+    const open = machineOf(node.groups.keeper, group);
+    return open ? failoversJson(new MachineReporter(open, { groupName: group }).report()) : null;
+  };
+  const views = peerViews(defaultGroup, ({ failovers }) => ({
     view: defaultGroup.view(),
     groups: groupReports(),
     name: settings.replicaName ?? hostname(),
+    ...(failovers !== undefined && { failovers: failoversOf(failovers) }),
   }));
   const notes = () => [
     ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),

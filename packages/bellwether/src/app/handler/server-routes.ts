@@ -1,9 +1,10 @@
 import { Refusal } from '../../common/refusal.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
-import type { PeerCheck } from '../../node/handler/peer-check.ts';
+import type { PeerCheck, ReplicaSurvey } from '../../node/handler/peer-check.ts';
 import type { Exchange } from '../../node/http/http-listener.ts';
 import { NODE_METRICS } from '../../node/metrics/node-metrics.ts';
 import { prometheusText } from '../../node/metrics/prometheus-text.ts';
+import type { ViewQuestion } from '../../node/peer-views.ts';
 import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { Dashboard } from '../../zookeeper/dashboard/dashboard.ts';
 import { ZOOKEEPER_GAUGES } from '../../zookeeper/metrics/zookeeper-gauges.ts';
@@ -44,10 +45,12 @@ export class ServerRoutes {
     const text =
       prometheusText(NODE_METRICS, report, '') +
       prometheusText(ZOOKEEPER_GAUGES, ofTree, 'bellwether_server_');
-    if (groups === undefined || node.groups.records.size === 0) return text;
-    const { groupsText } = await import('../../node/handler/groups-text.ts');
+    const { assessedMetrics } = await import('../../node/handler/assessed-metrics.ts');
+    if (groups === undefined || node.groups.records.size === 0) {
+      return text + (await assessedMetrics(this.#node, report, undefined));
+    }
     const diverged = prometheusText(DIVERGENCE_METRICS, divergencesOf(this.#node.keeper), '');
-    const ofGroups = await groupsText(this.#node, figuresOfApp(report.groups, groups));
+    const ofGroups = await assessedMetrics(this.#node, report, figuresOfApp(report.groups, groups));
     return text + diverged + ofGroups + prometheusText(OUTBOX_METRICS, groups, '');
   }
 
@@ -56,6 +59,11 @@ export class ServerRoutes {
     const check = await this.#loadCheck();
     const { health, names = {} } = await check.assess(await check.observe(timeoutMs));
     return { application: this.#parts.settings.name, ...health, names };
+  }
+
+  /** Asks all replicas the same question. It needs no leader. */
+  async replicas(question: ViewQuestion, timeoutMs: number): Promise<ReplicaSurvey> {
+    return (await this.#loadCheck()).survey(question, timeoutMs);
   }
 
   /** @throws Refusal */

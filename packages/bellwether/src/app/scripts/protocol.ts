@@ -8,6 +8,7 @@
 import type { Writable } from 'node:stream';
 import { realTime } from '@bellwether/basics';
 import { type ClusterErrorCode, valueCodec } from '@bellwether/cluster';
+import type { ViewQuestion } from '../../node/peer-views.ts';
 
 export const SCRIPT_VERSION = 1;
 
@@ -37,6 +38,7 @@ export interface Welcome {
 
 export type AdminRequest =
   | { readonly type: 'health'; readonly timeoutMs: number }
+  | { readonly type: 'replicas'; readonly question: ViewQuestion; readonly timeoutMs: number }
   | { readonly type: 'locks' | 'queues'; readonly query: string }
   | { readonly type: 'databases' | 'backup' }
   | { readonly type: 'keepReplica'; readonly name: string; readonly node: number }

@@ -11,6 +11,7 @@ import {
 } from '../../remote/admin/ask-admin.ts';
 import { nameOf } from '../../remote/ask-word.ts';
 import { NoAnswer } from '../../remote/no-answer.ts';
+import { groupWithCodes } from '../../remote/older-reports.ts';
 import type { BackupContent } from '../../zookeeper/backup-format/backup-content.ts';
 import type { HistoryReport } from '../../zookeeper/history/changes.ts';
 import type { AdminOptions } from './admin-options.ts';
@@ -141,7 +142,11 @@ export class AdminLink {
     const method = query.size === 0 || query.has('health') ? 'GET' : 'POST';
     const response = await this.#ask(method, `groups?${query.toString()}`);
     const fields = await fieldsOf(response);
-    if (Array.isArray(fields['groups'])) return fields['groups'] as ListedGroup[];
+    if (Array.isArray(fields['groups'])) {
+      return (fields['groups'] as ListedGroup[]).map((group) => {
+        return group.health ? { ...group, health: groupWithCodes(group.health) } : group;
+      });
+    }
     if (response.statusCode !== 200) throw this.#refusal(response, fields);
     throw new UserError(
       `${this.name}: this server does not support groups: it is too old, or it is ZooKeeper`,

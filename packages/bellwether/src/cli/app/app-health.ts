@@ -6,8 +6,9 @@ import {
   appHealthExitCode,
   appHealthText,
 } from '../../remote/cluster-check/app-health.ts';
+import { healthWithCodes } from '../../remote/older-reports.ts';
 import { jsonForTerminal, nameForTerminal } from '../keys/text.ts';
-import { askReplica, replicasOf, type TimedAppOptions } from './app-link.ts';
+import { askAnyReplica, type TimedAppOptions } from './app-link.ts';
 
 /** Prints an application's health, and returns the exit code. */
 export async function showAppHealth(
@@ -16,7 +17,8 @@ export async function showAppHealth(
   const print = (fields: object, text: string): void =>
     void process.stdout.write(options.json ? `${jsonForTerminal(fields, 2)}\n` : text);
   try {
-    const health = await healthOf(options);
+    const request = { type: 'health', timeoutMs: options.timeout / 2 } as const;
+    const health = healthWithCodes((await askAnyReplica(options, request)) as AppHealth);
     print(health, appHealthText(health));
     return appHealthExitCode(health);
   } catch (error) {
@@ -28,15 +30,4 @@ export async function showAppHealth(
     print({ status: 'down', leader: null, nodes: [], error: message }, `down: ${message}\n`);
     return HEALTH_EXIT_CODES.down;
   }
-}
-
-/** Prefers a ready replica, because one that is cut off takes the whole application for down. */
-async function healthOf(options: TimedAppOptions): Promise<AppHealth> {
-  const { timeout } = options;
-  const replicas = await replicasOf({ ...options, timeout: timeout / 2 });
-  const request = { type: 'health', timeoutMs: timeout / 2 } as const;
-  return (await askReplica(replicas, request, timeout).catch((error: unknown) => {
-    if (!isClusterError(error, 'UNREACHABLE')) throw error;
-    return askReplica(replicas, request, timeout, 'diagnosis');
-  })) as AppHealth;
 }

@@ -66,6 +66,19 @@ export async function askReplica(
   }
 }
 
+/** Prefers a ready replica, because one that is cut off takes the whole application for down. */
+export async function askAnyReplica(
+  options: TimedAppOptions,
+  request: AdminRequest,
+): Promise<unknown> {
+  const { timeout } = options;
+  const replicas = await replicasOf({ ...options, timeout: timeout / 2 });
+  return askReplica(replicas, request, timeout).catch((error: unknown) => {
+    if (!isClusterError(error, 'UNREACHABLE')) throw error;
+    return askReplica(replicas, request, timeout, 'diagnosis');
+  });
+}
+
 /** A replica's message may quote stored text. */
 export function rethrowForUser(error: unknown): never {
   if (!isClusterError(error)) throw error;

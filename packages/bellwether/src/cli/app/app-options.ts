@@ -3,7 +3,7 @@ import type { TlsFlags } from '../../remote/tls-flags.ts';
 
 const APP_GROUP = 'Options for an application (with BELLWETHER_SECRET, or --ca and --cert):';
 /** Each of these selects servers, or their files. */
-const OF_SERVERS = ['server', 'config', 'admin', 'from', 'at', 'group'];
+const OF_SERVERS = ['server', 'config', 'admin', 'from', 'at', 'group', 'word'];
 
 export interface AppOptions extends TlsFlags {
   readonly discovery?: string;

@@ -6,12 +6,8 @@ import type { AdminRequest } from '../../app/scripts/protocol.ts';
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
-import {
-  groupTitle,
-  type ReplicaNames,
-  withNames,
-} from '../../remote/cluster-check/embedded-problems.ts';
 import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
+import { groupTitle, type ReplicaNames, Voice } from '../../remote/cluster-check/wording/voice.ts';
 import { storedGroup } from '../../tools/backup/stored-group.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { removingOnSignal, withFileErrors } from '../file-work.ts';
@@ -40,11 +36,16 @@ export async function runKeep(replica: string | undefined, options: KeepOptions)
     ? keepInApp(replica!, options).catch(rethrowForUser)
     : withFileErrors(() => keepDirectory(from, options)));
   const { kept, copied, pending, names } = result;
+  const voice = new Voice('embedded', names);
   const lines = [
-    `Kept the data of node ${kept}.`,
-    ...copied.map((id) => `Copied to node ${id}, whose former data is in its damaged/ folder.`),
-    ...pending.map((id) => `Not copied yet to node ${id}, which does that when it can.`),
-  ].map((line) => nameForTerminal(withNames(line, names)));
+    `Kept the data of ${voice.name({ node: kept })}.`,
+    ...copied.map(
+      (node) => `Copied to ${voice.name({ node })}, whose former data is in its damaged/ folder.`,
+    ),
+    ...pending.map(
+      (node) => `Not copied yet to ${voice.name({ node })}, which does that when it can.`,
+    ),
+  ].map(nameForTerminal);
   process.stdout.write(`${json ? jsonForTerminal(result, 2) : lines.join('\n')}\n`);
   return EXIT_DONE;
 }

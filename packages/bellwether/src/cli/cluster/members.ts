@@ -24,7 +24,8 @@ export interface AddOptions extends MembersOptions, Joining {}
 
 /** @returns 1 if too few voters answer to form a quorum */
 export async function listMembers(options: MembersOptions): Promise<number> {
-  const { health, report } = await findMembers(options.server, options.timeout);
+  const found = await findMembers(options.server, options.timeout);
+  const { health, report = found.alone } = found;
   if (report === undefined) throw new UserError(whyUnknown(health));
   const text = options.json
     ? `${JSON.stringify(report, undefined, 2)}\n`
@@ -35,7 +36,7 @@ export async function listMembers(options: MembersOptions): Promise<number> {
 
 function whyUnknown(health: ClusterHealth): string {
   if (health.leader === null) return describeOutage(health);
-  return 'this server is standalone: it has no members to show';
+  return 'these servers do not report their members';
 }
 
 /** @throws UserError if the change is invalid or the cluster rejects it */

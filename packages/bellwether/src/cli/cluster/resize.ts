@@ -125,12 +125,13 @@ function loginOf({ passwordFile }: ResizeOptions): { readonly auth?: string } {
 /** Stopping removed nodes too early may stop the majority that has to commit their removal. */
 function stillVoting(health: ClusterHealth, members: readonly number[]): Obstacle | undefined {
   const advice = 'keep all nodes running, start the new ones, and run this again';
-  if (health.leader === null) return { reason: 'there is no leader', advice };
+  if (health.leader === null) return { code: 'noLeader', reason: 'there is no leader', advice };
   const voting = health.nodes.filter(({ role, phase }) => role === 'voter' && phase !== null);
   const removedVoter = [health.leader, ...voting].find(
     ({ node }) => node !== null && !members.includes(node),
   );
-  if (removedVoter) return { reason: `node ${removedVoter.node} still votes`, advice };
+  if (removedVoter)
+    return { code: 'stillVoting', reason: `node ${removedVoter.node} still votes`, advice };
   // A group that was stranded earlier must not make every later run fail.
   const groups = health.groups?.filter(({ state }) => state !== 'down') ?? [];
   return stillInGroups({ ...health, groups }, (node) => !members.includes(node));

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { withApp } from '../app/app-options.ts';
 import { timeoutArgument } from '../arguments.ts';
 import { serverOption } from '../server-option.ts';
 import type { FailoversOptions } from './failovers.ts';
@@ -13,15 +14,24 @@ The phases, in ms:
   serve     until the first waiting write was committed`;
 
 export function addFailovers(program: Command, onExitCode: (code: number) => void): void {
-  program
+  const command = program
     .command('failovers')
     .description('show recent leader changes, their causes and the duration of each phase')
     .addOption(serverOption())
     .option('--group <name>', 'a named group instead of the default one')
+    .option('--database <name>', "an application's database or group, instead of the application")
     .option('--json', 'print all details as JSON', false)
-    .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000)
+    .option('--timeout <ms>', 'how long to wait for an answer', timeoutArgument, 3_000);
+  withApp(command)
     .addHelpText('after', FAILOVERS_HELP)
     .action(async (options: FailoversOptions) => {
+      if (options.isForApp === true) {
+        const { showAppFailovers } = await import('../app/app-replicas.ts');
+        return onExitCode(await showAppFailovers(options));
+      }
+      if (options.database !== undefined) {
+        command.error('error: --database is for an application: add --discovery, or use --group');
+      }
       const { showFailovers } = await import('./failovers.ts');
       onExitCode(await showFailovers(options));
     });

@@ -5,11 +5,13 @@ import { textTable } from '../../common/text/text-table.ts';
 import type { FailoversJson } from '../../node/reports/failover-report.ts';
 import { askWord, nameOf, type Server } from '../../remote/ask-word.ts';
 import { askServer, isApacheZooKeeper } from '../../remote/server-answer.ts';
+import type { AppOptions } from '../app/app-options.ts';
 import { serversArgument } from '../arguments.ts';
 
-export interface FailoversOptions {
+export interface FailoversOptions extends AppOptions {
   readonly server: readonly Server[];
   readonly group?: string;
+  readonly database?: string;
   readonly json: boolean;
   /** Milliseconds. */
   readonly timeout: number;
@@ -27,7 +29,7 @@ export async function showFailovers(options: FailoversOptions): Promise<number> 
   );
   const known = answers.filter((answer) => typeof answer !== 'string');
   if (options.json) process.stdout.write(`${JSON.stringify(known, undefined, 2)}\n`);
-  else process.stdout.write(known.map(failoverTable).join('\n'));
+  else process.stdout.write(known.map((it) => failoverTable(it, titleOf(it))).join('\n'));
   for (const failure of answers.filter((answer) => typeof answer === 'string')) {
     process.stderr.write(`bellwether: ${failure}\n`);
   }
@@ -116,12 +118,18 @@ async function isZooKeeper(server: Server, timeoutMs: number): Promise<boolean> 
   return isApacheZooKeeper(await askWord(server, 'srvr', timeoutMs).catch(() => ''));
 }
 
+const titleOf = ({ node, group }: FailoversJson): string =>
+  group === undefined ? `node ${node}` : `node ${node}, group ${group}`;
+
 /** One node's failovers as text, oldest first. */
-function failoverTable({ node, group, noLeader, failovers }: FailoversJson): string {
-  const leaderName = (id: number): string => (id === (noLeader ?? 0) ? 'none' : String(id));
+export function failoverTable(
+  { noLeader, failovers }: FailoversJson,
+  title: string,
+  nameOfNode: (id: number) => string = String,
+): string {
+  const leaderName = (id: number): string => (id === (noLeader ?? 0) ? 'none' : nameOfNode(id));
   const rows = failovers.map((failover) => cellsOf(failover, leaderName));
   const table = textTable([[...HEADINGS, ...HEADINGS_END], ...rows]);
-  const title = group === undefined ? `node ${node}` : `node ${node}, group ${group}`;
   return `${[title, ...table].join('\n')}\n`;
 }
 

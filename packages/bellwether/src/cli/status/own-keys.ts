@@ -9,11 +9,11 @@ export async function ownKeysObstacle(
 ): Promise<Obstacle | undefined> {
   const isRefused =
     nodes.every(({ state }) => state === 'silent') &&
-    nodes.some(({ reason }) => reason?.includes('certificate'));
+    nodes.some(({ reasonCode }) => reasonCode === 'certificate');
   if (keysFrom === undefined || !isRefused) return undefined;
   const { checkKeys, firstError } = await import('../../node/check-keys.ts');
   const advice = firstError(await checkKeys(keysFrom));
   return advice === undefined
     ? undefined
-    : { reason: "cannot connect with this node's TLS files", advice };
+    : { code: 'keyFilesFaulty', reason: "cannot connect with this node's TLS files", advice };
 }

@@ -3,15 +3,17 @@ import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { nameOf, type Server } from '../../remote/ask-word.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
-import { certificateObstacle } from '../../remote/cluster-check/expiries.ts';
+import { restartProblem } from '../../remote/cluster-check/expiries.ts';
 import { HEARD_MS_MAX, type NodeHealth } from '../../remote/cluster-check/node-health.ts';
 import { type Observation, observe } from '../../remote/cluster-check/observation.ts';
-import { nodeName } from '../../remote/cluster-check/problems.ts';
 import {
   type AllowedOutages,
+  obstacleFrom,
   stopVerdict,
   type StopVerdict,
 } from '../../remote/cluster-check/stop-verdict.ts';
+import { nodeName } from '../../remote/cluster-check/wording/voice.ts';
+import { worded } from '../../remote/cluster-check/wording/worded.ts';
 import type { ServerOptions } from '../server-option.ts';
 import { ownKeysObstacle } from './own-keys.ts';
 
@@ -103,8 +105,10 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
   }
   const verdict = stopVerdict(health, found, spare, allowOutage);
   const view = observation.answers.find((answer) => answer.view?.node === verdict.node)?.view;
+  const { node: id, clients } = verdict;
+  const problem = options.needsCertificates && restartProblem({ node: id, clients }, view);
   const obstacle = verdict.canStop
-    ? options.needsCertificates && certificateObstacle(nodeName(verdict), view)
+    ? problem && obstacleFrom(worded(problem))
     : await ownKeysObstacle(options, health);
   if (obstacle) return { ...verdict, ...obstacle, canStop: false };
   const isMissed = options.isDefaultServer && health.nodes.every(({ state }) => state === 'silent');

@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { ownConfigFile } from '../../common/printed-commands.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
-import type { ReplicaNames } from '../../remote/cluster-check/embedded-problems.ts';
+import type { ReplicaNames } from '../../remote/cluster-check/wording/voice.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';

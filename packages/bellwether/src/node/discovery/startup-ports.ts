@@ -1,6 +1,6 @@
 import { realTime } from '@bellwether/basics';
 import type { Server } from '../../remote/ask-word.ts';
-import type { NodeView } from '../../remote/reports/node-view.ts';
+import type { NodeView, Starting } from '../../remote/reports/node-view.ts';
 import { NODE_LIMITS } from '../limits.ts';
 import { listenWithRetry } from '../listen-retry.ts';
 import type { NodeCondition } from '../probes/node-condition.ts';
@@ -16,7 +16,7 @@ export interface ViewExchange {
    * @returns a function that closes the ports
    * @throws the system's error, such as EADDRINUSE
    */
-  listen(answer: () => NodeView | string): Promise<() => void>;
+  listen(answer: () => NodeView | Starting): Promise<() => void>;
 }
 
 export interface ViewAnswer {
@@ -47,7 +47,7 @@ export class StartupPorts {
 
   /** Idempotent. @throws the system's error, such as EADDRINUSE */
   async open(): Promise<void> {
-    const answer = (): NodeView | string => this.view ?? this.#condition.text;
+    const answer = (): NodeView | Starting => this.view ?? this.#condition.starting;
     await (this.#opened ??= listenWithRetry(() => this.exchange.listen(answer)));
   }
 

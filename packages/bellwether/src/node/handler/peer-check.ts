@@ -4,22 +4,16 @@ import type { NodeId } from '@bellwether/raft';
 import { serverIdOf } from '../../common/server-id.ts';
 import { nameOf, type Server } from '../../remote/ask-word.ts';
 import { healthIn } from '../../remote/cluster-check/cluster-health.ts';
-import {
-  embeddedProblems,
-  lacksCopies,
-  problemsOfOneGroup,
-  type ReplicaNames,
-  withNames,
-} from '../../remote/cluster-check/embedded-problems.ts';
-import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
 import { type Observation, observeWith } from '../../remote/cluster-check/observation.ts';
 import { healthOfGroup } from '../../remote/cluster-check/one-group.ts';
+import { type ReplicaNames, Voice } from '../../remote/cluster-check/wording/voice.ts';
 import { NoAnswer } from '../../remote/no-answer.ts';
 import { answerFromView, type ServerAnswer, silentAnswer } from '../../remote/server-answer.ts';
 import type { Assessment } from '../dashboard/cluster-watch.ts';
+import type { PeerAnswer, ViewQuestion } from '../peer-views.ts';
 import type { EmbeddedNode } from './embedded-node.ts';
 
-const NO_ANSWER = new NoAnswer('no answer', 'check whether it is running');
+const NO_ANSWER = new NoAnswer('timeout', 'no answer', 'check whether it is running');
 
 /** Former members keep their names for the list of failovers. */
 const NAMES_MAX = 256;
@@ -29,6 +23,18 @@ interface Known {
   readonly server: Server;
   /** Undefined if it has never answered, or runs an earlier release. */
   readonly name: string | undefined;
+}
+
+export interface ReplicaAnswer {
+  readonly node: number;
+  /** Its peer address. */
+  readonly address: string;
+  readonly answer: PeerAnswer | undefined;
+}
+
+export interface ReplicaSurvey {
+  readonly replicas: readonly ReplicaAnswer[];
+  readonly names: ReplicaNames;
 }
 
 /** The cluster check of a node inside a program. It asks over the peer connections. */
@@ -41,8 +47,28 @@ export class PeerCheck {
     this.#node = node;
   }
 
-  /** Leaves out the members that have stopped gracefully and are not needed. */
   async observe(timeoutMs: number): Promise<Observation> {
+    const { ids, isPresent } = this.#members();
+    const ask = (server: Server) => this.#ask(server, ids.get(server)!, timeoutMs / 2);
+    const { list, ...rest } = await observeWith([...ids.keys()], ask, timeoutMs);
+    return { ...rest, list: list && { ...list, members: list.members.filter(isPresent) } };
+  }
+
+  /** Asks each member once. */
+  async survey(question: ViewQuestion, timeoutMs: number): Promise<ReplicaSurvey> {
+    const replicas = await Promise.all(
+      Array.from(this.#members().ids, async ([server, nodeId]) => {
+        const node = serverIdOf(nodeId);
+        const answer = await this.#node.views.ask(nodeId, question, timeoutMs);
+        this.#remember(node, server, answer?.name);
+        return { node, address: nameOf(server), answer };
+      }),
+    );
+    return { replicas, names: this.#namesAmong(replicas.map(({ node }) => ({ id: node }))) ?? {} };
+  }
+
+  /** Leaves out the members that have stopped gracefully and are not needed. */
+  #members() {
     const { members, leaving, status } = this.#node.defaultGroup.report();
     const left = status?.members?.members.filter((it) => hasLeft(it, status)) ?? [];
     const isPresent = ({ id }: { readonly id: number }): boolean =>
@@ -51,28 +77,18 @@ export class PeerCheck {
     const ids = new Map<Server, NodeId>(
       [...members, ...leaving].filter(isPresent).map(({ id, host, port }) => [{ host, port }, id]),
     );
-    const ask = (server: Server) => this.#ask(server, ids.get(server)!, timeoutMs / 2);
-    const { list, ...rest } = await observeWith([...ids.keys()], ask, timeoutMs);
-    return { ...rest, list: list && { ...list, members: list.members.filter(isPresent) } };
+    return { ids, isPresent };
   }
 
   async assess(observation: Observation): Promise<Assessment> {
     const { answers } = observation;
     const names = this.#namesAmong(answers);
-    const health = await healthIn(observation, (findings) => embeddedProblems(findings, names));
-    const groups = health.groups?.map((group): GroupHealth => {
-      const isFragile = group.state === 'healthy' && lacksCopies(group, health.toleranceMax);
-      return isFragile ? { ...group, state: 'degraded' } : group;
-    });
-    const notes = [...(health.notes ?? []), ...(this.#node.notes?.() ?? [])].map((note) =>
-      withNames(note, names),
-    );
+    const voice = new Voice('embedded', names);
+    const health = await healthIn(observation, voice);
+    const ofProduct = (this.#node.notes?.() ?? []).map((note) => voice.quote(note));
+    const notes = [...(health.notes ?? []), ...ofProduct];
     // The advice on zones names a server's commands.
-    const changed = {
-      placement: null,
-      ...(groups && { groups }),
-      ...(notes.length > 0 && { notes }),
-    };
+    const changed = { placement: null, ...(notes.length > 0 && { notes }) };
     return { health: { ...health, ...changed }, answers, names };
   }
 
@@ -80,12 +96,11 @@ export class PeerCheck {
   async assessGroup(observation: Observation, name: string): Promise<Assessment | undefined> {
     const names = this.#namesAmong(observation.answers);
     const isWanted = (group: { readonly name: string }): boolean => group.name === name;
-    const cluster = await healthIn(observation, (findings) =>
-      findings.groups.filter(isWanted).flatMap((it) => problemsOfOneGroup(it, findings, names)),
-    );
+    const voice = new Voice('embedded', names);
+    const cluster = await healthIn(observation, voice);
     const group = cluster.groups?.find(isWanted);
     if (group === undefined) return undefined;
-    const health = healthOfGroup(cluster, group);
+    const health = healthOfGroup(cluster, group, voice);
     const nodes = health.nodes.map((member) => {
       const clients = cluster.nodes.find(({ node }) => node === member.node)?.clients ?? null;
       return { ...member, clients, phase: group.isMoving ? member.phase : ('member' as const) };
@@ -94,7 +109,7 @@ export class PeerCheck {
       const applied = answer.groups?.find(isWanted)?.replica?.applied;
       return view && applied !== undefined ? { ...answer, view: { ...view, applied } } : [];
     });
-    return { health: { ...health, nodes, problems: cluster.problems }, answers, names };
+    return { health: { ...health, nodes }, answers, names };
   }
 
   async #ask(server: Server, nodeId: NodeId, timeoutMs: number): Promise<ServerAnswer> {
@@ -114,7 +129,7 @@ export class PeerCheck {
     if (this.#names.size > NAMES_MAX) this.#names.delete(this.#names.keys().next().value!);
   }
 
-  #namesAmong(answers: readonly ServerAnswer[]): ReplicaNames | undefined {
+  #namesAmong(answers: readonly Pick<ServerAnswer, 'id'>[]): ReplicaNames | undefined {
     if (this.#node.product !== 'app') return undefined;
     const members = answers.flatMap(({ id }) => this.#names.get(id!) ?? []);
     return Object.fromEntries([...this.#names].map(([id, it]) => [id, labelOf(it, members)]));

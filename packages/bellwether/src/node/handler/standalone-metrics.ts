@@ -3,7 +3,7 @@ import { DATABASE_BYTES } from '../metrics/group-metrics.ts';
 import { counter, gauge, type Metric } from '../metrics/metric.ts';
 import { NODE_METRICS } from '../metrics/node-metrics.ts';
 import { prometheusText } from '../metrics/prometheus-text.ts';
-import { groupsText } from './groups-text.ts';
+import { assessedMetrics } from './assessed-metrics.ts';
 import type { StandaloneNode } from './standalone-node.ts';
 import { DIVERGENCE_METRICS } from './divergences.ts';
 
@@ -41,5 +41,5 @@ export async function standaloneMetrics(node: StandaloneNode): Promise<string> {
     own +
     prometheusText(NODE_METRICS, report, '') +
     prometheusText(DIVERGENCE_METRICS, node.divergences, '');
-  return node.keeper === undefined ? text : text + (await groupsText(node, report.groups));
+  return text + (await assessedMetrics(node, report, node.keeper && report.groups));
 }

@@ -6,11 +6,10 @@ import { METRICS_LIMITS, NODE_LIMITS } from '../limits.ts';
 import type { MetricsConfig } from '../node-config.ts';
 import type { Replica } from '../replica.ts';
 import type { NodeReport } from '../reports/node-report.ts';
-import { viewOf } from '../reports/node-view.ts';
 import { Collections } from './collections.ts';
 import type { GroupScrape } from './group-details.ts';
 import { GROUP_METRICS, selectGroups } from './group-metrics.ts';
-import { judgeGroups } from './group-quorums.ts';
+import { HEALTH_METRICS, ownHealth } from './health-metrics.ts';
 import { type Metric, secondsOf } from './metric.ts';
 import { NODE_METRICS } from './node-metrics.ts';
 import { processMetrics } from './process-metrics.ts';
@@ -98,16 +97,17 @@ export class MetricsServer {
     const report = this.#replica.report();
     const ofNode = prometheusText(this.#metrics, report, '');
     const ofProtocol = (await this.#protocolText?.(report, prefix, { groupsMax, turns })) ?? '';
-    return ofProtocol + ofNode + (await this.#groupsText(report, turns));
+    return ofProtocol + ofNode + (await this.#assessedText(report, turns));
   }
 
-  async #groupsText(report: NodeReport, turns: ScrapeTurns): Promise<string> {
+  async #assessedText(report: NodeReport, turns: ScrapeTurns): Promise<string> {
     await turns.pause();
     const groups = this.#replica.options.node?.groupReports?.() ?? [];
-    const quorums = await judgeGroups({ ...viewOf(report), groups }, turns);
+    const health = await ownHealth({ ...this.#replica.view(), groups }, report.status, turns);
+    const quorums = health.groups;
     const names = groups.map(({ name }) => name);
     const selection = selectGroups({ replicas: report.groups, quorums }, names, this.#config);
-    let text = '';
+    let text = prometheusText(HEALTH_METRICS, health, '');
     for (const metric of GROUP_METRICS) {
       await turns.pause();
       text += prometheusText([metric], selection, '');

@@ -2,6 +2,7 @@ import type { NodeStatus } from '@bellwether/cluster';
 import { missingCopyOf, missingVoteOf, type OnEvent } from '@bellwether/cluster/internal';
 import { assert } from '../../common/assert.ts';
 import { withServerIds } from '../../common/server-id.ts';
+import type { Starting, StartingCode } from '../../remote/reports/node-view.ts';
 import type { NodeGroups } from '../groups/node-groups.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
@@ -20,6 +21,7 @@ import {
 export class NodeCondition implements Condition {
   /** The reason why the start is waiting: discovery, or a full disk. */
   waitsFor: string | undefined;
+  #startingCode: StartingCode = 'starting';
   #defaultGroup: ReplicaCondition | undefined;
   #groups: NodeGroups | undefined;
   #stage: 'starting' | 'running' | 'stopping' = 'starting';
@@ -42,10 +44,20 @@ export class NodeCondition implements Condition {
   }
 
   /** A start on a full disk has no status yet, only these events. */
-  readonly onEvent: OnEvent = (text, { event }) => {
-    if (event === 'diskFull' && this.#stage === 'starting') this.waitsFor = text;
-    if (event === 'diskHasSpace') this.waitsFor = undefined;
+  readonly onEvent: OnEvent = (text, { event, finding }) => {
+    if (event === 'diskFull' && this.#stage === 'starting') {
+      this.waitsFor = text;
+      this.#startingCode = finding === 'noDescriptors' ? finding : 'diskFull';
+    } else if (event === 'diskHasSpace') {
+      this.waitsFor = undefined;
+      this.#startingCode = 'starting';
+    }
   };
+
+  /** For peers and commands that ask before the node has a view. */
+  get starting(): Starting {
+    return { code: this.#startingCode, text: this.text };
+  }
 
   onStarted(): void {
     this.#stage = 'running';

@@ -20,7 +20,6 @@ import type {
 } from '../../remote/reports/node-view.ts';
 import { memberLines } from '../members/member-note.ts';
 import { atPresentAddresses } from '../members/moved-members.ts';
-import type { MemberConfig } from '../node-config.ts';
 import { certificateDaysLeft, type NodeReport } from './node-report.ts';
 
 const GROUP_REPAIRS_MAX = 20;
@@ -44,7 +43,7 @@ export function viewOf(report: NodeReport): NodeView {
     leader: leaderId === NO_NODE ? null : serverIdOf(leaderId),
     term,
     leadingSinceMs: leadingSinceMs ?? null,
-    configuration: configurationText(report.members, report.membersVersion),
+    ...membersFields(report),
     leaving: memberLines(report.leaving).join('\n'),
     ...(status?.moved && { present: presentLines(report) }),
     voters: status === undefined ? [] : votersIn(status.raft.membership),
@@ -191,7 +190,12 @@ const linkViewOf = ({ state, via, roundTripMs, detours }: LinkStatus): LinkView 
   }),
 });
 
-function configurationText(members: readonly MemberConfig[], version: number): string {
-  if (members.length < 2) return '';
-  return [...memberLines(members), `version=${version.toString(16)}`].join('\n');
+/** As on ZooKeeper, the configuration of a standalone server is empty. */
+function membersFields({
+  members,
+  membersVersion,
+}: NodeReport): Pick<NodeView, 'configuration' | 'soleMember'> {
+  const text = [...memberLines(members), `version=${membersVersion.toString(16)}`].join('\n');
+  if (members.length > 1) return { configuration: text };
+  return { configuration: '', ...(members.length === 1 && { soleMember: text }) };
 }

@@ -59,7 +59,12 @@ export async function askAdmin(
       return await askAdmin(withoutTls(endpoint), request);
     }
     const noAnswer = noAnswerBecause(cause);
-    throw new NoAnswer(noAnswer.reason, TLS_ADVICE[cause.failure] ?? noAnswer.advice, cause);
+    throw new NoAnswer(
+      noAnswer.code,
+      noAnswer.reason,
+      TLS_ADVICE[cause.failure] ?? noAnswer.advice,
+      cause,
+    );
   }
 }
 

@@ -4,12 +4,12 @@ import { oneLine } from '../../common/log/line-format.ts';
 import { digits } from '../../common/text/digits.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ClusterHealth } from './cluster-health.ts';
-import { groupTitle, type ReplicaNames } from './embedded-problems.ts';
 import type { GroupHealth } from './group-health.ts';
 import { problemLines, VERDICTS } from './health-text.ts';
 import { type NodeHealth, stateText } from './node-health.ts';
-import { ALIVE, toleranceText } from './quorum.ts';
+import { ALIVE, toleranceText, votersText } from './quorum.ts';
 import { witnessLines } from './witness-health.ts';
+import { groupTitle, type ReplicaNames } from './wording/voice.ts';
 
 /** The nodes are the replicas, with their peer addresses as `clients`. */
 export interface AppHealth extends ClusterHealth {
@@ -57,9 +57,10 @@ function headline(health: AppHealth): string {
   return `${verdict}: replica ${nameOf(leader.node, health)} leads ${app}`;
 }
 
-function quorumLine({ voters, votersAlive, tolerance, leader }: AppHealth): string {
+function quorumLine(health: AppHealth): string {
+  const { tolerance, leader } = health;
   const effect = leader === null ? 'no writes until there is a leader' : toleranceText(tolerance);
-  return `${votersAlive} of ${voters} voters up; ${effect}`;
+  return `${votersText(health)}; ${effect}`;
 }
 
 function replicaCells(replica: NodeHealth, health: AppHealth): string[] {

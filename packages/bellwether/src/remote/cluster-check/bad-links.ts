@@ -1,8 +1,8 @@
 import { nameOf } from '../ask-word.ts';
 import type { PeerView } from '../reports/node-view.ts';
 import { areForeign } from './data-problems.ts';
-import { CATCHING_UP, type ExaminedNode, HEARD_MS_MAX } from './node-health.ts';
-import type { Problem } from './problem.ts';
+import { type ExaminedNode, isHeard } from './node-health.ts';
+import type { Finding } from './problem.ts';
 
 /** A network link that does not work, in one or both directions, between two running nodes. */
 export interface BadLink {
@@ -72,34 +72,13 @@ function reportedRelays(
 const answers = ({ health }: ExaminedNode): boolean =>
   health.state === 'serving' || health.state === 'waiting';
 
-/** An application's followers send one heartbeat a second, which the link's state allows for. */
-const heardMsMaxOf = ({ link }: PeerView): number =>
-  link === undefined || link.state === 'down' ? HEARD_MS_MAX : 3 * HEARD_MS_MAX;
-
-/** A link that drops packets stays connected, so silence counts too. */
-const isUnheard = (peer: PeerView | undefined): boolean =>
-  peer !== undefined && (!peer.connected || (peer.silentMs ?? 0) > heardMsMaxOf(peer));
-
-const isHeard = (peer: PeerView | undefined): boolean => peer !== undefined && !isUnheard(peer);
+const isUnheard = (peer: PeerView | undefined): boolean => peer !== undefined && !isHeard(peer);
 
 const isCopying = ({ health }: ExaminedNode): boolean =>
-  health.reason === CATCHING_UP || health.repair?.phase === 'copying';
+  health.reasonCode === 'catchingUp' || health.repair?.phase === 'copying';
 
-export function linkProblem({ nodes, addresses, state, via, hasPortMismatch }: BadLink): Problem {
-  const link = `the link between nodes ${nodes.join(' and ')}`;
-  const ports = hasPortMismatch
-    ? 'correct the peer ports in the member list, as the health report says; otherwise '
-    : '';
-  const check = `${ports}check the network and firewalls between ${addresses.join(' and ')}, both ways`;
-  if (state === 'down') {
-    return { what: `${link} is down`, advice: `${check}, and both logs for failed connections` };
-  }
-  const relays = `${via.length === 1 ? 'node' : 'nodes'} ${via.join(' and ')}`;
-  return {
-    what: `${link} is bad; their messages are relayed by ${relays}`,
-    advice: `${check}; until then they depend on ${relays}`,
-  };
-}
+export const linkProblem = ({ state, via, ...ends }: BadLink): Finding =>
+  state === 'down' ? { code: 'linkDown', ...ends } : { code: 'linkRelayed', ...ends, via };
 
 /**
  * Returns the `wanted` nodes that could not reach the largest part of them.

@@ -7,9 +7,9 @@ import { diskNotes } from './disk-notes.ts';
 import { expiryNotes } from './expiries.ts';
 import { foundNodes } from './found-nodes.ts';
 import { type GroupHealth, groupsHealth } from './group-health.ts';
-import { groupOutages, replicaProblems } from './group-problems.ts';
+import { lacksCopies } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
-import { type ExaminedNode, nodeHealth, type NodeHealth } from './node-health.ts';
+import { nodeHealth, type NodeHealth } from './node-health.ts';
 import {
   layoutAmong,
   leaderAmong,
@@ -17,10 +17,12 @@ import {
   observe,
   informantAmong,
 } from './observation.ts';
-import { type Problem, withCommands } from './problem.ts';
+import type { Problem } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { ALIVE, type Quorum, quorumOf } from './quorum.ts';
 import { witnessHealth, type WitnessHealth } from './witness-health.ts';
+import { SERVER_VOICE } from './wording/voice.ts';
+import { worded } from './wording/worded.ts';
 import { zonesReport, type ZonesReport } from './zones-report.ts';
 
 export interface LeaderHealth {
@@ -83,24 +85,6 @@ export async function clusterHealth(
   return await healthIn({ ...second, answers: [...others, ...second.answers] });
 }
 
-/** What a check has found, before it is worded. */
-export interface Findings {
-  readonly nodes: readonly ExaminedNode[];
-  readonly quorum: Quorum;
-  readonly links: readonly BadLink[];
-  /** Whether the default group serves. */
-  readonly isServing: boolean;
-  readonly groups: readonly GroupHealth[];
-}
-
-function serverProblems({ nodes, quorum, links, isServing, groups }: Findings): readonly Problem[] {
-  const outages = groupOutages(groups, isServing ? 'serving' : 'down');
-  return [
-    ...problemsOf(nodes, quorum, outages, links),
-    ...(isServing ? replicaProblems(groups) : []),
-  ].map(withCommands);
-}
-
 /** The commands name the member, because the given servers may be the nodes that wait. */
 function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
   const { view, server } = answers.find((it) => it.view?.unaddedPeers !== undefined) ?? {};
@@ -108,27 +92,32 @@ function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
   return [completeCommands(view.unaddedPeers, { '--server': nameOf(server) })];
 }
 
-/** Derives the cluster's health from the servers' answers. */
+/** The one assessment behind the command line, the dashboard and the metrics. */
 export async function healthIn(
   observation: Observation,
-  explain = serverProblems,
+  voice = SERVER_VOICE,
 ): Promise<ClusterHealth> {
   const { answers } = observation;
   const found = await foundNodes(observation);
-  const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers) }));
+  const views = found.flatMap(({ answer }) => answer?.view ?? []);
+  const foreign = foreignNodes(views, informantAmong(answers)?.view);
+  const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers, foreign) }));
   const all = nodes.map(({ health }) => health);
   const isServing = all.some(({ state }) => state === 'serving');
-  const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
-  const foreign = foreignNodes(views, informantAmong(answers)?.view);
   const quorum = quorumOf(
-    all.map((it) => (foreign.some((id) => id === it.node) ? { ...it, state: 'silent' } : it)),
+    all,
     isServing ? 'led' : 'electing',
     informantAmong(answers)?.view?.witness,
   );
   const witness = witnessHealth(nodes);
-  const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets);
+  const groups = groupsHealth(nodes, observation.relayed ?? [], observation.groupTargets)?.map(
+    (group): GroupHealth =>
+      group.state === 'healthy' && lacksCopies(group, quorum)
+        ? { ...group, state: 'degraded' }
+        : group,
+  );
   const links = badLinks(nodes);
-  const problems = explain({ nodes, quorum, links, isServing, groups: groups ?? [] });
+  const problems = problemsOf({ nodes, quorum, links, groups: groups ?? [] });
   const isDown =
     !isServing || quorum.tolerance < 0 || groups?.some(({ state }) => state === 'down') === true;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
@@ -139,7 +128,7 @@ export async function healthIn(
   const placement = layout ? zonesReport(layout, { away, leader: leader?.node ?? null }) : null;
   const expiring = expiryNotes(answers);
   const notes = [
-    ...diskNotes(views),
+    ...diskNotes(views, Date.now(), voice),
     ...views.flatMap(({ portMismatch }) => (portMismatch ? completeCommands(portMismatch) : [])),
     ...unaddedNotes(answers),
   ];
@@ -158,7 +147,7 @@ export async function healthIn(
     ...tls,
     ...(notes.length > 0 && { notes }),
     placement,
-    problems,
+    problems: problems.map((finding) => worded(finding, voice)),
     ...(groups && { groups }),
   };
 }

@@ -1,5 +1,6 @@
 import { formatDuration } from '../../common/text/duration.ts';
 import type { NodeView } from '../reports/node-view.ts';
+import { SERVER_VOICE } from './wording/voice.ts';
 
 const RECENT_MS = 24 * 3600_000;
 
@@ -14,13 +15,17 @@ const MOVED =
   '(docs/operating/cloning.md)';
 
 /** What an operator should know about the disks of a cluster that works. */
-export function diskNotes(views: readonly NodeView[], nowMs = Date.now()): readonly string[] {
+export function diskNotes(
+  views: readonly NodeView[],
+  nowMs = Date.now(),
+  voice = SERVER_VOICE,
+): readonly string[] {
   const repairs = views.flatMap(({ node, history }) => {
     const repair = history?.disk?.repair;
     if (repair === undefined || nowMs - repair.atMs > RECENT_MS) return [];
     const ago = formatDuration(Math.max(0, nowMs - repair.atMs));
     const advice = repair.found === 'damaged' ? 'its disk' : 'that the right volume is mounted';
-    return `node ${node} started with ${FOUND[repair.found]} ${ago} ago: check ${advice}`;
+    return `${voice.name({ node })} started with ${FOUND[repair.found]} ${ago} ago: check ${advice}`;
   });
   return views.some(({ present }) => present !== undefined) ? [...repairs, MOVED] : repairs;
 }

@@ -1,6 +1,7 @@
-import { adviceOnExpiry, describeExpiry } from '@bellwether/basics';
+import { describeExpiry } from '@bellwether/basics';
 import type { CertificateExpiry, NodeView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
+import type { Finding, Subject } from './problem.ts';
 
 /** A certificate of the node is a problem when fewer days are left. */
 const CERTIFICATE_DAYS_MIN = 14;
@@ -14,35 +15,28 @@ function isProblem({ use, daysLeft, isOverdue }: CertificateExpiry): boolean {
   return use === 'revocationList' ? isOverdue : daysLeft < CERTIFICATE_DAYS_MIN;
 }
 
-/** @param node its name in a message */
-export function expiryProblems(node: string, view: NodeView | undefined) {
-  if (view?.expiring !== undefined) {
-    return view.expiring.filter(isProblem).map((each) => ({
-      what: `${node}: ${describeExpiry(each, each.daysLeft)}`,
-      advice: adviceOnExpiry(each.use),
-    }));
-  }
+export function expiryProblems(node: Subject, view: NodeView | undefined): readonly Finding[] {
   // Older releases report a number only.
-  const days = view?.certificateDaysLeft ?? Infinity;
-  if (days >= CERTIFICATE_DAYS_MIN) return [];
-  const what =
-    days < 0 ? 'has an expired certificate' : `has a certificate that expires in ${days} days`;
-  return [{ what: `${node} ${what}`, advice: 'renew the certificate; the log names its file' }];
+  const daysLeft = view?.certificateDaysLeft ?? Infinity;
+  const expiries =
+    view?.expiring?.filter(isProblem) ?? (daysLeft < CERTIFICATE_DAYS_MIN ? [{ daysLeft }] : []);
+  return expiries.map((expiry) => ({
+    code: expiry.daysLeft < 0 ? 'certificateExpired' : 'certificateExpiring',
+    ...node,
+    ...expiry,
+  }));
 }
 
-export function keyFileProblems(node: string, view: NodeView | undefined) {
-  if (view?.keyFault === undefined) return [];
-  return [
-    { what: `${node} has TLS files that would not work after a restart`, advice: view.keyFault },
-  ];
+export function keyFileProblems(node: Subject, view: NodeView | undefined): readonly Finding[] {
+  const detail = view?.keyFault;
+  return detail === undefined ? [] : [{ code: 'keyFilesFaulty', ...node, detail }];
 }
 
 /** A node's open connections outlast its certificates, but not its restart. */
-export function certificateObstacle(node: string, view: NodeView | undefined) {
+export function restartProblem(node: Subject, view: NodeView | undefined): Finding | undefined {
   const expiring = view?.expiring?.filter(({ use, daysLeft }) => use !== 'trusted' && daysLeft < 0);
   const expired = view && expiring ? expiryProblems(node, { ...view, expiring }) : [];
-  const [problem] = [...keyFileProblems(node, view), ...expired];
-  return problem && { reason: problem.what, advice: problem.advice };
+  return [...keyFileProblems(node, view), ...expired][0];
 }
 
 /** Notes on expiries within 30 days that are not yet problems, without duplicates across nodes. */

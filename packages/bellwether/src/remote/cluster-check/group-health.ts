@@ -1,17 +1,10 @@
 /* The quorum of every named group, judged by the rules of the default group. */
 import type { GroupReport, RelayedGroups } from '../reports/group-report.ts';
 import type { ServerAnswer } from '../server-answer.ts';
-import {
-  BLOCKED,
-  CATCHING_UP,
-  DISK_FULL,
-  lagByHearsay,
-  type NodeHealth,
-  type Participant,
-} from './node-health.ts';
+import { lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
 import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
 import { type Quorum, quorumOf } from './quorum.ts';
-import { refusalText } from './witness-health.ts';
+import { because, NO_REASON, type Reason, reasonOf } from './reasons.ts';
 
 /** A node's replica of a group. */
 export interface GroupMember extends Participant {
@@ -51,6 +44,8 @@ export interface GroupHealth extends Quorum {
   readonly divergence?: GroupReport['divergence'];
   /** Why one of its two voters does not continue alone, as a sentence that names the node. */
   readonly refusal?: string;
+  /** The nodes whose program cannot use it, each with a sentence that says why. */
+  readonly unusable?: readonly { readonly node: number; readonly problem: string }[];
 }
 
 /** A group as one node sees it, with the verdict of all nodes if it was asked for. */
@@ -68,9 +63,6 @@ interface Host {
 
 type Hosts = ReadonlyMap<number, Host>;
 
-export const NOT_A_MEMBER = 'not a member of the cluster';
-export const NOT_OPENED = 'it runs without opening it';
-
 /**
  * Judges every named group, in time proportional to the number of replicas.
  *
@@ -82,12 +74,15 @@ export function groupsHealth(
   relayed: readonly RelayedGroups[],
   targets?: AppliedIndexes,
 ): readonly GroupHealth[] | undefined {
-  const answers = nodes.flatMap(({ health, answer }) => (health.role && answer) ?? []);
+  const answers = nodes.flatMap(({ health, answer }) => {
+    return isForeign(health) ? [] : ((health.role && answer) ?? []);
+  });
   const catalogue = newestCatalogue(answers);
   const hosts = new Map<number, Host>();
   for (const { health, answer } of nodes) {
     const groups = answer?.groups ?? relayed.find(({ node }) => node === health.node)?.groups;
-    const reports = groups && new Map(groups.map((it) => [it.name, it]));
+    const reports =
+      groups && !isForeign(health) ? new Map(groups.map((it) => [it.name, it])) : undefined;
     if (health.node === null || hosts.has(health.node)) continue;
     const witness = health.state === 'serving' ? answer?.view?.witness : undefined;
     const usesWitness = witness !== undefined && witness.problem === undefined;
@@ -96,6 +91,9 @@ export function groupsHealth(
   const indexes = targets ?? appliedIndexes([...answers, ...relayed]);
   return catalogue?.map((group) => groupHealth(group, hosts, indexes.get(group.name)));
 }
+
+/** Its groups may have the same names, but they are not the cluster's. */
+const isForeign = ({ reasonCode }: NodeHealth): boolean => reasonCode === 'otherHistory';
 
 /** A node without a leader may have applied more entries, but of another history. */
 function newestCatalogue(answers: readonly ServerAnswer[]): readonly GroupReport[] | undefined {
@@ -126,6 +124,7 @@ function groupHealth(group: GroupReport, hosts: Hosts, target: number | undefine
     state: divergence && state === 'healthy' ? 'degraded' : state,
     ...(divergence && { divergence }),
     ...(state === 'down' && refusalIn(name, hosts)),
+    ...unusableIn(name, hosts),
     leader: state === 'down' ? null : (best?.leader ?? null),
     ...quorum,
     members,
@@ -150,9 +149,17 @@ function pairOf(best: GroupReport | undefined, hosts: Hosts): { readonly isArmed
 function refusalIn(name: string, hosts: Hosts): Pick<GroupHealth, 'refusal'> {
   for (const [node, { reports }] of hosts) {
     const reason = reports?.get(name)?.replica?.refusal;
-    if (reason !== undefined) return { refusal: refusalText(node, reason) };
+    if (reason !== undefined) return { refusal: `node ${node} may not lead: ${reason}` };
   }
   return {};
+}
+
+function unusableIn(name: string, hosts: Hosts): Pick<GroupHealth, 'unusable'> {
+  const unusable = [...hosts].flatMap(([node, { reports }]) => {
+    const problem = reports?.get(name)?.problem;
+    return problem === undefined ? [] : [{ node, problem }];
+  });
+  return unusable.length === 0 ? {} : { unusable };
 }
 
 /** A node may have to guess the ports of its peers, but it knows its own. */
@@ -203,19 +210,28 @@ function rolesOf(
     .map((node) => ({ node, role: voters.includes(node) ? 'voter' : 'learner' }));
 }
 
-type Condition = Pick<Participant, 'state' | 'behind' | 'reason'>;
+type Condition = Pick<Participant, 'state' | 'behind'> & Reason;
 
-const WAITS_FOR: Partial<Record<GroupReport['state'], string | null>> = {
-  noLeader: null,
-  catchingUp: CATCHING_UP,
-  noPort: 'its client port is in use',
+const condition = (state: Condition['state'], reason = NO_REASON): Condition => ({
+  state,
+  behind: null,
+  ...reasonOf(reason),
+});
+
+const WAITS_FOR: Partial<Record<GroupReport['state'], Reason>> = {
+  catchingUp: because('catchingUp'),
+  noPort: because('portInUse'),
 };
-const NOT_OPEN: Condition = { state: 'waiting', behind: null, reason: 'its replica is not open' };
-const WITHOUT: Condition = { state: 'silent', behind: null, reason: NOT_OPENED };
+const NOT_OPEN = condition('waiting', because('notOpen'));
+const WITHOUT = condition('silent', because('notOpened'));
+const DISK_FULL = condition('waiting', because('diskFull'));
 
 /** A replica votes also without a leader or a client port. */
-export const canVote = ({ state, reason }: GroupMember): boolean =>
-  state !== 'silent' && reason !== NOT_OPEN.reason && reason !== DISK_FULL;
+export const canVote = ({ state, reasonCode }: GroupMember): boolean =>
+  state !== 'silent' &&
+  reasonCode !== 'notOpen' &&
+  reasonCode !== 'diskFull' &&
+  reasonCode !== 'otherHistory';
 
 export const votersOf = ({ members }: GroupHealth): readonly number[] =>
   members.filter(({ role }) => role === 'voter').map(({ node }) => node);
@@ -226,20 +242,17 @@ function conditionOf(
   best: GroupReport | undefined,
   target: number | undefined,
 ): Condition {
-  if (host === undefined) return { state: 'silent', behind: null, reason: NOT_A_MEMBER };
+  if (host === undefined) return condition('silent', because('notMember'));
+  if (isForeign(host.health)) return condition('waiting', host.health);
   if (host.reports === undefined) return conditionByHearsay(host.health, best, kind);
   const report = host.reports.get(name);
   if (kind !== undefined && report?.state === 'elsewhere') return WITHOUT;
-  if (host.health.repair?.cause === 'diskFull') {
-    return { state: 'waiting', behind: null, reason: DISK_FULL };
-  }
+  if (host.health.repair?.cause === 'diskFull') return DISK_FULL;
   if (report === undefined || report.sessions === null) return NOT_OPEN;
   if (host.health.groupsBlocked?.includes(name) === true) {
-    return { state: 'waiting', behind: null, reason: BLOCKED };
+    return condition('waiting', because('repairBlocked'));
   }
-  if (!serves(report)) {
-    return { state: 'waiting', behind: null, reason: WAITS_FOR[report.state] ?? null };
-  }
+  if (!serves(report)) return condition('waiting', WAITS_FOR[report.state]);
   const applied = report.replica?.applied;
   const isCompared = applied !== undefined && target !== undefined;
   return {
@@ -255,20 +268,20 @@ function conditionByHearsay(
   best: GroupReport | undefined,
   kind: GroupReport['kind'],
 ): Condition {
-  const { node, state, reason, mode, groupsWaiting } = health;
-  if (state === 'silent') return { state, behind: null, reason };
+  const { node, state, mode, groupsWaiting } = health;
+  if (state === 'silent') return condition(state, health);
   // Such a release counts the groups that it does not serve.
   if (kind === undefined && mode !== null && groupsWaiting === undefined) {
-    return { state: 'serving', behind: null, reason: null };
+    return condition('serving');
   }
-  if (health.hasStuckDisk === true) return { state: 'waiting', behind: null, reason: DISK_FULL };
+  if (health.hasStuckDisk === true) return DISK_FULL;
   const replica = best?.replica;
-  if (replica === undefined) return { state: 'unknown', behind: null, reason };
+  if (replica === undefined) return condition('unknown', health);
   if (replica.disconnected?.some((id) => id === node) === true) return kind ? WITHOUT : NOT_OPEN;
-  if (state !== 'heard') return { state: 'unknown', behind: null, reason };
+  if (state !== 'heard') return condition('unknown', health);
   const index = replica.trailing?.find((one) => one.node === node)?.index;
   const behind = index === undefined ? health.behind : lagByHearsay(replica.applied, index);
-  return { state, behind, reason };
+  return { state, behind, ...reasonOf(health) };
 }
 
 function stateOf(

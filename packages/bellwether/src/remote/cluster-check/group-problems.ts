@@ -1,132 +1,110 @@
-import { digits } from '../../common/text/digits.ts';
-import { type GroupHealth, type GroupMember, NOT_A_MEMBER } from './group-health.ts';
-import { BLOCKED, DISK_FULL } from './node-health.ts';
-import { ALL_RUNNING, anyOf, LAG_ADVICE, type Problem, withCommands } from './problem.ts';
-import { REFUSAL_ADVICE } from './witness-health.ts';
+import type { GroupHealth, GroupMember } from './group-health.ts';
+import type { Finding, OfGroups } from './problem.ts';
+import { NO_REASON, reasonOf } from './reasons.ts';
 
-/** A failed node affects all its groups alike, so one problem names several. */
-const NAMES_MAX = 10;
+/** Reports reach every viewer of the dashboard, also with thousands of groups. */
+const GROUPS_LISTED_MAX = 100;
 
-/** "group a", or "groups a, b and 7 more". */
-export function groupNames(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${digits(names.length - NAMES_MAX)} more` : '';
-  const listed = names.slice(0, NAMES_MAX).join(', ');
-  return `${names.length === 1 ? 'group' : 'groups'} ${listed}${more}`;
+/** The state of the default group. */
+export interface Surroundings {
+  /** While it is down, no group is known to be lost, and none can be removed. */
+  readonly isServing: boolean;
+  readonly toleranceMax: number;
 }
 
-/**
- * The groups that are down, one problem for each cause.
- *
- * @param cluster while it is down itself, no group is known to be lost, and none can be removed
- */
-export function groupOutages(
-  groups: readonly GroupHealth[],
-  cluster: 'serving' | 'down' = 'serving',
-): readonly Problem[] {
-  const down = groups.filter(({ state }) => state === 'down');
-  const lastResort = cluster === 'serving' ? `; ${ifLost('NAME')}` : '';
-  return byCause(down, (group) => [outageOf(group, lastResort)])
-    .map(({ names, what, advice }) => {
-      const [name = '', ...others] = names;
-      return {
-        what: `${groupNames(names)} ${others.length === 0 ? 'is' : 'are'} down: ${what}`,
-        advice: others.length === 0 ? advice.replaceAll('NAME', name) : advice,
-      };
-    })
-    .map(withCommands);
-}
+const SERVING: Surroundings = { isServing: true, toleranceMax: 0 };
 
-const UNASKED: Problem = {
-  what: 'none of its nodes could be asked',
-  advice: 'list them in --server',
-};
+const ofGroup = ({ name, kind }: GroupHealth): OfGroups => ({
+  groups: [name],
+  groupCount: 1,
+  ...(kind && { kind }),
+});
 
-/** The impaired replicas of groups that are not down. A silent node is reported only once. */
-export function replicaProblems(groups: readonly GroupHealth[]): readonly Problem[] {
-  const degraded = groups.filter(({ state }) => state === 'degraded' || state === 'unknown');
-  const problemsOf = ({ state, members }: GroupHealth): readonly Problem[] => [
-    ...(state === 'unknown' ? [UNASKED] : []),
-    ...members.flatMap(problemsOfReplica),
-  ];
-  return byCause(degraded, problemsOf).map((problem) => {
-    return { what: `${groupNames(problem.names)}: ${problem.what}`, advice: problem.advice };
+/** The problems of one named group. A silent node is the cluster's problem, and is left out. */
+export function groupProblems(group: GroupHealth, cluster = SERVING): readonly Finding[] {
+  const { state, kind, members, divergence, voters, toleranceMax } = group;
+  const about = ofGroup(group);
+  const unusable = (group.unusable ?? []).map((it): Finding => {
+    return { code: 'replicaUnusable', ...about, node: it.node, detail: it.problem };
   });
-}
-
-/** For the report of a single group, which has no problems of nodes. */
-export function silentReplicas({ members }: GroupHealth): readonly Problem[] {
-  return members
-    .filter((member) => member.state === 'silent' && member.reason !== NOT_A_MEMBER)
-    .map(({ node, reason }) => ({
-      what: `node ${node} does not answer${reason === null ? '' : `: ${reason}`}`,
-      advice: 'start it, or check its machine, network and log',
-    }));
-}
-
-function byCause(
-  groups: readonly GroupHealth[],
-  problemsOf: (group: GroupHealth) => readonly Problem[],
-): readonly (Problem & { readonly names: readonly string[] })[] {
-  const causes = new Map<string, Problem & { readonly names: string[] }>();
-  for (const group of groups) {
-    for (const problem of problemsOf(group)) {
-      const key = `${problem.what}\n${problem.advice}`;
-      const cause = causes.get(key) ?? { ...problem, names: [] };
-      causes.set(key, cause);
-      cause.names.push(group.name);
-    }
+  if (kind && members.length === 0) return [...unusable, { code: 'groupNotOpen', ...about }];
+  if (state === 'down') return [...unusable, outageOf(group, cluster)];
+  const findings = [...unusable];
+  if (state === 'unknown' && !kind) findings.push({ code: 'groupUnknown', ...about });
+  if (divergence !== undefined) {
+    const { message: detail, advice: remedy, waitsFor } = divergence;
+    findings.push({ code: 'groupDiverged', ...about, detail, remedy, waitsFor });
   }
-  return [...causes.values()];
+  const usable = members.filter(({ node }) => !group.unusable?.some((it) => it.node === node));
+  findings.push(...usable.flatMap((member) => problemsOfReplica(member, about)));
+  if (lacksCopies(group, cluster)) {
+    findings.push({ code: 'fewCopies', ...about, voters, toleranceMax });
+  }
+  return findings;
 }
 
-export const ifLost = (group: string): string =>
-  'if the group is lost for good, back up any surviving copy (docs/operating/recovery.md), then ' +
-  `run "bellwether groups remove ${group} --yes" as a super user`;
-
-const SEE_LOG = 'if the node just started, wait; otherwise check its log';
-
-export const BLOCKED_ADVICE = 'waiting does not help: see docs/operating/recovery.md';
-
-export function adviceOn(waiting: GroupMember | undefined): string {
-  if (waiting?.reason === DISK_FULL) return 'free space on that disk, or enlarge it';
-  return waiting?.reason === BLOCKED ? BLOCKED_ADVICE : SEE_LOG;
+/** Whether too few replicas open an application's group. A host's groups are placed on purpose. */
+export function lacksCopies(
+  { voters, votersWanted, toleranceMax }: GroupHealth,
+  cluster: Pick<Surroundings, 'toleranceMax'>,
+): boolean {
+  if (votersWanted === undefined) return false;
+  return voters < votersWanted || (toleranceMax === 0 && cluster.toleranceMax > 0);
 }
 
-function outageOf(
-  { members, voters, votersAlive, tolerance, refusal }: GroupHealth,
-  lastResort: string,
-): Problem {
-  if (refusal !== undefined) return { what: refusal, advice: REFUSAL_ADVICE };
-  const alive = `${votersAlive} of ${voters} voters up`;
+function outageOf(group: GroupHealth, { isServing }: Surroundings): Finding {
+  const { members, voters, votersAlive, tolerance, refusal, kind } = group;
+  if (refusal !== undefined) return { code: 'groupRefused', ...ofGroup(group), detail: refusal };
+  const about = { ...ofGroup(group), voters, votersAlive };
   const voting = members.filter(({ role }) => role === 'voter');
   if (tolerance >= 0) {
-    const waiting = voting.find(({ state, reason }) => state === 'waiting' && reason !== null);
-    const what = waiting === undefined ? `no leader, though ${alive}` : notServing(waiting);
-    return { what, advice: adviceOn(waiting) };
+    const waiting = voting.find((it) => it.state === 'waiting' && it.reasonCode !== undefined);
+    const reason = reasonOf(waiting ?? NO_REASON);
+    return { code: 'groupNoLeader', ...about, node: waiting?.node ?? null, ...reason };
   }
   const silent = voting.filter(({ state }) => state === 'silent');
-  const names = (some: readonly GroupMember[]): string[] => some.map(({ node }) => `node ${node}`);
-  const removed = names(silent.filter(({ reason }) => reason === NOT_A_MEMBER)).join(' and ');
-  if (removed === '') {
-    const advice =
-      silent.length === 0 ? ALL_RUNNING : `start ${anyOf(-tolerance, names(silent))}${lastResort}`;
-    return { what: `no quorum, ${alive}`, advice };
-  }
+  // A program's replica that has left comes back by itself when it is started.
+  const removed = silent.filter(({ reasonCode }) => reasonCode === 'notMember' && !kind);
   return {
-    what: `no quorum without ${removed}, which the cluster has removed`,
-    advice: `add ${removed} again with "bellwether members add ID HOST:PORT --client PORT", then move the group${lastResort}`,
+    code: 'groupNoQuorum',
+    ...about,
+    missing: -tolerance,
+    silent: silent.map(({ node }) => ({ node })),
+    removed: removed.map(({ node }) => node),
+    isRemovable: isServing && !kind,
   };
 }
 
-const notServing = ({ node, reason }: GroupMember): string =>
-  `node ${node} is not serving: ${reason ?? 'it has no leader'}`;
-
-function problemsOfReplica(member: GroupMember): readonly Problem[] {
-  const { node, state, behind, reason } = member;
-  if (state === 'waiting') return [{ what: notServing(member), advice: adviceOn(member) }];
-  if (reason === NOT_A_MEMBER) {
-    const advice = 'keep it running until the group has removed it too';
-    return [{ what: `node ${node} has left the cluster, but not the group`, advice }];
+function problemsOfReplica(member: GroupMember, group: OfGroups): readonly Finding[] {
+  const { node, role, state, behind, reasonCode } = member;
+  const about = { ...group, node };
+  if (state === 'waiting') return [{ code: 'replicaNotServing', ...about, ...reasonOf(member) }];
+  if (reasonCode === 'notMember' && !group.kind) return [{ code: 'replicaLeft', ...about }];
+  if (reasonCode === 'notOpened' && role === 'voter') {
+    return [{ code: 'replicaNotOpened', ...about }];
   }
-  return (behind ?? 0) > 0 ? [{ what: `node ${node} lags`, advice: LAG_ADVICE }] : [];
+  return (behind ?? 0) > 0 ? [{ code: 'replicaLags', ...about }] : [];
+}
+
+/** Combines the findings that differ only in their group, at the place of the first. */
+export function mergeGroups(findings: readonly Finding[]): readonly Finding[] {
+  const merged = new Map<string | Finding, Finding>();
+  for (const finding of findings) {
+    if (!('groups' in finding)) {
+      merged.set(finding, finding);
+      continue;
+    }
+    const key = JSON.stringify({ ...finding, groups: [] });
+    const first = merged.get(key) as typeof finding | undefined;
+    const groups = [...(first?.groups ?? []), ...finding.groups].slice(0, GROUPS_LISTED_MAX);
+    merged.set(key, { ...finding, groups, groupCount: (first?.groupCount ?? 0) + 1 });
+  }
+  return [...merged.values()];
+}
+
+/** The problems of these groups, without those of their cluster: outages first. */
+export function problemsOfGroups(groups: readonly GroupHealth[]): readonly Finding[] {
+  const isDown = ({ state }: GroupHealth): boolean => state === 'down';
+  const ordered = [...groups.filter(isDown), ...groups.filter((it) => !isDown(it))];
+  return mergeGroups(ordered.flatMap((group) => groupProblems(group)));
 }

@@ -2,13 +2,12 @@ import { digits } from '../../common/text/digits.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ClusterHealth } from './cluster-health.ts';
-import { groupNames } from './group-problems.ts';
 import { linksText } from './plaintext-links.ts';
 import { type NodeHealth, stateText } from './node-health.ts';
-import type { Problem } from './problem.ts';
-import { nodeName } from './problems.ts';
-import { toleranceText } from './quorum.ts';
+import type { Words } from './problem.ts';
+import { toleranceText, votersText } from './quorum.ts';
 import { witnessLines } from './witness-health.ts';
+import { groupNames, nodeName } from './wording/voice.ts';
 import { withZoneColumn, zoneLines } from './zones-report.ts';
 
 const HEADINGS = ['node', 'clients', 'role', 'behind', 'state'];
@@ -32,7 +31,7 @@ export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
 }
 
 /** A paragraph with each problem and its remedy; empty without problems. */
-export function problemLines(problems: readonly Problem[]): readonly string[] {
+export function problemLines(problems: readonly Words[]): readonly string[] {
   const lines = problems.flatMap(({ what, advice }) => [`! ${what}`, `  ${advice}`]);
   return lines.length === 0 ? [] : ['', ...lines];
 }
@@ -58,10 +57,10 @@ function leaderLine(health: ClusterHealth, nowMs: number): string {
 }
 
 function toleranceLine(health: ClusterHealth): string {
-  const { nodes, voters, votersAlive, tolerance, toleranceMax } = health;
+  const { nodes, tolerance, toleranceMax } = health;
   const isSilent = nodes.every(({ state }) => state === 'silent');
   if (isSilent && health.group === undefined) return 'no server answers';
-  const alive = `${votersAlive} of ${voters} voters up`;
+  const alive = votersText(health);
   if (tolerance < 0) return `${alive}; no quorum`;
   if (health.leader === null) {
     const isGuess = nodes.some(({ role, state }) => role === 'voter' && state === 'unknown');

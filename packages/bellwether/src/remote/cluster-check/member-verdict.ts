@@ -7,8 +7,9 @@ import {
 } from '@bellwether/cluster/internal';
 import type { ClusterHealth } from './cluster-health.ts';
 import { canVote, type GroupHealth, votersOf } from './group-health.ts';
-import { groupNames, ifLost } from './group-problems.ts';
 import type { Obstacle } from './stop-verdict.ts';
+import { ifLost } from './wording/advice.ts';
+import { groupNames } from './wording/voice.ts';
 
 export interface RoleChange {
   /** New members, and members with a new role. */
@@ -38,7 +39,13 @@ export function groupObstacleTo(
   const changed = [...leaving, ...joining.map(({ id }) => id)];
   const after = [...before.filter(({ id }) => !changed.includes(id)), ...joining];
   const refusal = refusalOfMembers(groups.filter(hasOwnQuorum).map(judged), before, after);
-  return refusal && { reason: refusal.message, advice: ADVICE[refusal.reason](refusal.group) };
+  return (
+    refusal && {
+      code: 'groupPrevents',
+      reason: refusal.message,
+      advice: ADVICE[refusal.reason](refusal.group),
+    }
+  );
 }
 
 /** Returns why removed nodes cannot be stopped yet: groups drop them after the cluster has. */
@@ -50,6 +57,7 @@ export function stillInGroups(
   if (node === undefined) return undefined;
   const names = groups.filter((group) => votersOf(group).includes(node)).map(({ name }) => name);
   return {
+    code: 'stillVoting',
     reason: `node ${node} still votes in ${groupNames(names)}`,
     advice: 'keep it running until "bellwether health" no longer names it',
   };

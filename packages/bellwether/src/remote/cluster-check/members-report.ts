@@ -2,10 +2,10 @@ import type { ZooServer } from '../../common/server-line.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { nameOf, type Server } from '../ask-word.ts';
 import { type ClusterHealth, healthIn } from './cluster-health.ts';
-import type { ListedMember } from './configuration-text.ts';
+import { type ListedMember, type MemberList, readMemberList } from './configuration-text.ts';
 import { type NodeHealth, type NodeState, stateText } from './node-health.ts';
-import { observe } from './observation.ts';
-import { toleranceText } from './quorum.ts';
+import { type Observation, observe } from './observation.ts';
+import { toleranceText, votersText } from './quorum.ts';
 import { witnessLines } from './witness-health.ts';
 import { withZoneColumn, zoneLines, type ZonesReport } from './zones-report.ts';
 
@@ -44,6 +44,8 @@ export interface FoundMembers {
   readonly health: ClusterHealth;
   /** undefined if the server is standalone, or no server answers. */
   readonly report: MembersReport | undefined;
+  /** The report of a standalone server, which is a cluster of one. */
+  readonly alone?: MembersReport | undefined;
 }
 
 /**
@@ -58,19 +60,44 @@ export async function findMembers(
   const observation = await observe(servers, timeoutMs);
   const health = await healthIn(observation);
   const { list } = observation;
-  if (list === undefined) return { health, report: undefined };
-  const members = list.members.filter(({ phase }) => phase !== 'leaves');
+  if (list !== undefined) return { health, report: reportOf(list, health) };
+  const sole = soleMember(observation);
+  const nodes = health.nodes.map((it) => ({ ...it, node: it.node ?? 0 }));
+  return { health, report: undefined, alone: sole && reportOf(sole, { ...health, nodes }) };
+}
+
+function reportOf({ version, members }: MemberList, health: ClusterHealth): MembersReport {
+  const staying = members.filter(({ phase }) => phase !== 'leaves');
   return {
-    health,
-    report: {
-      versionText: list.version,
-      version: list.version,
-      members: members.map((member) => reportedMember(member, health.nodes)),
-      tolerance: health.tolerance,
-      ...(health.witness && { witness: health.witness }),
-      placement: health.placement,
-    },
+    versionText: version,
+    version,
+    members: staying.map((member) => reportedMember(member, health.nodes)),
+    tolerance: health.tolerance,
+    ...(health.witness && { witness: health.witness }),
+    placement: health.placement,
   };
+}
+
+/** A server without a peer port, or one that does not report it, is listed with the port 0. */
+function soleMember({ answers }: Observation): MemberList | undefined {
+  const answer = answers.find(({ mode }) => mode === 'standalone');
+  if (answer === undefined) return undefined;
+  const { view, id = 0, server } = answer;
+  const member: ListedMember = {
+    id,
+    host: server.host,
+    port: 0,
+    electionPort: 0,
+    role: 'voter',
+    clientAddress: undefined,
+    clientPort: server.port,
+    secureClient: undefined,
+    otherAddresses: [],
+    clients: server,
+    votes: true,
+    phase: 'member',
+  };
+  return readMemberList(view?.soleMember ?? '') ?? { version: '0', members: [member] };
 }
 
 const STATES: Readonly<Record<NodeState, ReportedMember['state']>> = {
@@ -101,9 +128,8 @@ const HEADINGS = ['node', 'address', 'clients', 'role', 'state'];
 
 /** Renders the members and the failure tolerance. */
 export function membersText({ version, members }: MembersReport, health: ClusterHealth): string {
-  const { voters, votersAlive, tolerance } = health;
   const table = textTable(withZoneColumn([HEADINGS, ...members.map(cellsOf)], members));
-  const outlook = `${votersAlive} of ${voters} voters up; ${toleranceText(tolerance)}`;
+  const outlook = `${votersText(health)}; ${toleranceText(health.tolerance)}`;
   const [gravest] = health.problems;
   const summary =
     health.leader === null && gravest !== undefined
@@ -115,5 +141,5 @@ export function membersText({ version, members }: MembersReport, health: Cluster
 
 function cellsOf(member: ReportedMember): readonly string[] {
   const { id, clients, role, detail } = member;
-  return [String(id), nameOf(member), clients ?? '-', role, detail];
+  return [String(id), member.port === 0 ? '-' : nameOf(member), clients ?? '-', role, detail];
 }

@@ -1,8 +1,9 @@
 import { nameOf } from '../ask-word.ts';
-import type { RepairView } from '../reports/node-view.ts';
+import type { PeerView, RepairView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import type { FoundNode } from './found-nodes.ts';
 import { behind, layoutAmong, leaderAmong, informantAmong } from './observation.ts';
+import { because, NO_REASON, type Reason } from './reasons.ts';
 
 /**
  * - serving: it answers requests
@@ -13,7 +14,7 @@ import { behind, layoutAmong, leaderAmong, informantAmong } from './observation.
  */
 export type NodeState = 'serving' | 'waiting' | 'heard' | 'silent' | 'unknown';
 
-export interface NodeHealth {
+export interface NodeHealth extends Reason {
   /** null if the server does not report its id. */
   readonly node: number | null;
   readonly zone: string | null;
@@ -28,8 +29,6 @@ export interface NodeHealth {
   readonly mode: string | null;
   /** Entries that the leader had applied and this node has not; null if unknown. */
   readonly behind: number | null;
-  /** The reason why it is unreachable or still starting. */
-  readonly reason: string | null;
   /** The number of its named groups that are not serving; absent if none. */
   readonly groupsWaiting?: number;
   /** Its named groups that cannot repair themselves; absent if none. */
@@ -48,21 +47,28 @@ export interface ExaminedNode extends FoundNode {
 }
 
 /** What the rules of a quorum need to know about a node, or about its replica of a group. */
-export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | 'reason'> &
+export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | keyof Reason> &
   Partial<Pick<NodeHealth, 'clients' | 'hasStuckDisk'>>;
 
-export const CATCHING_UP = 'it is catching up';
-export const DISK_FULL = 'its disk is full';
-export const BLOCKED = 'it cannot repair itself';
-
-export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): NodeHealth {
+/** @param foreign the nodes whose history is not the cluster's */
+export function nodeHealth(
+  found: FoundNode,
+  answers: readonly ServerAnswer[],
+  foreign: readonly number[],
+): NodeHealth {
   const { member, answer, role } = found;
   const leader = leaderAmong(answers);
   const state = stateOf(found, answers);
   const clients = answer?.server ?? member?.clients;
   const isCompared = state === 'serving' && leader !== undefined && answer?.progress !== undefined;
-  const isHeard = state === 'heard' && member !== undefined;
+  const isHearsay = state === 'heard' && member !== undefined;
   const node = member?.id ?? answer?.id ?? null;
+  const isForeign = state !== 'silent' && foreign.some((id) => id === node);
+  const lag = isCompared
+    ? behind(leader, answer)
+    : isHearsay
+      ? heardBehind(member.id, answers)
+      : null;
   const { groupsWaiting, history, repair, groupRepairs = [] } = answer?.view ?? {};
   // Named groups wait for the default group to give the disk its new identity.
   const holdsUpGroups = repair?.cause === 'emptyDisk' && repair.phase === 'blocked';
@@ -75,11 +81,8 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
     phase: member?.phase ?? null,
     state,
     mode: state === 'serving' ? (answer?.mode ?? null) : null,
-    behind: isCompared ? behind(leader, answer) : isHeard ? heardBehind(member.id, answers) : null,
-    reason:
-      answer?.failure?.reason ??
-      answer?.starting ??
-      (answer?.view?.isCatchingUp || isCopying(found, leader) ? CATCHING_UP : null),
+    behind: isForeign ? null : lag,
+    ...(isForeign ? because('otherHistory') : whyNotServing(found, leader)),
     ...(groupsWaiting !== undefined && { groupsWaiting }),
     ...(blocked.length > 0 && { groupsBlocked: blocked.map(({ group }) => group) }),
     ...(history?.id && { history: history.id }),
@@ -88,14 +91,20 @@ export function nodeHealth(found: FoundNode, answers: readonly ServerAnswer[]): 
   };
 }
 
+function whyNotServing(found: FoundNode, leader: ServerAnswer | undefined): Reason {
+  const { failure, starting, startingCode = 'starting', view } = found.answer ?? {};
+  if (failure !== undefined) return { reason: failure.reason, reasonCode: failure.code };
+  if (starting !== undefined) return { reason: starting, reasonCode: startingCode };
+  return view?.isCatchingUp || isCopying(found, leader) ? because('catchingUp') : NO_REASON;
+}
+
 /** Relies on the leader, because over a saturated link the node's own view may not arrive in time. */
 function isCopying({ member, answer }: FoundNode, leader: ServerAnswer | undefined): boolean {
   if (answer?.state !== 'waiting' || answer.view?.leader === null || answer.view?.repair)
     return false;
   const { peers = [], applied = 0 } = leader?.view ?? {};
   const peer = peers.find(({ node }) => node === member?.id);
-  if (!peer?.connected || peer.hasStuckDisk || (peer.silentMs ?? Infinity) > HEARD_MS_MAX)
-    return false;
+  if (peer === undefined || !isHeard(peer) || peer.hasStuckDisk) return false;
   return (peer.committed ?? Infinity) < applied;
 }
 
@@ -129,6 +138,15 @@ export function lagByHearsay(newest: number, committed: number): number {
 /** Nodes hear from each other many times a second. */
 export const HEARD_MS_MAX = 1_000;
 
+/** A link that drops packets stays connected, so silence counts too. */
+export function isHeard(peer: PeerView | undefined): boolean {
+  if (peer === undefined) return false;
+  const { connected, silentMs, link } = peer;
+  // An application's followers send one heartbeat a second, which the link's state allows for.
+  const heardMsMax = link === undefined || link.state === 'down' ? HEARD_MS_MAX : 3 * HEARD_MS_MAX;
+  return connected && (silentMs ?? 0) <= heardMsMax;
+}
+
 function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): NodeState {
   if (answer !== undefined && answer.state !== 'silent') return answer.state;
   const informant = informantAmong(answers);
@@ -137,20 +155,22 @@ function stateOf({ member, answer }: FoundNode, answers: readonly ServerAnswer[]
   const seen = (informant === undefined ? answers : [informant])
     .flatMap(({ view }) => view?.peers ?? [])
     .filter(({ node }) => node === member?.id);
-  if (seen.some(({ connected, silentMs }) => connected && (silentMs ?? Infinity) <= HEARD_MS_MAX)) {
-    return 'heard';
-  }
+  if (seen.some((peer) => peer.silentMs !== null && isHeard(peer))) return 'heard';
   return answer === undefined && seen.length === 0 ? 'unknown' : 'silent';
 }
 
 /** Describes the state for a table cell. */
-export function stateText({ state, reason, repair, role }: NodeHealth): string {
+export function stateText({ state, reason, reasonCode, repair, role }: NodeHealth): string {
+  if (reasonCode === 'otherHistory') return 'has another history';
+  if (repair?.cause === 'diskFull') {
+    return repair.finding === 'noDescriptors' ? 'cannot open files' : 'disk full';
+  }
   if (repair !== undefined) return repair.phase === 'blocked' ? 'needs recovery' : 'repairing';
   switch (state) {
     case 'serving':
       return 'serving';
     case 'waiting':
-      if (reason === CATCHING_UP) return 'catching up';
+      if (reasonCode === 'catchingUp') return 'catching up';
       if (reason !== null) return 'starting';
       return role === null ? 'not a member' : 'up, but no leader';
     case 'heard':
@@ -158,7 +178,7 @@ export function stateText({ state, reason, repair, role }: NodeHealth): string {
         ? 'reachable by peers'
         : `reachable by peers, not from here (${reason})`;
     case 'silent':
-      if (reason === null || reason.startsWith('no answer')) return reason ?? 'no answer';
+      if (reason === null || reasonCode === 'timeout') return reason ?? 'no answer';
       return `no answer (${reason})`;
     case 'unknown':
       return 'unknown';

@@ -1,9 +1,12 @@
 import { linkProblem } from './bad-links.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { GroupHealth, GroupMember } from './group-health.ts';
-import { groupOutages, replicaProblems, silentReplicas } from './group-problems.ts';
+import { groupProblems } from './group-problems.ts';
 import type { NodeHealth } from './node-health.ts';
-import { WITNESS_ADVICE } from './witness-health.ts';
+import type { Finding } from './problem.ts';
+import { silence } from './problems.ts';
+import { SERVER_VOICE } from './wording/voice.ts';
+import { worded } from './wording/worded.ts';
 
 const STATUS = {
   healthy: 'well',
@@ -13,7 +16,11 @@ const STATUS = {
 } as const;
 
 /** The health of one named group, in the form that the default group's has. */
-export function healthOfGroup(cluster: ClusterHealth, group: GroupHealth): ClusterHealth {
+export function healthOfGroup(
+  cluster: ClusterHealth,
+  group: GroupHealth,
+  voice = SERVER_VOICE,
+): ClusterHealth {
   const { name, state, leader, voters, votersAlive, tolerance, toleranceMax } = group;
   const nodes = group.members.map((member) => replicaHealth(member, group, cluster.nodes));
   const clients = nodes.find(({ node }) => node === leader)?.clients ?? null;
@@ -21,11 +28,14 @@ export function healthOfGroup(cluster: ClusterHealth, group: GroupHealth): Clust
   const badLinks = cluster.badLinks.filter((link) => link.nodes.every(isMember));
   const { witness } = cluster;
   const shared = [
-    ...(voters === 2 && witness?.problem
-      ? [{ what: witness.problem, advice: WITNESS_ADVICE }]
-      : []),
+    ...(voters === 2 ? cluster.problems.filter((it) => it.code === 'witnessUnusable') : []),
     ...badLinks.map(linkProblem),
   ];
+  const own = groupProblems(group, { ...cluster, isServing: cluster.leader !== null });
+  const silent = cluster.nodes
+    .filter(({ node }) => node !== null && isMember(node))
+    .flatMap((health) => silence({ health }));
+  const findings: readonly Finding[] = [...own, ...silent, ...shared];
   return {
     status: state === 'healthy' && shared.length > 0 ? 'impaired' : STATUS[state],
     group: name,
@@ -40,12 +50,7 @@ export function healthOfGroup(cluster: ClusterHealth, group: GroupHealth): Clust
     plaintextLinks: null,
     linksInClear: null,
     placement: null,
-    problems: [
-      ...groupOutages([group], cluster.leader === null ? 'down' : 'serving'),
-      ...silentReplicas(group),
-      ...replicaProblems([group]),
-      ...shared,
-    ],
+    problems: findings.map((finding) => worded(finding, voice)),
   };
 }
 

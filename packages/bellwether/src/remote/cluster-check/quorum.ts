@@ -1,4 +1,5 @@
-import { DISK_FULL, type NodeState, type Participant } from './node-health.ts';
+import { votersNeeded } from '@bellwether/cluster/internal';
+import type { NodeState, Participant } from './node-health.ts';
 
 /** The failure tolerance of a group. */
 export interface Quorum {
@@ -25,11 +26,11 @@ export function quorumOf(
   pair: { readonly isArmed?: boolean } = {},
 ): Quorum {
   const voters = nodes.filter(({ role }) => role === 'voter');
-  const isAlive = ({ state }: Participant): boolean =>
-    ALIVE.has(state) || (phase === 'electing' && state === 'waiting');
-  const needed =
-    pair.isArmed === true && voters.length === 2 ? 1 : Math.floor(voters.length / 2) + 1;
-  const writable = voters.filter((it) => it.hasStuckDisk !== true && it.reason !== DISK_FULL);
+  const isAlive = ({ state, reasonCode }: Participant): boolean =>
+    reasonCode !== 'otherHistory' &&
+    (ALIVE.has(state) || (phase === 'electing' && state === 'waiting'));
+  const needed = votersNeeded(voters.length, pair);
+  const writable = voters.filter((it) => it.hasStuckDisk !== true && it.reasonCode !== 'diskFull');
   const votersSeen = writable.filter(isAlive).length;
   // A node with a full disk answers heartbeats, so it may be part of the leader's majority.
   const votersImplied = phase === 'led' ? needed - (voters.length - writable.length) : 0;
@@ -40,6 +41,14 @@ export function quorumOf(
     tolerance: votersAlive - needed,
     toleranceMax: voters.length - needed,
   };
+}
+
+/** A voter that runs is up, even if it does not count towards a quorum. */
+export function votersText(health: Quorum & { readonly nodes: readonly Participant[] }): string {
+  const { nodes, voters, votersAlive } = health;
+  const up = nodes.filter(({ role, state }) => role === 'voter' && state !== 'silent').length;
+  if (up <= votersAlive) return `${votersAlive} of ${voters} voters up`;
+  return `${up} of ${voters} voters up, ${votersAlive} of them working`;
 }
 
 export function toleranceText(tolerance: number): string {

@@ -46,7 +46,11 @@ function obstacleInGroup(
   if (voters.every((voter) => staying.includes(voter))) return undefined;
   if (!staying.some(({ role }) => role === 'voter')) {
     const ids = voters.map(({ node }) => node).join(', ');
-    return { reason: `none of the voters ${ids} would stay`, advice: 'are these the right ids?' };
+    return {
+      code: 'tooFewVoters',
+      reason: `none of the voters ${ids} would stay`,
+      advice: 'are these the right ids?',
+    };
   }
   const leaving = members.filter((member) => !staying.includes(member));
   const [obstacle] = [
@@ -92,7 +96,7 @@ export function restartObstacle(
   // If voters are removed, `resizeObstacle` already requires all remaining nodes to be healthy.
   const allStay = voters.every(({ node }) => node !== null && wanted.includes(node));
   if (!allStay || (voters.length < VOTERS_FOR_RESTARTS && !isPair)) return undefined;
-  const { node, reason, advice } = stopVerdict(health, voters.at(-1), spare, true);
-  if (reason === null) return undefined;
-  return { reason: `node ${node} can't be restarted: ${reason}`, advice: advice ?? '' };
+  const { node, code, reason, advice } = stopVerdict(health, voters.at(-1), spare, true);
+  if (code === null) return undefined;
+  return { code, reason: `node ${node} can't be restarted: ${reason}`, advice: advice ?? '' };
 }

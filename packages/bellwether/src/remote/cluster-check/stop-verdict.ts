@@ -3,11 +3,15 @@ import { digits } from '../../common/text/digits.ts';
 import { cutOff, linkProblem } from './bad-links.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { GroupHealth, GroupMember } from './group-health.ts';
-import { BLOCKED_ADVICE, groupNames, groupOutages } from './group-problems.ts';
-import { BLOCKED, CATCHING_UP, type NodeHealth, type Participant } from './node-health.ts';
-import { nodeName, waitingGroups } from './problems.ts';
+import { problemsOfGroups } from './group-problems.ts';
+import type { NodeHealth, Participant } from './node-health.ts';
+import type { Problem } from './problem.ts';
+import { waitingGroups } from './problems.ts';
 import { ALIVE, type Quorum } from './quorum.ts';
-import { isMeantToVote, WITNESS_ADVICE } from './witness-health.ts';
+import { isMeantToVote } from './witness-health.ts';
+import { BLOCKED_ADVICE, WITNESS_ADVICE } from './wording/advice.ts';
+import { groupNames, nodeName } from './wording/voice.ts';
+import { worded } from './wording/worded.ts';
 
 /** With fewer voters and no witness, every stop causes an outage, so waiting is pointless. */
 export const VOTERS_FOR_RESTARTS = 3;
@@ -21,6 +25,8 @@ export interface StopVerdict {
   readonly canStop: boolean;
   /** A leader transfers leadership when it stops. Stopping it last avoids a second transfer. */
   readonly leads: boolean;
+  /** The kind of obstacle; null if there is none. */
+  readonly code: Obstacle['code'] | null;
   /** The reason why it cannot be stopped; null if it can. */
   readonly reason: string | null;
   readonly advice: string | null;
@@ -33,9 +39,24 @@ export interface StopVerdict {
 }
 
 export interface Obstacle {
+  /** A problem of the cluster, or a limit of the operation itself. */
+  readonly code:
+    | Problem['code']
+    | 'tooFewVoters'
+    | 'tooMuchSpare'
+    | 'notArmed'
+    | 'stateUnknown'
+    | 'groupPrevents'
+    | 'stillVoting';
   readonly reason: string;
   readonly advice: string;
 }
+
+export const obstacleFrom = ({ code, what, advice }: Problem): Obstacle => ({
+  code,
+  reason: what,
+  advice,
+});
 
 /** The groups whose outage is acceptable: by name, or `true` for all with too few voters. */
 export type AllowedOutages = readonly string[] | true;
@@ -78,6 +99,7 @@ export function stopVerdict(
     clients: node?.clients ?? null,
     canStop: obstacle === undefined,
     leads: node !== undefined && isLeader(health, node),
+    code: obstacle?.code ?? null,
     reason: obstacle?.reason ?? null,
     advice: obstacle === undefined ? null : completeCommands(obstacle.advice),
     order: orderOf(health),
@@ -134,8 +156,8 @@ export function linkObstacles(
       (one) => one.nodes.includes(node) && one.nodes.every((id) => running.includes(id)),
     );
     if (link === undefined) return [];
-    const { what, advice } = linkProblem(link);
-    return [{ reason: `node ${node} would be cut off: ${what}`, advice }];
+    const { code, what, advice } = worded(linkProblem(link));
+    return [{ code, reason: `node ${node} would be cut off: ${what}`, advice }];
   });
 }
 
@@ -156,14 +178,21 @@ function unreadyVoter(
 function obstacleAmong(unready: readonly Unready[]): Obstacle | undefined {
   const [first] = unready;
   if (first === undefined) return undefined;
-  const { reason, advice, voter } = first;
+  const { code, reason, advice, voter } = first;
   const alike = unready.filter(
-    (one) => one.reason === reason && one.voter?.reason === voter?.reason,
+    (one) =>
+      one.code === code &&
+      one.voter?.node === voter?.node &&
+      one.voter?.reasonCode === voter?.reasonCode,
   );
   const names = groupNames(alike.map(({ group }) => group.name));
-  if (voter?.state !== 'waiting') return { reason: `${names}: ${reason}`, advice };
+  if (voter?.state !== 'waiting') return { code, reason: `${names}: ${reason}`, advice };
   const what = `node ${voter.node} does not serve ${digits(alike.length)} of its groups`;
-  return { reason: `${what} (${names}): ${voter.reason ?? 'it has no leader yet'}`, advice };
+  return {
+    code: code === 'repairBlocked' ? code : 'replicaNotServing',
+    reason: `${what} (${names}): ${voter.reason ?? 'it has no leader yet'}`,
+    advice,
+  };
 }
 
 /** The default group's obstacle comes first, since it usually is the cause of the outages. */
@@ -171,9 +200,9 @@ function withOutages(
   own: Obstacle | undefined,
   down: readonly GroupHealth[],
 ): Obstacle | undefined {
-  const [outage] = groupOutages(down);
+  const [outage] = problemsOfGroups(down);
   if (outage === undefined) return own;
-  if (own === undefined) return { reason: outage.what, advice: outage.advice };
+  if (own === undefined) return obstacleFrom(worded(outage));
   const names = groupNames(down.map(({ name }) => name));
   return { ...own, reason: `${own.reason}; ${names} ${down.length === 1 ? 'is' : 'are'} down` };
 }
@@ -185,6 +214,7 @@ function tooSmall(groups: readonly GroupHealth[]): Obstacle | undefined {
   const [has, name, flag] =
     others.length === 0 ? ['has', first.name, ` ${first.name}`] : ['have', 'NAME', ''];
   return {
+    code: 'tooFewVoters',
     reason: `${names} ${has} fewer than three voters, and would be down while this node is`,
     advice:
       `spread the voters with "bellwether groups move ${name} --nodes ID,...", ` +
@@ -194,10 +224,8 @@ function tooSmall(groups: readonly GroupHealth[]): Obstacle | undefined {
 
 export function leaderless({ problems }: ClusterHealth): Obstacle {
   const [first] = problems;
-  return {
-    reason: first?.what ?? 'no leader',
-    advice: first?.advice ?? 'see the logs of the nodes',
-  };
+  if (first !== undefined) return obstacleFrom(first);
+  return { code: 'noLeader', reason: 'no leader', advice: 'see the logs of the nodes' };
 }
 
 /** Why the other of two nodes could not continue alone, although the cluster has a witness. */
@@ -206,22 +234,24 @@ function unarmedPair(
   members: readonly Participant[],
 ): Obstacle | undefined {
   if (witness === undefined) return undefined;
-  if (witness.problem !== null) return { reason: witness.problem, advice: WITNESS_ADVICE };
+  if (witness.problem !== null)
+    return { code: 'witnessUnusable', reason: witness.problem, advice: WITNESS_ADVICE };
   const learners = members.filter(({ role }) => role === 'learner');
   if (members.filter(({ role }) => role === 'voter').length === 2) {
     const advice = 'give both voters the same witness; if they have it, wait and try again';
-    return { reason: 'the other voter could not continue alone yet', advice };
+    return { code: 'notArmed', reason: 'the other voter could not continue alone yet', advice };
   }
   const other = nodes.find(
     (it) => isMeantToVote(it) && learners.some(({ node }) => node === it.node),
   );
   const advice = other ? `wait until ${nodeName(other)} is up and votes` : 'add a second voter';
-  return { reason: 'it has the only copy', advice };
+  return { code: 'oneCopyLeft', reason: 'it has the only copy', advice };
 }
 
 function tooFewVoters(count: number): Obstacle {
   const what = count === 1 ? 'it is the only voter' : `there are only ${count} voters`;
   return {
+    code: 'tooFewVoters',
     reason: `${what}: nothing can be written while it is down`,
     advice: 'add nodes until there are three voters, or stop it when an outage is acceptable',
   };
@@ -230,6 +260,7 @@ function tooFewVoters(count: number): Obstacle {
 function tooMuchSpare(voters: number, spareMax: number): Obstacle {
   const most = spareMax === 0 ? 'none' : `${spareMax} at most`;
   return {
+    code: 'tooMuchSpare',
     reason: `while one of ${voters} voters is down, ${most} may fail`,
     advice: `use --spare ${spareMax}`,
   };
@@ -237,6 +268,7 @@ function tooMuchSpare(voters: number, spareMax: number): Obstacle {
 
 const SOON = 'wait, then try again';
 const unknownState = (name: string): Obstacle => ({
+  code: 'stateUnknown',
   reason: `the state of ${name} is unknown`,
   advice: 'list all servers in --server, and give the one to be stopped with --node',
 });
@@ -244,30 +276,41 @@ const unknownState = (name: string): Obstacle => ({
 /** Returns why a voter cannot be relied on while another is down; undefined if it is healthy. */
 export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle | undefined {
   const name = nodeName(voter);
-  const { state, behind, reason } = voter;
+  const { state, behind, reason, reasonCode } = voter;
   // An older release only counts the groups that it does not serve.
   const isCounted = health.groups === undefined || state === 'unknown';
   const hosts = isCounted ? health.nodes.filter(({ node }) => node === voter.node) : [];
   const [groups] = hosts.flatMap(waitingGroups);
-  if (groups !== undefined) return { reason: groups.what, advice: groups.advice };
+  if (groups !== undefined) return obstacleFrom(worded(groups));
   const { repair } = health.nodes.find(({ node }) => node === voter.node) ?? {};
-  if (repair && (state === 'serving' || repair.phase === 'blocked'))
-    return { reason: `${name} is not repaired yet`, advice: repair.message };
-  if (reason === BLOCKED) return { reason: `${name} needs recovery`, advice: BLOCKED_ADVICE };
+  if (repair && (state === 'serving' || repair.phase === 'blocked')) {
+    const code = repair.phase === 'blocked' ? 'repairBlocked' : 'repairing';
+    return { code, reason: `${name} is not repaired yet`, advice: repair.message };
+  }
+  if (reasonCode === 'repairBlocked') {
+    return { code: reasonCode, reason: `${name} needs recovery`, advice: BLOCKED_ADVICE };
+  }
+  if (reasonCode === 'otherHistory') {
+    return { code: 'twoHistories', reason: `${name} has another history`, advice: BLOCKED_ADVICE };
+  }
   switch (state) {
     case 'serving':
     case 'heard':
       if (behind === 0 || (behind === null && state === 'serving')) return undefined;
       if (behind === null) return unknownState(name);
-      return { reason: `${name} lags by ${digits(behind)} entries`, advice: SOON };
-    case 'waiting':
       return {
-        reason: `${name} ${voter.reason === CATCHING_UP ? 'is catching up' : 'has no leader yet'}`,
+        code: 'nodeLags',
+        reason: `${name} lags by ${digits(behind)} entries`,
         advice: SOON,
       };
+    case 'waiting':
+      return reasonCode === 'catchingUp'
+        ? { code: 'nodeCatchingUp', reason: `${name} is catching up`, advice: SOON }
+        : { code: 'nodeLeaderless', reason: `${name} has no leader yet`, advice: SOON };
     case 'silent': {
       const why = reason === null ? '' : `: ${reason}`;
       return {
+        code: 'nodeSilent',
         reason: `${name} does not answer${why}`,
         advice: 'start it, or wait until it is up',
       };

@@ -1,7 +1,7 @@
 /* What the nodes report about their witness, and the problems that follow from it. */
 import type { NodeView } from '../reports/node-view.ts';
 import type { ExaminedNode, NodeHealth } from './node-health.ts';
-import type { Problem } from './problem.ts';
+import type { Finding } from './problem.ts';
 import type { Quorum } from './quorum.ts';
 
 export interface WitnessHealth {
@@ -9,8 +9,6 @@ export interface WitnessHealth {
   /** Why a node cannot use it; null if all that have it can. */
   readonly problem: string | null;
 }
-
-const PAGE = 'docs/operating/witness.md';
 
 const viewsOf = (nodes: readonly ExaminedNode[]): readonly NodeView[] =>
   nodes.flatMap(({ role, answer }) => (role && answer?.view) ?? []);
@@ -27,15 +25,10 @@ export function witnessHealth(nodes: readonly ExaminedNode[]): WitnessHealth | u
 export const isMeantToVote = ({ role, phase }: NodeHealth): boolean =>
   role === 'voter' || phase === 'joins';
 
-/** The remedy for a voter that the witness does not allow to lead. */
-export const REFUSAL_ADVICE = `start or reconnect the node with the latest data; if that is lost for good, see ${PAGE}#when-a-replica-waits`;
-
-export const WITNESS_ADVICE = `until this is fixed, two voters tolerate no failure: see ${PAGE}`;
-
 export function witnessProblems(
   nodes: readonly ExaminedNode[],
   { voters }: Quorum,
-): readonly Problem[] {
+): readonly Finding[] {
   const views = viewsOf(nodes);
   if (views.every(({ witness }) => witness === undefined)) return [];
   const isServing = nodes.some(({ health }) => health.state === 'serving');
@@ -47,42 +40,28 @@ export function witnessProblems(
   ];
 }
 
-function oneCopy(nodes: readonly NodeHealth[]): Problem {
-  const holder = nodes.find(({ role }) => role === 'voter')?.node;
+function oneCopy(nodes: readonly NodeHealth[]): Finding {
+  const node = nodes.find(({ role }) => role === 'voter')?.node ?? null;
   const others = nodes.filter(({ phase }) => phase === 'joins');
   const other = others.find(({ state }) => state !== 'silent') ?? others[0];
-  return {
-    what: `one copy is left: node ${holder} acknowledges writes alone`,
-    advice:
-      other === undefined
-        ? 'keep it running, and bring back or add a second voter'
-        : `keep it running until node ${other.node}, or a replacement, has caught up and votes`,
-  };
+  return { code: 'oneCopyLeft', node, joining: other?.node ?? null };
 }
 
-function failures(views: readonly NodeView[]): readonly Problem[] {
-  const problems = new Set(views.flatMap(({ witness }) => witness?.problem ?? []));
-  return [...problems].map((problem) => {
-    const ids = views.filter(({ witness }) => witness?.problem === problem).map(({ node }) => node);
-    const where = `${ids.length === 1 ? 'node' : 'nodes'} ${ids.join(', ')}`;
-    return { what: `on ${where}, ${problem}`, advice: WITNESS_ADVICE };
+function failures(views: readonly NodeView[]): readonly Finding[] {
+  const details = new Set(views.flatMap(({ witness }) => witness?.problem ?? []));
+  return [...details].map((detail) => {
+    const affected = views.filter(({ witness }) => witness?.problem === detail);
+    return { code: 'witnessUnusable', nodes: affected.map(({ node }) => node), detail };
   });
 }
 
-function refusal({ node, witness }: NodeView): readonly Problem[] {
-  if (witness?.refusal === undefined || witness.refusal === witness.problem) return [];
-  return [{ what: refusalText(node, witness.refusal), advice: REFUSAL_ADVICE }];
+function refusal({ node, witness }: NodeView): readonly Finding[] {
+  const detail = witness?.refusal;
+  return detail === undefined ? [] : [{ code: 'witnessRefuses', node, detail }];
 }
 
-export const refusalText = (node: number, reason: string): string =>
-  `node ${node} may not lead: ${reason}`;
-
-function unconfigured({ node, voters, witness }: NodeView): readonly Problem[] {
-  if (witness !== undefined || !voters.includes(node)) return [];
-  const what = `node ${node} has no witness, so it cannot continue alone`;
-  return [
-    { what, advice: 'give all nodes the same witness; during a deploy, wait for it to finish' },
-  ];
+function unconfigured({ node, voters, witness }: NodeView): readonly Finding[] {
+  return witness === undefined && voters.includes(node) ? [{ code: 'witnessMissing', node }] : [];
 }
 
 /** A line for a terminal; none without a witness. */

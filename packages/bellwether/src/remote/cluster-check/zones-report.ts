@@ -1,6 +1,5 @@
 import { textTable } from '../../common/text/text-table.ts';
-import type { Problem } from './problem.ts';
-import { zoneAdvice, type ZoneCondition } from './zone-advice.ts';
+import { type ZoneAdvice, zoneAdvice, type ZoneCondition } from './zone-advice.ts';
 import { canDecide, type PlacedNode, standbysOf, type ZoneLayout, zonesOf } from './zone-layout.ts';
 
 /** One zone, with its members by their ids. */
@@ -20,7 +19,7 @@ export interface ZonesReport {
   readonly survivesZoneLoss: boolean;
   readonly zones: readonly ZoneReport[];
   /** Not counted as problems: a cluster that is meant to be in one zone is healthy. */
-  readonly advice: readonly Problem[];
+  readonly advice: readonly ZoneAdvice[];
 }
 
 const PLANNED: ZoneCondition = { away: [], leader: null };

@@ -24,6 +24,8 @@ export interface NodeView {
   readonly leadingSinceMs: number | null;
   /** The members in the format of /zookeeper/config; empty for a standalone node. */
   readonly configuration: string;
+  /** In a cluster of one: its member, in the same format. Absent in older releases. */
+  readonly soleMember?: string;
   /** Removed members that still take part, in the same format. */
   readonly leaving: string;
   /** In a cluster that was moved or cloned: the members at their present addresses, likewise. */
@@ -86,6 +88,15 @@ export interface NodeView {
   readonly leaderlessMs?: number;
   /** Present only while the node waits in discovery, and so belongs to no cluster. */
   readonly waitsFor?: string;
+}
+
+/** Why a node has yet to start. */
+export type StartingCode = 'starting' | 'discovering' | 'diskFull' | 'noDescriptors';
+
+/** The answer of a node that has no view yet. */
+export interface Starting {
+  readonly code: StartingCode;
+  readonly text: string;
 }
 
 /** The view as it is sent. The default group adds all named groups, unless its release is older. */

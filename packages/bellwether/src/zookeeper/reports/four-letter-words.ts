@@ -10,7 +10,7 @@ import { failoversJson } from '../../node/reports/failover-report.ts';
 import { healthLines } from '../../node/reports/health-report.ts';
 import { certificateDaysLeft } from '../../node/reports/node-report.ts';
 import { PEER_GROUPS_WORD } from '../../remote/reports/group-report.ts';
-import type { NodeView } from '../../remote/reports/node-view.ts';
+import type { NodeView, Starting } from '../../remote/reports/node-view.ts';
 import { configuration, quorumConfiguration } from './configuration-report.ts';
 import { environment } from './environment.ts';
 import { byPath, type Inspection } from './inspection.ts';
@@ -122,11 +122,12 @@ export function answerWord(
  * @param view the node's view, or the reason why it has none. An empty view would claim that the
  *   node belongs to no cluster.
  */
-export function answerWhileStarting(word: string, view: NodeView | string): string {
+export function answerWhileStarting(word: string, view: NodeView | Starting): string {
   if (word === 'ruok') return 'imok';
   if (word === 'isro') return 'null';
   if (word === 'view') {
-    return `${typeof view === 'string' ? `Starting: ${view}` : JSON.stringify(view)}\n`;
+    if ('node' in view) return `${JSON.stringify(view)}\n`;
+    return `Starting: ${view.text}\nCode: ${view.code}\n`;
   }
   return word === 'hlth' || word in WHILE_SERVING ? `${NOT_SERVING}\n` : '';
 }

@@ -198,6 +198,28 @@ describe('the command line', SLOW, () => {
     expect(await bellwether(['health'], '', { BELLWETHER_SECRET: '' })).toMatchObject({ code: 3 });
   });
 
+  it('shows the status and the failovers of each replica', async () => {
+    const patient = ['--timeout', '20000'];
+    const status = await bellwether(['status', ...patient]);
+    expect(status.code).toBe(0);
+    expect(status.out.match(/^Mode: leader\n[^]*?database "shop": serving/gm)).toHaveLength(1);
+    expect(JSON.parse((await bellwether(['status', '--json', ...patient])).out)).toMatchObject(
+      Array.from({ length: 3 }, () => ({
+        replica: expect.any(String),
+        serving: true,
+        values: { Term: expect.any(String) },
+      })),
+    );
+    for (const flags of [[], ['--database', 'shop']]) {
+      const { code, out } = await bellwether(['failovers', ...flags, ...patient]);
+      expect([code, out.match(/^replica .*\nat +cause/gm)?.length]).toEqual([0, 3]);
+    }
+    expect(await bellwether(['failovers', '--database', 'shp', ...patient])).toMatchObject({
+      code: 2,
+      errors: expect.stringContaining('choose among shop'),
+    });
+  });
+
   it('runs a script up to its first error, with transactions as batches', async () => {
     const script = `\uFEFF-- a; comment
       CREATE TABLE cli (a UNIQUE); /* ;

@@ -10,7 +10,7 @@ import { loggerFor } from '../../../src/app/log.ts';
 import { settingsOf } from '../../../src/app/options.ts';
 import { createHandler } from '../../../src/node/handler/index.ts';
 import { appHealthExitCode, appHealthText } from '../../../src/remote/cluster-check/app-health.ts';
-import { withNames } from '../../../src/remote/cluster-check/embedded-problems.ts';
+import { Voice } from '../../../src/remote/cluster-check/wording/voice.ts';
 import { DEPLOY } from '../../interop/monitoring/queries.ts';
 import { api, get, metricsOf, SLOW } from './handler-calls.ts';
 
@@ -67,7 +67,7 @@ vi.setConfig({ testTimeout: 60_000 });
 
 it('names replicas, but leaves paths, hosts and quoted names alone', () => {
   const text = 'nodes 1, 2 and 3: the node has /home/node at node:1, node.local, "node"';
-  expect(withNames(text, { 1: '$&', 2: 'node 1' })).toBe(
+  expect(new Voice('embedded', { 1: '$&', 2: 'node 1' }).quote(text)).toBe(
     'replicas $&, node 1 and 3: the replica has /home/node at node:1, node.local, "node"',
   );
 });
@@ -87,6 +87,9 @@ it('reports a database with too few copies, and no fault of a replica without it
     'groups{state="unknown"}': 1,
   });
   expect(await metricsOf(handlerAt(0))).toMatchObject({
+    health_status: 1,
+    'health_problems{code="fewCopies"}': 1,
+    'groups{state="degraded"}': 1,
     'group_voters{group="orders"}': 1,
     'group_voters_wanted{group="orders"}': 2,
     'group_failures_tolerated{group="orders"}': 0,
@@ -113,7 +116,11 @@ it('is healthy once all replicas open it', async () => {
   );
   await expect
     .poll(() => metricsOf(handlerAt(1)), SLOW)
-    .toMatchObject({ 'groups{state="healthy"}': 1, 'group_failures_tolerated{group="orders"}': 1 });
+    .toMatchObject({
+      health_status: 0,
+      'groups{state="healthy"}': 1,
+      'group_failures_tolerated{group="orders"}': 1,
+    });
   expect(await api(handlerAt(1), 'databases')).toMatchObject({
     groups: [{ name: 'orders', schema: { tables: ['carts'], migrations: [{ name: 'carts' }] } }],
   });
@@ -158,7 +165,7 @@ it('reports a voter that no longer opens it, and then the loss of its leader', a
     1,
     2,
     /^down: database "orders"/,
-    /has no leader: 1 of 3 voters up/,
+    /is down: no quorum, 1 of 3 voters up/,
     /lost its data directory/,
   );
   await expect

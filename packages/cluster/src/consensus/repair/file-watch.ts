@@ -19,9 +19,11 @@ export function fileRepairOf({ fullDisk, damage }: LogUpkeep): RepairStatus | un
 
 export function fullDiskStatus(error: Error): RepairStatus {
   if (isFileLoss(error)) return { cause: 'filesLost', phase: 'waiting', message: faultOf(error) };
-  const message = isOutOfDescriptors(error)
-    ? `${NO_DESCRIPTORS}; the node resumes when some are closed`
-    : `the disk is full (${faultOf(error)}); the node resumes when there is space`;
+  if (isOutOfDescriptors(error)) {
+    const message = `${NO_DESCRIPTORS}; the node resumes when some are closed`;
+    return { cause: 'diskFull', finding: 'noDescriptors', phase: 'waiting', message };
+  }
+  const message = `the disk is full (${faultOf(error)}); the node resumes when there is space`;
   return { cause: 'diskFull', phase: 'waiting', message };
 }
 

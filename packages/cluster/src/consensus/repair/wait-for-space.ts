@@ -18,7 +18,8 @@ export async function openWhenSpace<Opened>(
       return opened;
     } catch (error) {
       if (selfRepair === false || !isDiskFull(error)) throw error;
-      if (!hasWaited) onEvent(fullDiskStatus(error).message, { event: 'diskFull' });
+      const { message, finding } = fullDiskStatus(error);
+      if (!hasWaited) onEvent(message, { event: 'diskFull', ...(finding && { finding }) });
     }
     await sleep(REPAIR_LIMITS.spaceRetryMs);
   }

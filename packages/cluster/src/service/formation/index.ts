@@ -11,7 +11,7 @@ export type * from './environment.ts';
 export { Formation } from './formation.ts';
 export { hasBootstrapped } from './standing.ts';
 export { FORMATION_LIMITS } from './limits.ts';
-export { failuresTolerated } from './redundancy.ts';
+export { failuresTolerated, votersNeeded } from './redundancy.ts';
 export { lookUpSharedName } from './shadowed-name.ts';
 export { hasLeft, reachesMajority } from './standing.ts';
 export type { GroupVoters } from './copies.ts';

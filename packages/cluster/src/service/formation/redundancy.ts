@@ -9,13 +9,16 @@ function canWrite(peer: PeerStatus): boolean {
   return connected && silentMs < FORMATION_LIMITS.silenceMs && !hasStuckDisk(peer, 0);
 }
 
+/** The voters that must work. An armed witness lets either of two continue alone. */
+export const votersNeeded = (voters: number, pair?: { readonly isArmed?: boolean }): number =>
+  pair?.isArmed === true && voters === 2 ? 1 : majorityOf(voters);
+
 /** The further failures of voters that the cluster survives; negative without a majority. */
 export function failuresTolerated({ raft, peers, repair, witness }: NodeStatus): number {
   const { voters } = raft.membership;
   const working = peers.filter(canWrite).map(({ nodeId }) => nodeId);
   if (repair === undefined) working.push(raft.id);
-  const needed = witness?.isArmed === true ? 1 : majorityOf(voters.length);
-  return voters.filter((id) => working.includes(id)).length - needed;
+  return voters.filter((id) => working.includes(id)).length - votersNeeded(voters.length, witness);
 }
 
 /** Warns once, on the leader, when the cluster has tolerated no further failure for a while. */

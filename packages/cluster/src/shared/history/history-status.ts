@@ -44,8 +44,9 @@ export interface RepairStatus {
   /**
    * - outdatedDisk: the `emptyDisk` has data, but was replaced or went back in time.
    * - conflict: the node has `diverged` in its committed entries, and keeps them.
+   * - noDescriptors: the `diskFull` node lacks file descriptors, and not space.
    */
-  readonly finding?: 'outdatedDisk' | 'conflict' | undefined;
+  readonly finding?: 'outdatedDisk' | 'conflict' | 'noDescriptors' | undefined;
   /**
    * - waiting: for its peers, or for space on its disk.
    * - copying: from a peer.

@@ -8,14 +8,19 @@ import type { EmbeddedServer } from '../../embedded/embedded-server.ts';
 import type { GroupHost } from '../../groups/group-host.ts';
 import type { AdminRequest } from '../protocol.ts';
 
-const HEALTH_MS_MAX = 60_000;
+const CHECK_MS_MAX = 60_000;
+
+const timeoutOf = ({ timeoutMs }: { readonly timeoutMs: number }): number =>
+  Math.min(timeoutMs || 1, CHECK_MS_MAX);
 
 /** The calls of the command line, and of a script's `backup` and `removeGroup`. */
 export function adminCalls(server: EmbeddedServer, groups: GroupHost): CallHandler {
   const answer = async (request: AdminRequest, call: IncomingCall): Promise<unknown> => {
     switch (request.type) {
       case 'health':
-        return server.routes.health(Math.min(request.timeoutMs || 1, HEALTH_MS_MAX));
+        return server.routes.health(timeoutOf(request));
+      case 'replicas':
+        return server.routes.replicas(request.question, timeoutOf(request));
       case 'backup':
         return server.backups.read(async (chunks) => {
           for await (const chunk of chunks) await call.send(chunk);
