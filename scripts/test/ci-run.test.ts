@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isInstalled, titled, whyNoLinux } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 const SCRIPT = join(import.meta.dirname, '..', '..', '.ci', 'run');
@@ -32,7 +33,9 @@ function runCi({ commit = 'f'.repeat(40), failing = 'nothing', exitCode = 1 }) {
   return { status, stdout, slices, calls: readFileSync(CALLS, 'utf8') };
 }
 
-describe.runIf(process.platform === 'linux')('.ci/run', () => {
+const missing = whyNoLinux('the tools of CI') ?? (isInstalled('bash') ? undefined : 'no bash');
+
+describe.skipIf(missing !== undefined)(titled('.ci/run', missing), () => {
   it.each(['0', 'f'])('omits nothing on a slow machine, at commit %s', (digit) => {
     const { status, calls, slices } = runCi({ commit: digit.repeat(40) });
     expect(status).toBe(0);

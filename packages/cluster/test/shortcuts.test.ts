@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { titled, whyNoPosix } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FrameSocket } from '../src/shared/transport/frame-socket.ts';
 import {
@@ -22,7 +23,9 @@ async function socketPair(): Promise<readonly [Socket, Socket]> {
 
 const WORD = Buffer.from('word');
 
-describe.skipIf(process.platform === 'win32')('bypassing the stream for writes', () => {
+const missing = whyNoPosix('file descriptors for sockets');
+
+describe.skipIf(missing !== undefined)(titled('bypassing the stream for writes', missing), () => {
   it('works with this version of Node.js', async () => {
     const [near, far] = await socketPair();
     expect(new DirectOutput(near).write(WORD)).toBe(WORD.length);

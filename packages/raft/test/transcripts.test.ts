@@ -40,7 +40,8 @@ describe('transcripts', () => {
   for (const file of readdirSync(DIRECTORY).filter((name) => name.endsWith('.txt'))) {
     it(`${file} matches its transcript (REWRITE=1 regenerates it)`, () => {
       const path = join(DIRECTORY, file);
-      const content = readFileSync(path, 'utf8');
+      // An editor on Windows may have saved it.
+      const content = readFileSync(path, 'utf8').replaceAll('\r\n', '\n');
       const transcript = new Transcript();
       const actual = parse(content).map((block) => replay(block, transcript));
       const rendered = `${actual.map(render).join('\n\n')}\n`;

@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
+import { titled, whyNoLinux, whyNoShell, whyNoSymlinks } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   lockDirectory,
@@ -37,17 +38,22 @@ describe('the lock of a directory', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  it('is released even if its file cannot be removed', () => {
-    const unlock = lockDirectory(directory);
-    renameSync(directory, `${directory}.away`);
-    // A loop denies access to root too.
-    symlinkSync(directory, directory);
-    expect(unlock).not.toThrow();
-    unlinkSync(directory);
-    renameSync(`${directory}.away`, directory);
-    lockDirectory(directory)();
-    expect(readdirSync(directory)).toEqual([]);
-  });
+  const noLinks = whyNoSymlinks();
+
+  it.skipIf(noLinks !== undefined)(
+    titled('is released even if its file cannot be removed', noLinks),
+    () => {
+      const unlock = lockDirectory(directory);
+      renameSync(directory, `${directory}.away`);
+      // A loop denies access to root too.
+      symlinkSync(directory, directory);
+      expect(unlock).not.toThrow();
+      unlinkSync(directory);
+      renameSync(`${directory}.away`, directory);
+      lockDirectory(directory)();
+      expect(readdirSync(directory)).toEqual([]);
+    },
+  );
 
   it('is refused while its holder lives, and free after its release', () => {
     const alive = { 10: '500', 11: '600' };
@@ -107,7 +113,9 @@ describe('the lock of a directory', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it.runIf(process.platform === 'linux')('is taken over from a zombie', async () => {
+  const noZombies = whyNoLinux('/proc') ?? whyNoShell();
+
+  it.skipIf(noZombies !== undefined)(titled('is taken over from a zombie', noZombies), async () => {
     // The shell execs a program that never reaps the shell's child.
     const script = 'sleep 0.01 & echo $!; exec sleep 1000';
     const parent = spawn('sh', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });

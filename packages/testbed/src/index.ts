@@ -25,7 +25,16 @@ export { MemoryCap, whyNoMemoryCaps } from './memory-cap.ts';
 export { NameServer } from './name-server.ts';
 export { Network, type Heal, type Slowness } from './network.ts';
 export { NodeFaults, type NodeFault } from './node-faults.ts';
-export { isInstalled, titled, whyNoNetworks } from './requirements.ts';
+export {
+  isInstalled,
+  titled,
+  whyNoFileModes,
+  whyNoLinux,
+  whyNoNetworks,
+  whyNoPosix,
+  whyNoShell,
+  whyNoSymlinks,
+} from './requirements.ts';
 export { SlowDisk, whyNoSlowDisks } from './slow-disk.ts';
 export { SmallDisk, whyNoMounts } from './small-disk.ts';
 export { WallClocks, whyNoWallClocks } from './wall-clocks.ts';

@@ -110,5 +110,7 @@ function shareWithAll(directory: string): void {
 
 function run(program: string, args: readonly string[], cwd: string): string {
   const shell = program === 'npm' && process.platform === 'win32';
-  return execFileSync(program, args, { cwd, shell, encoding: 'utf8', stdio: 'pipe' });
+  // A shell receives the arguments unquoted, and a user's directory may have spaces.
+  const words = shell ? args.map((word) => `"${word}"`) : args;
+  return execFileSync(program, words, { cwd, shell, encoding: 'utf8', stdio: 'pipe' });
 }

@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { Network } from './network.ts';
 
@@ -25,6 +26,49 @@ function findReason(): string | undefined {
     return undefined;
   } catch (error) {
     return `this machine does not allow network namespaces: ${(error as Error).message}`;
+  }
+}
+
+/** @param what the feature of Linux that a test uses */
+export function whyNoLinux(what: string): string | undefined {
+  return process.platform === 'linux' ? undefined : `only Linux has ${what}`;
+}
+
+/** @param what the feature that a test uses, and that Windows lacks */
+export function whyNoPosix(what: string): string | undefined {
+  return process.platform === 'win32' ? `Windows has no ${what}` : undefined;
+}
+
+export function whyNoShell(): string | undefined {
+  return whyNoPosix('POSIX shell') ?? (isInstalled('sh') ? undefined : 'no sh in the PATH');
+}
+
+/** Windows allows them only to administrators and in developer mode. */
+export function whyNoSymlinks(): string | undefined {
+  return inTemporaryDirectory((directory) => {
+    try {
+      symlinkSync('target', join(directory, 'link'));
+      return undefined;
+    } catch (error) {
+      return `symbolic links cannot be created: ${(error as NodeJS.ErrnoException).code}`;
+    }
+  });
+}
+
+export function whyNoFileModes(): string | undefined {
+  return inTemporaryDirectory((directory) => {
+    chmodSync(directory, 0o750);
+    const isKept = (statSync(directory).mode & 0o777) === 0o750;
+    return isKept ? undefined : 'the file system has no POSIX file modes';
+  });
+}
+
+function inTemporaryDirectory<Result>(use: (directory: string) => Result): Result {
+  const directory = mkdtempSync(join(tmpdir(), 'bellwether-requirement-'));
+  try {
+    return use(directory);
+  } finally {
+    rmSync(directory, { recursive: true });
   }
 }
 

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { consensusProcess, nodeProcesses, signalNode } from '../src/node-processes.ts';
+import { titled, whyNoLinux } from '../src/requirements.ts';
 
 /** Starts one idle child for each of its arguments, and reports when all run. */
 const PARENT = `
@@ -20,7 +21,9 @@ async function parentOf(...children: readonly string[]): Promise<number> {
   return pid;
 }
 
-describe.skipIf(process.platform !== 'linux')('the consensus process of a node', () => {
+const missing = whyNoLinux('/proc');
+
+describe.skipIf(missing !== undefined)(titled('the consensus process of a node', missing), () => {
   it('is undefined while the node has only other children', async () => {
     const pid = await parentOf('mount');
     expect(nodeProcesses(pid)).toHaveLength(2);

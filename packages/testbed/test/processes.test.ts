@@ -1,6 +1,13 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ManagedProcess, type MemberPlace, type ReplicaSet, withReplicas } from '../src/index.ts';
+import {
+  ManagedProcess,
+  type MemberPlace,
+  type ReplicaSet,
+  titled,
+  whyNoShell,
+  withReplicas,
+} from '../src/index.ts';
 
 /** Resolves once the script has run its first part. */
 async function started(first: string, then: string) {
@@ -13,7 +20,9 @@ async function started(first: string, then: string) {
   return { managed, problems };
 }
 
-describe.skipIf(process.platform === 'win32')('a managed process', () => {
+const noShell = whyNoShell();
+
+describe.skipIf(noShell !== undefined)(titled('a managed process', noShell), () => {
   it('is killed while it is paused, and keeps its output across a restart', async () => {
     const { managed, problems } = await started('true', 'read line');
     managed.signal('SIGSTOP');

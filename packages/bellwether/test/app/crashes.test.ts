@@ -9,6 +9,7 @@ import {
   findFreePortBlock,
   titled,
   whyNoCertificates,
+  whyNoPosix,
 } from '@bellwether/testbed';
 import { describe, expect, it, type TestContext } from 'vitest';
 import type { App } from '../../src/app/app.ts';
@@ -114,7 +115,10 @@ describe.concurrent('replicas in separate processes', { timeout: 60_000 }, () =>
     expect(await app.map('m').read('k')).toBe(1);
   });
 
+  const noSignals = whyNoPosix('SIGTERM that a process can handle');
+
   it('hand over on SIGTERM, and then end by that signal', async (test) => {
+    test.skip(noSignals !== undefined, noSignals);
     const options = await hostList(2);
     const old = startChild(test, options, `await app.map('m').set('k', 1); console.log('ready');`);
     await old.nextLine();
@@ -126,6 +130,7 @@ describe.concurrent('replicas in separate processes', { timeout: 60_000 }, () =>
   });
 
   it('leave SIGTERM to a listener of the program, and keep nothing alive', async (test) => {
+    test.skip(noSignals !== undefined, noSignals);
     const program = `
       process.once('SIGTERM', async () => {
         console.log(await app.counter('c').add(7));

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { titled, whyNoShell } from '@bellwether/testbed';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../src/cli/program.ts';
 import {
@@ -50,8 +51,10 @@ test.each([...new Set(PRINTED)])('"bellwether %s" is complete, and inherits the 
   for (const { mandatory, long } of command.options) if (mandatory) expect(rest).toContain(long);
 });
 
-test.each(["it's here", '$HOME "x" `y`', '[::1]:2181', 'a\\b*'])(
-  'a shell reads %s back',
+const noShell = whyNoShell();
+
+test.skipIf(noShell !== undefined).each(["it's here", '$HOME "x" `y`', '[::1]:2181', 'a\\b*'])(
+  titled('a shell reads %s back', noShell),
   (value) => {
     const line = `bellwether restore ${shellWord(value)}`;
     const target = { '--ca': value, '--tls': true } as const;

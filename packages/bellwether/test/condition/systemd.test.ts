@@ -1,5 +1,6 @@
 import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { titled, whyNoFileModes, whyNoLinux, whyNoShell } from '@bellwether/testbed';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createLogger } from '../../src/common/log/logger.ts';
 import { HEALTH_LIMITS } from '../../src/node/limits.ts';
@@ -7,8 +8,13 @@ import { NodeCondition } from '../../src/node/probes/node-condition.ts';
 import { Systemd } from '../../src/node/probes/systemd.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
-it.runIf(process.platform === 'linux')(
-  'counts a long wait in discovery as started, and repeats READY=1 with the watchdog',
+const missing = whyNoLinux('systemd') ?? whyNoShell() ?? whyNoFileModes();
+
+it.skipIf(missing !== undefined)(
+  titled(
+    'counts a long wait in discovery as started, and repeats READY=1 with the watchdog',
+    missing,
+  ),
   async () => {
     const home = scratchDirectory({
       'systemd-notify': '#!/bin/sh\necho "$1" >>"$0.log"\n',

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { titled, whyNoPosix } from '@bellwether/testbed';
 import { describe, expect, test } from 'vitest';
 import { ConfigError } from '../../src/config/findings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
@@ -101,8 +102,10 @@ describe('a path', () => {
     expect(pathAdvice(path, 'win32')).toEqual(expected(onWindows));
   });
 
-  test.skipIf(process.platform === 'win32')(
-    'for Windows is rejected instead of being created as a directory',
+  const missing = whyNoPosix('POSIX paths');
+
+  test.skipIf(missing !== undefined)(
+    titled('for Windows is rejected instead of being created as a directory', missing),
     () => {
       const text = 'dataDir=C:\\\\zookeeper\\\\data\nclientPort=2181\n';
       expect(validateScenario('zoo.cfg', text)).toEqual([

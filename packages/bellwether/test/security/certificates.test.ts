@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { contextOptions, subjectOf } from '@bellwether/basics';
-import { isInstalled } from '@bellwether/testbed';
+import { isInstalled, whyNoFileModes } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type KeyFiles, loadKeys } from '../../src/tls/load-keys.ts';
 import { outcomeOf } from '../support/outcome.ts';
@@ -46,6 +46,18 @@ async function shakeHands(server: KeyFiles, client: KeyFiles, servername = 'loca
 }
 
 describe('bellwether certificates', () => {
+  test('lets only their owner read the files with keys', async ({ skip }) => {
+    const missing = whyNoFileModes();
+    skip(missing !== undefined, missing);
+    const directory = join(scratchDirectory(), 'new');
+    await make(directory, '--node', 'db1', '--client', 'web');
+    expect(readdirSync(directory)).toHaveLength(4);
+    for (const name of readdirSync(directory)) {
+      const mode = name === 'ca.pem' ? 0o644 : 0o600;
+      expect(statSync(join(directory, name)).mode & 0o777 & ~mode, name).toBe(0);
+    }
+  });
+
   test('creates a CA, and certificates with which nodes and clients authenticate each other', async () => {
     const directory = join(scratchDirectory(), 'new');
     await make(directory, '--node', 'db1,localhost,127.0.0.1,::1', 'db2', '--client', 'web');
@@ -56,10 +68,6 @@ describe('bellwether certificates', () => {
       'node-db1.pem',
       'node-db2.pem',
     ]);
-    for (const name of readdirSync(directory)) {
-      const mode = name === 'ca.pem' ? 0o644 : 0o600;
-      expect(statSync(join(directory, name)).mode & 0o777 & ~mode, name).toBe(0);
-    }
     const node = new X509Certificate(readFileSync(join(directory, 'node-db1.pem')));
     expect(node.subjectAltName).toBe(
       'DNS:db1, DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1',

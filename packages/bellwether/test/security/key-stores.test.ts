@@ -1,6 +1,7 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { whyNoFileModes } from '@bellwether/testbed';
 import { describe, expect, test } from 'vitest';
 import { tlsFrom } from '../../src/remote/tls-flags.ts';
 import { KeyFileError } from '../../src/tls/key-file-error.ts';
@@ -171,7 +172,8 @@ describe('an error is one sentence that names the file and the remedy', () => {
   });
 
   test('a file of another user', ({ skip }) => {
-    skip(process.getuid?.() === 0, 'root can read any file');
+    const missing = process.getuid?.() === 0 ? 'root can read any file' : whyNoFileModes();
+    skip(missing !== undefined, missing);
     const path = write('key.pem', storeText('ec.key'));
     chmodSync(path, 0);
     expect(errorOf({ keyStore: { path } })).toContain('permission denied');

@@ -1,5 +1,6 @@
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { whyNoSymlinks } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseAnnouncement, type Announcement } from '../../src/service/formation/announcement.ts';
 import { applicationFolders } from '../../src/service/formation/application-folder.ts';
@@ -30,6 +31,8 @@ function areOne(one: string, other: string, layout: string): boolean {
 }
 
 describe('the folders of', () => {
+  const noLinks = whyNoSymlinks();
+
   it.for([
     ['a/web/main.js', 'a/worker/main.js a', 'a'],
     ['a/src/main.js a/src', 'a/src/main.js b', 'a b'],
@@ -39,7 +42,8 @@ describe('the folders of', () => {
     ['a/source/main.js', 'a/current/main.js', 'a/source a/current>a/source'],
     ['a-1.2.3/main.js', 'a-1.3.0/main.js', ''],
     ['a/20250101120000/main.js', 'a/2025-02-03T04-05/main.js', ''],
-  ] as const)('%s and %s are one application', ([one, other, layout]) => {
+  ] as const)('%s and %s are one application', ([one, other, layout], { skip }) => {
+    skip(noLinks !== undefined && layout.includes('>'), noLinks);
     expect(areOne(one, other, layout)).toBe(true);
   });
 
@@ -54,7 +58,8 @@ describe('the folders of', () => {
     ['lib/node_modules/next/cli.js a', 'lib/node_modules/next/cli.js b', 'a b'],
     ['node_modules/.bin/next a', 'node_modules/.bin/next b', '. a b'],
     ['bin/a', 'bin/b', 'bin/a>a/main.js bin/b>b/main.js'],
-  ] as const)('%s and %s are two applications', ([one, other, layout]) => {
+  ] as const)('%s and %s are two applications', ([one, other, layout], { skip }) => {
+    skip(noLinks !== undefined && layout.includes('>'), noLinks);
     expect(areOne(one, other, layout)).toBe(false);
   });
 });

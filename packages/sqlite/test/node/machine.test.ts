@@ -2,6 +2,7 @@ import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } f
 import { closeSync, fstatSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { whyNoFileModes } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { scratchPathOf } from '../../src/files/journals.ts';
 import { UPKEEP_LIMITS } from '../../src/files/limits.ts';
@@ -69,14 +70,22 @@ const rewrite = (round: number): string =>
   `UPDATE notes SET body = printf('${round} %.1000c', '${round % 10}')`;
 
 describe('the files of a database', () => {
+  it('lets only their owner read them', async ({ skip }) => {
+    const missing = whyNoFileModes();
+    skip(missing !== undefined, missing);
+    const { directory, write } = await openMachine();
+    await write(NOTES);
+    expect(readdirSync(directory)).toContain(DATABASE_FILE);
+    for (const name of readdirSync(directory)) {
+      expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600);
+    }
+  });
+
   it('keeps commits with their index, and neither shows nor keeps anything else', async () => {
     const { machine, directory, apply, write, value, openedAt } = await openMachine();
     await write(`${NOTES}; ${fill('notes', 3)}`);
     apply(statementCommand({ sql: 'DELETE FROM notes' }));
     expect([openedAt, value(COUNT)]).toEqual([0, 3]);
-    for (const name of readdirSync(directory)) {
-      expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600);
-    }
     await machine.close();
     const again = await openMachine(directory);
     expect([again.openedAt, again.value(COUNT)]).toEqual([1, 3]);
