@@ -78,7 +78,8 @@ const LONG = [
   ...tests(
     'bellwether',
     `app/containment/* app/memory/* app/node/predecessors app/placement/*
-     cli/simulate discovery/kubernetes-recovery docs/operators docs/recovery e2e/measure
+     cli/simulate discovery/kubernetes-recovery docs/compose docs/operators docs/recovery
+     e2e/measure
      e2e/security-matrix fuzz/* interop/agents interop/apache-* interop/backup interop/bad-links
      interop/c-client interop/consolidation interop/containers interop/curator interop/discovery
      interop/haproxy interop/hostile-clients interop/ids-from-0 interop/java-leader-election

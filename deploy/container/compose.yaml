@@ -1,5 +1,5 @@
-# Three nodes on one machine: docker compose -f deploy/container/compose.yaml up
-# The image is made with deploy/Containerfile.
+# Three nodes on one machine, with the image of deploy/Containerfile. In this directory:
+#   docker compose up
 x-node: &node
   image: bellwether
   restart: unless-stopped

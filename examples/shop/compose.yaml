@@ -1,10 +1,14 @@
-# SHOP_SECRET=$(openssl rand -hex 32) docker compose up
+# Every Compose command reads the secret from .env. In this directory:
+#   [ -f .env ] || (umask 077; echo "SHOP_SECRET=$(openssl rand -hex 32)" >.env)
+#   docker compose up
 x-replica: &replica
   image: shop
   environment:
     BELLWETHER_DISCOVERY: shop1,shop2,shop3
-    BELLWETHER_SECRET: ${SHOP_SECRET:?set it to a random string}
+    BELLWETHER_SECRET: ${SHOP_SECRET:?create .env as shown at the top of compose.yaml}
     BELLWETHER_DRAIN_TIMEOUT_MS: 30000
+    # It has no login, so keep the ports below on 127.0.0.1.
+    OPEN_DASHBOARD: 'true'
   read_only: true
   restart: unless-stopped
   stop_grace_period: 55s

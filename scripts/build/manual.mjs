@@ -8,7 +8,8 @@ const MANUAL = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'deploy'];
 const PLAYGROUND = 'docs/playground';
 
 function filesAt(path) {
-  if (path === PLAYGROUND) return [];
+  // The Compose files keep their secret in `.env`.
+  if (path === PLAYGROUND || posix.basename(path) === '.env') return [];
   if (!statSync(join(ROOT, path)).isDirectory()) return [path];
   return readdirSync(join(ROOT, path)).flatMap((name) => filesAt(`${path}/${name}`));
 }

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -24,7 +24,7 @@ const BLOCK = /(?:<!-- (not run|given): ([^>]*) -->\n+)?^```(\S*)\n([\s\S]*?)^``
 
 /** The blocks of all pages of the repository. */
 export function readBlocks(): readonly Block[] {
-  return pagesBelow('').flatMap(blocksOf);
+  return filesNamed(/\.md$/).flatMap(blocksOf);
 }
 
 /** The code of the block of a page that begins with this text. */
@@ -34,14 +34,15 @@ export function blockOf(page: string, begin: string): string {
   return block.code;
 }
 
-function pagesBelow(directory: string): readonly string[] {
+/** The repository's files whose names match, relative to its root. */
+export function filesNamed(pattern: RegExp, directory = ''): readonly string[] {
   return readdirSync(join(ROOT, directory), { withFileTypes: true })
     .filter(({ name }) => !name.startsWith('.') && !SKIPPED.has(name))
     .flatMap((entry) => {
-      const path = join(directory, entry.name);
+      const path = posix.join(directory, entry.name);
       if (PACKED_MANUAL.test(path)) return [];
-      if (entry.isDirectory()) return pagesBelow(path);
-      return entry.name.endsWith('.md') ? [path] : [];
+      if (entry.isDirectory()) return filesNamed(pattern, path);
+      return pattern.test(entry.name) ? [path] : [];
     });
 }
 
