@@ -5,6 +5,7 @@ import Fastify from 'fastify';
 import { addShop } from './shop.ts';
 
 const { HOST = '127.0.0.1', PORT = '3000', LOG_LEVEL = 'info', OPEN_DASHBOARD } = process.env;
+const isDashboardOpen = OPEN_DASHBOARD === 'true';
 
 const server = Fastify({ logger: { level: LOG_LEVEL }, return503OnClosing: false });
 const app = await joinCluster({
@@ -15,10 +16,11 @@ const app = await joinCluster({
   startWaitMs: 5_000,
   closeOnSignals: false,
   // A real shop checks its operators' login here.
-  dashboard: { authorize: () => OPEN_DASHBOARD === 'true' },
+  dashboard: { authorize: () => isDashboardOpen },
 });
 server.all('/ops/*', app.handler);
-await addShop(server, app);
+// The link opens the view of the shop's database, whose leader the page marks.
+await addShop(server, app, isDashboardOpen ? '/ops/dashboard/#/cluster?group=shop' : undefined);
 
 /** Requests in flight still need the cluster, so the server closes first. */
 async function stop(): Promise<void> {

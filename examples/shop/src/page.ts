@@ -8,21 +8,38 @@ const showItem = ({ title, free }: Show): string => `<li>${escape(title)}: ${fre
 const showOption = ({ id, title }: Show): string =>
   `<option value="${id}">${escape(title)}</option>`;
 
-function bookingItem({ id, name, title, seats, paid }: Booking): string {
-  const state = paid ? '<b>paid</b>' : `<button value="${escape(id)}">Pay</button>`;
-  return `<li>${escape(name)}: ${seats} for ${escape(title)} ${state}</li>`;
+/** The progress of a paid booking's ticket. */
+export interface Ticket {
+  readonly state: 'being sent' | 'sent';
+  readonly replica: string;
 }
+
+type BookingRow = Booking & { readonly ticket: Ticket | undefined };
+
+interface Replica {
+  readonly name: string;
+  readonly isLeader: boolean;
+}
+
+function bookingItem({ id, name, title, seats, paid, ticket }: BookingRow): string {
+  const state = paid ? '<b>paid</b>' : `<button value="${escape(id)}">Pay</button>`;
+  const mail = ticket ? ` <small>ticket ${ticket.state} by ${escape(ticket.replica)}</small>` : '';
+  return `<li>${escape(name)}: ${seats} for ${escape(title)} ${state}${mail}</li>`;
+}
+
+const replicaItem = ({ name, isLeader }: Replica): string =>
+  `<li>${escape(name)}${isLeader ? ' <mark>leader of the database</mark>' : ''}</li>`;
 
 /** The part of the page that is replaced after each change. */
 export function renderLists(
   shows: readonly Show[],
-  bookings: readonly Booking[],
-  replicas: readonly string[],
+  bookings: readonly BookingRow[],
+  replicas: readonly Replica[],
 ): string {
   return `<h2>Shows</h2><ul>${shows.map(showItem).join('')}</ul>
 <h2>Latest bookings</h2><p>An unpaid booking expires after two minutes.</p>
 <ul>${bookings.map(bookingItem).join('')}</ul>
-<h2>Replicas</h2><ul>${replicas.map((name) => `<li>${escape(name)}</li>`).join('')}</ul>`;
+<h2>Replicas</h2><ul>${replicas.map(replicaItem).join('')}</ul>`;
 }
 
 /** Every request may be repeated, so the page sends it again if its replica fails. */
@@ -61,17 +78,21 @@ const SCRIPT = `
   const changes = new EventSource('/changes');
   changes.onopen = changes.onmessage = refresh;`;
 
-export function renderPage(shows: readonly Show[]): string {
+export function renderPage(shows: readonly Show[], dashboardUrl: string | undefined): string {
+  const link = dashboardUrl ? `<a href="${escape(dashboardUrl)}">Dashboard</a>` : '';
   return `<!doctype html>
 <html lang="en">
 <meta name="viewport" content="width=device-width">
 <title>Tickets</title>
 <style>
   body { font: 1rem/1.6 system-ui; max-width: 44rem; margin: 2rem auto; padding: 0 1rem }
+  header { display: flex; justify-content: space-between; align-items: baseline }
+  small { color: #555 }
+  mark { padding: 0 0.4em; border-radius: 0.3em }
   form { display: flex; flex-wrap: wrap; gap: 1rem }
   [type=number] { width: 3rem }
 </style>
-<h1>Tickets</h1>
+<header><h1>Tickets</h1>${link}</header>
 <form>
   <label>Show <select name="show">${shows.map(showOption).join('')}</select></label>
   <label>Name <input name="name" required maxlength="80"></label>

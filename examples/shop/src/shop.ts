@@ -5,10 +5,11 @@ import { isClientError } from 'bellwether/client';
 import type { Database } from 'bellwether/sqlite';
 import type { FastifyInstance } from 'fastify';
 import { type Booking, openShop, type Order, type Show } from './database.ts';
-import { renderLists, renderPage } from './page.ts';
+import { renderLists, renderPage, type Ticket } from './page.ts';
 
 const HTML = 'text/html; charset=utf-8';
 const TEXT = { type: 'string', minLength: 1, maxLength: 80, pattern: '^[^\\x00]*$' };
+const DAY_MS = 86_400_000;
 const ORDER = {
   type: 'object',
   required: ['id', 'show', 'name', 'seats'],
@@ -22,7 +23,11 @@ const ORDER = {
 };
 
 /** Opens the shop's database, and adds its jobs and its routes. */
-export async function addShop(server: FastifyInstance, app: App): Promise<Database> {
+export async function addShop(
+  server: FastifyInstance,
+  app: App,
+  dashboardUrl?: string,
+): Promise<Database> {
   const db = await openShop(app);
 
   // Each tick runs on one replica.
@@ -30,9 +35,9 @@ export async function addShop(server: FastifyInstance, app: App): Promise<Databa
     db.run('DELETE FROM bookings WHERE NOT paid AND expires < unixepoch()'),
   );
 
-  // The log stands for a mail service. A ticket whose function throws is tried again.
+  // A ticket whose function throws is tried again.
   const tickets = app.queue<{ id: string }>('tickets');
-  tickets.work(({ value }) => server.log.info(value, 'sent a ticket'), { concurrency: 10 });
+  tickets.work(({ value, signal }) => sendTicket(app, value.id, signal), { concurrency: 50 });
 
   server.setErrorHandler((error, _request, reply) =>
     (isClusterError(error) || isClientError(error) ? reply.code(503) : reply).send(error),
@@ -46,7 +51,7 @@ export async function addShop(server: FastifyInstance, app: App): Promise<Databa
       .use(({ signal }) => pay(db, tickets, id, signal));
     return { outcome };
   });
-  addPages(server, app, db);
+  addPages(server, app, db, dashboardUrl);
   return db;
 }
 
@@ -75,7 +80,20 @@ async function pay(
   });
 }
 
-function addPages(server: FastifyInstance, app: App, db: Database): void {
+/** The map lets every replica's page show the progress. */
+async function sendTicket(app: App, id: string, signal: AbortSignal): Promise<void> {
+  const show = (state: Ticket['state']) =>
+    app
+      .map<Ticket>('tickets')
+      .set(id, { state, replica: app.replica.name }, { ttlMs: DAY_MS, signal });
+  await show('being sent');
+  // Stands for a mail service. If this replica crashes meanwhile, another sends the ticket.
+  await sleep(1_000, undefined, { signal });
+  await show('sent');
+}
+
+function addPages(server: FastifyInstance, app: App, db: Database, dashboardUrl?: string): void {
+  const tickets = app.map<Ticket>('tickets');
   // These reads are linearizable: they show a booking that was just made through another replica.
   const shows = () => db.all<Show>('SELECT id, title, free FROM shows ORDER BY id');
   const bookings = () =>
@@ -83,10 +101,16 @@ function addPages(server: FastifyInstance, app: App, db: Database): void {
       `SELECT bookings.id, name, title, seats, paid
        FROM bookings JOIN shows ON shows.id = show ORDER BY bookings.rowid DESC LIMIT 20`,
     );
-  server.get('/', async (_request, reply) => reply.type(HTML).send(renderPage(await shows())));
+  server.get('/', async (_request, reply) =>
+    reply.type(HTML).send(renderPage(await shows(), dashboardUrl)),
+  );
   server.get('/lists', async (_request, reply) => {
-    const replicas = app.members.list().map(({ name }) => name);
-    return reply.type(HTML).send(renderLists(await shows(), await bookings(), replicas));
+    const latest = (await bookings()).map((row) => ({ ...row, ticket: tickets.get(row.id) }));
+    const { leaderId } = db.cluster.leadership;
+    const replicas = app.members
+      .list()
+      .map(({ name, metadata }) => ({ name, isLeader: metadata === leaderId }));
+    return reply.type(HTML).send(renderLists(await shows(), latest, replicas));
   });
 
   const browsers = new Set<ServerResponse>();
@@ -94,7 +118,16 @@ function addPages(server: FastifyInstance, app: App, db: Database): void {
     for (const response of browsers) if (!response.writableNeedDrain) response.write('data:\n\n');
   };
   db.on('change', notify);
+  tickets.on('change', notify);
   app.members.on('change', notify);
+  // The database knows its leader by node ID, so each replica publishes its own.
+  app
+    .ready()
+    .then(() => {
+      db.cluster.on('leadership', notify);
+      return app.members.setMetadata(db.cluster.id);
+    })
+    .catch((error: unknown) => server.log.warn(error, 'cannot publish the node ID'));
   server.get('/changes', (_request, reply) => {
     const response = reply.hijack().raw;
     response.writeHead(200, { 'content-type': 'text/event-stream' }).write('retry: 200\n\n');

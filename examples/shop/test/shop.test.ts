@@ -1,6 +1,7 @@
 import { startTestApp } from 'bellwether/testing';
 import Fastify from 'fastify';
 import { expect, it } from 'vitest';
+import type { Ticket } from '../src/page.ts';
 import { addShop } from '../src/shop.ts';
 
 const SLOW = { timeout: 40_000, interval: 50 };
@@ -10,12 +11,15 @@ it('sells each seat once while every replica is killed in turn', { timeout: 120_
     async setup(app) {
       const server = Fastify();
       const db = await addShop(server, app);
+      const mails: string[] = [];
+      app.map<Ticket>('tickets').on('change', ({ value }) => mails.push(String(value?.state)));
       const post = async (url: string, body = {}) => {
         const response = await server.inject({ method: 'POST', url, body });
         return response.json<{ outcome?: string }>().outcome ?? String(response.statusCode);
       };
       return {
         db,
+        mails,
         tickets: () => app.queue('tickets').status(),
         book: (id: string, seats: number | string, name = 'Anna') =>
           post('/bookings', { id, show: 2, name, seats }),
@@ -31,11 +35,19 @@ it('sells each seat once while every replica is killed in turn', { timeout: 120_
   const paid = await Promise.all(shop.nodes.map(({ pay }) => pay('first')));
   expect(paid).toEqual(['paid', 'paid', 'paid']);
   await expect.poll(shop.node(1).tickets, SLOW).toMatchObject({ waiting: 0, totals: { done: 1 } });
+  await expect.poll(shop.node(2).lists, SLOW).toMatch(/ticket sent by replica-\d/);
+  expect(shop.nodes.flatMap(({ mails }) => mails)).toContain('being sent');
 
   for (const lost of [1, 2, 3]) {
     await shop.kill(lost);
     const repeated = await Promise.all(shop.nodes.map(({ book }) => book(`order-${lost}`, 5)));
     expect(repeated).toEqual(['booked', 'booked']);
+    const { db, lists } = shop.nodes[0]!;
+    const marksLeader = async () => {
+      const leader = shop.nodes.find((it) => it.db.cluster.id === db.cluster.leadership.leaderId);
+      return (await lists()).match(/[\w-]+(?= <mark>)/g)?.join() === `replica-${leader?.id}`;
+    };
+    await expect.poll(marksLeader, SLOW).toBe(true);
     const restarted = await shop.restart(lost);
     expect(await restarted.lists()).toContain(`The Tempest: ${18 - 5 * lost} free`);
   }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findFreePortBlock, findFreePorts, ServerProcess, titled } from '@bellwether/testbed';
+import type { Locator } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { NO_CHROMIUM } from './chromium.ts';
 import { Viewer } from './viewer.ts';
@@ -36,19 +37,28 @@ it(
     onTestFinished(() => viewer.close());
     const [buyer, onlooker] = [await viewer.newPage(), await viewer.newPage()];
     for (const page of [buyer, onlooker]) await page.goto(url);
+    const replicas = onlooker.getByRole('list').last();
 
     for (const [at, pid] of pids().entries()) {
       const name = `<i>Guest ${at}</i>`;
       await buyer.getByLabel('Name').fill(name);
-      await onlooker.getByText(`pid ${pid}`).waitFor();
+      await replicas.getByText(`pid ${pid}`).waitFor();
       process.kill(pid, 'SIGKILL');
       await buyer.getByRole('button', { name: 'Book' }).click();
       await buyer.getByRole('button', { name: 'Pay' }).click();
-      await onlooker.getByText(`${name}: 1 for Hamlet paid`).waitFor();
+      await onlooker.getByText(`${name}: 1 for Hamlet paid ticket sent by`).waitFor();
       await onlooker.getByText(`Hamlet: ${99 - at} free`).waitFor();
-      await onlooker.getByText(`pid ${pid}`).waitFor({ state: 'detached' });
+      await replicas.getByText(`pid ${pid}`).waitFor({ state: 'detached' });
       await expect.poll(pids, SLOW).toHaveLength(4 + at);
     }
+
+    await buyer.getByRole('link', { name: 'Dashboard' }).click();
+    const nameIn = async (text: Locator) => /pid \d+/.exec(await text.innerText())![0];
+    const marked = replicas.getByRole('listitem').filter({ hasText: 'leader' });
+    const headline = buyer.getByRole('heading', { name: /pid \d+ is the leader/ });
+    await expect
+      .poll(async () => (await nameIn(marked)) === (await nameIn(headline)), SLOW)
+      .toBe(true);
 
     await shop.end('SIGTERM');
     expect(shop.exitCode).toBe(0);
