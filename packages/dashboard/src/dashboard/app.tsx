@@ -16,7 +16,16 @@ import { QueuesTab } from './queues/queues-tab.tsx';
 import { JobsTab } from './recipes/jobs-tab.tsx';
 import { LocksTab } from './recipes/locks-tab.tsx';
 import { ServicesTab } from './recipes/services-tab.tsx';
-import { hrefOf, type Route, showsOneGroup, type Tab, tabsOf, useRoute } from './route.ts';
+import {
+  type Entry,
+  entriesOf,
+  findEntry,
+  hrefOf,
+  type Route,
+  showsOneGroup,
+  type Tab,
+  useRoute,
+} from './route.ts';
 import { SessionsTab } from './sessions/sessions-tab.tsx';
 import { ViewFrom } from './view-from.tsx';
 import { ZnodesTab } from './znodes/znodes-tab.tsx';
@@ -27,9 +36,10 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
   const who = useStore(api.who);
   // A replica of an earlier release names no product.
   const product = who?.product ?? (who?.embedded && 'app');
-  const tabs = tabsOf(product);
-  const isOffered = who === undefined || tabs.some(([tab]) => tab === wanted.tab);
+  const entries = who === undefined ? [] : entriesOf(product);
+  const isOffered = who === undefined || findEntry(entries, wanted.tab) !== undefined;
   const route: Route = isOffered ? wanted : { ...wanted, tab: 'cluster' };
+  const below = findEntry(entries, route.tab)?.below;
   const { address } = state;
   const isRetryDue = who === undefined && state.phase === 'live';
   useEffect(() => {
@@ -47,7 +57,8 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
         <ViewFrom link={link} state={state} />
         {product === undefined && <Login api={api} />}
       </Top>
-      <Tabs tabs={who === undefined ? [] : tabs} current={route.tab} />
+      <Tabs label="Views" entries={entries} current={route.tab} />
+      {below && <Tabs label="Internals" entries={below} current={route.tab} />}
       <main class="page" tabIndex={-1}>
         {state.phase === 'searching' && (
           <Notice tone="bad" live>
@@ -65,11 +76,12 @@ export function App({ link, api }: Pick<Parts, 'link' | 'api'>) {
 }
 
 interface TabsProps {
-  readonly tabs: readonly (readonly [Tab, string])[];
+  readonly label: string;
+  readonly entries: readonly Entry[];
   readonly current: Tab;
 }
 
-function Tabs({ tabs, current }: TabsProps) {
+function Tabs({ label, entries, current }: TabsProps) {
   const { product } = useNaming();
   const keepsGroup = (tab: Tab): boolean => product === undefined || showsOneGroup(tab, product);
   const links = useRef<HTMLElement>(null);
@@ -77,16 +89,17 @@ function Tabs({ tabs, current }: TabsProps) {
     // On a phone, the current tab may be scrolled out of view.
     const link = links.current?.querySelector('[aria-current]');
     link?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [current, tabs.length]);
+  }, [current, entries.length]);
+  const open = findEntry(entries, current);
   return (
-    <nav ref={links} class="tabs" aria-label="Views">
-      {tabs.map(([tab, text]) => (
+    <nav ref={links} class="tabs" aria-label={label}>
+      {entries.map(({ tab, title }) => (
         <a
           key={tab}
           href={keepsGroup(tab) ? hrefOf(tab) : hrefOf(tab, '', '')}
-          aria-current={tab === current ? 'page' : undefined}
+          aria-current={tab === open?.tab ? 'page' : undefined}
         >
-          {text}
+          {title}
         </a>
       ))}
     </nav>

@@ -71,3 +71,7 @@ export function availability(share: number): string {
   const text = (share * 100).toFixed(Math.min(9, Math.max(1, nines - 1)));
   return `${text.replace(/\.?0+$/, '')} %`;
 }
+
+/** Null for port 0: it marks a client in its node's process, or a node without a client port. */
+export const realAddress = (address: string | null | undefined): string | null =>
+  address?.endsWith(':0') === false ? address : null;

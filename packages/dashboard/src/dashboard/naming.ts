@@ -7,6 +7,8 @@ export interface Naming {
   readonly product: Who['product'];
   readonly noun: string;
   readonly heading: string;
+  /** False if every client is in the process of its node. */
+  readonly hasClientAddresses: boolean;
   /** "web-1" or "3". */
   readonly short: (id: number) => string;
   /** "web-1" or "node 3". */
@@ -21,6 +23,7 @@ export function namingOf(product: Who['product'], names: ClusterSeen['names'] = 
     product,
     noun,
     heading,
+    hasClientAddresses: product === undefined,
     short: (id) => names[id] ?? String(id),
     name: (id) => names[id] ?? `${noun} ${id}`,
     title: (id) => names[id] ?? `${heading} ${id}`,

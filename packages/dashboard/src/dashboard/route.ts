@@ -34,33 +34,39 @@ const TABS: Readonly<Record<Product, readonly Tab[]>> = {
     'failovers',
     'operate',
   ],
-  app: [
-    'cluster',
-    'jobs',
-    'queues',
-    'locks',
-    'maps',
-    'databases',
-    'groups',
-    'load',
-    'failovers',
-    'services',
-    'sessions',
-    'znodes',
-  ],
+  app: ['cluster', 'jobs', 'queues', 'locks', 'maps', 'databases', 'load', 'failovers'],
   database: ['cluster', 'databases', 'failovers'],
   cluster: ['cluster', 'failovers'],
   host: ['cluster', 'groups', 'databases', 'failovers'],
 };
+
+/** The tabs of an application's embedded server, which share one entry. */
+const INTERNALS: readonly Tab[] = ['groups', 'services', 'sessions', 'znodes'];
 
 const RENAMED: Partial<Record<Product, Partial<Record<Tab, string>>>> = {
   app: { cluster: 'Replicas' },
   database: { databases: 'Database' },
 };
 
-/** The tabs with their titles. */
-export const tabsOf = (product: Product = 'server'): readonly (readonly [Tab, string])[] =>
-  TABS[product].map((tab) => [tab, RENAMED[product]?.[tab] ?? TITLES[tab]]);
+/** An entry of the navigation. */
+export interface Entry {
+  readonly title: string;
+  /** The tab that it opens. */
+  readonly tab: Tab;
+  /** The second row, while one of these is open. */
+  readonly below?: readonly Entry[];
+}
+
+export function entriesOf(product: Product = 'server'): readonly Entry[] {
+  const entryOf = (tab: Tab): Entry => ({ tab, title: RENAMED[product]?.[tab] ?? TITLES[tab] });
+  const entries = TABS[product].map(entryOf);
+  if (product !== 'app') return entries;
+  return [...entries, { title: 'Internals', tab: INTERNALS[0]!, below: INTERNALS.map(entryOf) }];
+}
+
+/** The entry that has this tab, itself or below it. */
+export const findEntry = (entries: readonly Entry[], tab: Tab): Entry | undefined =>
+  entries.find((entry) => entry.tab === tab || entry.below?.some((one) => one.tab === tab));
 
 /** Whether the tab can show a named group. Only a server's groups have znodes and sessions. */
 export const showsOneGroup = (tab: Tab, product: Who['product']): boolean =>

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,14 +36,39 @@ describe.skipIf(NO_CHROMIUM)(titled('the dashboard inside a program', NO_CHROMIU
   afterEach(() => viewer.closePages());
   afterAll(() => Promise.all([viewer.close(), shop.stop()]));
 
-  test('names the replicas, and lists znodes last', async () => {
+  test('names the replicas', async () => {
     const page = await viewer.visit(shop.node(1).app.handler);
     for (const { app } of shop.nodes) {
       await page.getByRole('table', { name: 'Replicas' }).getByText(app.replica.name).waitFor();
     }
-    expect((await tabsOf(page).allTextContents()).join()).toMatch(/^Replicas,Jobs,.*,Znodes$/);
     expect(await page.getByRole('main').innerText()).not.toMatch(/\bnode/i);
     await picture(page, 'app-replicas');
+  });
+
+  test("has the server's tabs behind one entry, at their own addresses", async () => {
+    const page = await viewer.visit(shop.node(1).app.handler, '#/sessions');
+    const internals = page.getByRole('navigation', { name: 'Internals' }).getByRole('link');
+    expect((await tabsOf(page).allTextContents()).join()).toBe(
+      'Replicas,Jobs,Queues,Locks,Maps,Databases,Load,Failovers,Internals',
+    );
+    expect(await internals.allTextContents()).toEqual(['Groups', 'Services', 'Sessions', 'Znodes']);
+    expect(await page.locator('.tabs [aria-current]').allTextContents()).toEqual([
+      'Internals',
+      'Sessions',
+    ]);
+    const sessions = page.getByRole('table', { name: 'Sessions' });
+    await sessions.getByText('replica-2').first().waitFor();
+    expect(await sessions.innerText()).not.toContain('127.0.0.1');
+    await follow(page, 'Jobs');
+    await internals.first().waitFor({ state: 'detached' });
+  });
+
+  test('states what the planned availability assumes', async () => {
+    const page = await viewer.visit(shop.node(1).app.handler, '#/failovers');
+    await page
+      .getByRole('region', { name: 'Availability' })
+      .getByText('each replica has its own machine, fails once in 30 d, and is back after 10 min')
+      .waitFor();
   });
 
   test('shows maps and their entries as text', async () => {
@@ -83,11 +109,34 @@ describe.skipIf(NO_CHROMIUM)(titled('the dashboard inside a program', NO_CHROMIU
     await picture(page, 'app-database');
     await follow(page, 'Failovers');
     await page.getByText(/%/).first().waitFor();
-    await follow(page, 'Groups');
+    await follow(page, 'Internals');
     await page.getByRole('row', { name: /^sales degraded/ }).waitFor();
     await picture(page, 'app-groups');
     await follow(page, 'Jobs');
     await page.getByText('No job is declared').waitFor();
+  });
+
+  test("shows locks and jobs by the program's names, without addresses", async () => {
+    const { app } = shop.node(2);
+    const jobs = [
+      app.cron('expire bookings', '0 3 * * *', () => undefined),
+      app.singleton('mail/out', ({ signal }) => once(signal, 'abort').then(() => undefined)),
+    ];
+    onTestFinished(() => Promise.all(jobs.map((job) => job.stop())).then(() => undefined));
+    await using _lock = await app.lock(`größe ${MARKUP}`).acquire();
+    await using _lease = await app.semaphore('100 %', 2).acquire();
+    const page = await viewer.visit(shop.node(1).app.handler, '#/locks');
+    const panel = (name: string) => page.getByRole('region', { name, exact: true });
+    await panel('expire bookings').getByText('cron job').waitFor();
+    await panel('mail/out').getByText('singleton').waitFor();
+    await panel('100 %').getByText('semaphore').waitFor();
+    await panel(`größe ${MARKUP}`).getByText('replica-2').waitFor();
+    expect(await page.getByRole('main').innerText()).not.toMatch(/\/apps|%\w|127\.0|Address/);
+    expect(await page.locator('.injected').count()).toBe(0);
+    await picture(page, 'app-locks');
+    await page.getByLabel('Filter by name').fill('expire b');
+    await panel('mail/out').waitFor({ state: 'detached' });
+    await panel('expire bookings').waitFor();
   });
 
   test('names the table in which replicas differ', async () => {

@@ -6,5 +6,10 @@ import { assumedScenario, checkedPlan } from './plan-scenario.ts';
 /** The dashboard's forecast: `bellwether plan --measured` with the default assumptions. */
 export function predictFor(node: object) {
   const { scenario } = checkedPlan(withFigures(assumedScenario(), node as NodeFigures));
-  return { failovers: failoversOf(scenario), plannedAvailability: predict(scenario).availability };
+  const { mtbfMs, mttrMs } = scenario.failures;
+  return {
+    failovers: failoversOf(scenario),
+    plannedAvailability: predict(scenario).availability,
+    assumed: { mtbfMs, mttrMs },
+  };
 }

@@ -17,6 +17,8 @@ export interface OutlookReport extends MeasuredOutlook {
   }[];
   /** The fraction of time in which writes are answered. */
   readonly plannedAvailability: number;
+  /** It assumes a machine for each voter, with these mean times to failure and to repair. */
+  readonly assumed: { readonly mtbfMs: number; readonly mttrMs: number };
 }
 
 /** The prediction changes slowly and takes a few milliseconds, so it is cached. */
@@ -57,7 +59,7 @@ export class TreeView extends GroupView {
   }
 }
 
-type Planned = Pick<OutlookReport, 'failovers' | 'plannedAvailability'>;
+type Planned = Pick<OutlookReport, 'failovers' | 'plannedAvailability' | 'assumed'>;
 
 /** Predicts from the output of the admin commands of these names. */
 export type Predict = (

@@ -1,6 +1,7 @@
 import { type Coordinator, ownerOf, znodeAt } from '@bellwether/coordination';
 import type { Contender } from '@bellwether/protocol';
 import { FirstItems } from '../../common/first-items.ts';
+import { APPS_PATH, decodeName } from '../../objects/app-znodes.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import { addAddresses, type ContenderRow, readQueue, rowOf } from './contenders.ts';
@@ -19,6 +20,15 @@ export interface LockRow {
   readonly waiters: readonly ContenderRow[];
   /** The number of further contenders. */
   readonly unlisted: number;
+  /** Set if it belongs to an application of `joinCluster()`. */
+  readonly object?: LockedObject;
+}
+
+/** The names are those that the program uses. */
+export interface LockedObject {
+  readonly app: string;
+  readonly kind: 'lock' | 'semaphore' | 'singleton' | 'cron';
+  readonly name: string;
 }
 
 export interface LocksReport {
@@ -40,14 +50,25 @@ export async function locksReport(
 ): Promise<LocksReport> {
   // A lock that the caller names is found even beyond the survey's limits.
   const paths = withPath(survey.locks, reader.query.path, !survey.complete);
-  const page = reader.page(paths, function* (path) {
+  function* read(path: string): Steps<readonly [LockRow, number] | undefined> {
     const lock = yield* readLock(reader, server.lockReleases, path);
-    return lock && ([lock, lock.holders.length + lock.waiters.length] as const);
-  });
-  const { items: locks, next } = await runPaced(page);
+    if (lock === undefined) return undefined;
+    const object = objectAt(path);
+    return [object ? { ...lock, object } : lock, lock.holders.length + lock.waiters.length];
+  }
+  const textOf = (path: string): string => `${path}\n${objectAt(path)?.name ?? ''}`;
+  const { items: locks, next } = await runPaced(reader.page(paths, read, textOf));
   const rows = locks.flatMap(({ holders, waiters }) => [...holders, ...waiters]);
   await addAddresses(rows, server.sessionClients);
   return { atMs: server.options.wallMs(), locks, next, complete: survey.complete };
+}
+
+const OBJECT_PATH = new RegExp(`^${APPS_PATH}/([^/]+)/(lock|semaphore|singleton|cron)s/([^/]+)$`);
+
+function objectAt(path: string): LockedObject | undefined {
+  const [, app = '', kind, name = ''] = OBJECT_PATH.exec(path) ?? [];
+  if (kind === undefined) return undefined;
+  return { app: decodeName(app), kind: kind as LockedObject['kind'], name: decodeName(name) };
 }
 
 function* withPath(paths: ReadonlySet<string>, path: string, isWanted: boolean): Iterable<string> {

@@ -56,8 +56,10 @@ export function ClusterMap({ cluster, live }: MapProps) {
           }}
         >
           <strong title={title(row.health.node!)}>
-            {title(row.health.node!)}
-            {relays.includes(row.health.node!) && <small class="relay"> relay</small>}
+            <bdi>
+              {title(row.health.node!)}
+              {relays.includes(row.health.node!) && <small class="relay"> relay</small>}
+            </bdi>
           </strong>
           <Tag tone={toneOf(row)}>{roleOf(row)}</Tag>
           <span class="muted">{row.index === undefined ? '–' : `index ${count(row.index)}`}</span>

@@ -21,9 +21,7 @@ export function ClusterTab({ state }: Parts) {
             <Panel title="Connectivity">
               <div class="connections">
                 <ClusterMap cluster={cluster} live={live} />
-                <div>
-                  <ConnectivityTable cluster={cluster} />
-                </div>
+                <ConnectivityTable cluster={cluster} />
               </div>
             </Panel>
           )}

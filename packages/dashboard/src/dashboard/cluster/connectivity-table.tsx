@@ -13,7 +13,7 @@ export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }
   const { noun, short, name } = useNaming();
   const ids = cluster.health.nodes.flatMap(({ node }) => (node === null ? [] : [node]));
   return (
-    <>
+    <div class="connectivity-box" style={{ '--columns': ids.length + 1 }}>
       <p class="muted">Time since each {noun} last received a message from each peer.</p>
       <div class="scrolls" tabIndex={0} role="group" aria-label="Connectivity">
         <table class="connectivity">
@@ -22,7 +22,7 @@ export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }
               <td />
               {ids.map((id) => (
                 <th key={id} scope="col">
-                  from {short(id)}
+                  from <span>{short(id)}</span>
                 </th>
               ))}
             </tr>
@@ -42,7 +42,7 @@ export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }
           </tbody>
         </table>
       </div>
-    </>
+    </div>
   );
 }
 
@@ -53,18 +53,14 @@ interface CellProps {
 }
 
 function ConnectivityCell({ seen, other, isSelf }: CellProps) {
-  const { noun, short } = useNaming();
+  const { name } = useNaming();
   if (isSelf) return <td class="muted">·</td>;
   if (seen === undefined) return <td class="muted">?</td>;
   const peer = seen.view.peers.find(({ node }) => node === other);
   if (peer?.connected !== true) return <td data-tone="bad">no connection</td>;
   const { silentMs, link } = peer;
   if (link?.state === 'relayed')
-    return (
-      <td data-tone="warn">
-        via {noun} {link.via.map(short).join(', ')}
-      </td>
-    );
+    return <td data-tone="warn">via {link.via.map(name).join(', ')}</td>;
   if (silentMs === null) return <td data-tone="warn">no messages yet</td>;
   return <td data-tone={isLate(peer) ? 'warn' : 'good'}>{duration(silentMs)}</td>;
 }

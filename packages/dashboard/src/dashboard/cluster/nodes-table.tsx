@@ -1,5 +1,5 @@
 import { Tag, type Tone } from '../../ui/index.ts';
-import { count, duration, size } from '../format.ts';
+import { count, duration, realAddress, size } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeHealth, NodeSeen } from '../link/messages.ts';
 import { type Naming, useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
@@ -52,12 +52,16 @@ export function NodesTable({
 const columnsOf = ({ heading, short }: Naming): readonly Column<Row>[] => [
   {
     title: heading,
-    cell: ({ health }) => (
-      <span class="node-name">
-        <strong class="user-text">{health.node === null ? '?' : short(health.node)}</strong>
-        <span class="muted mono">{health.clients?.endsWith(':0') ? '' : health.clients}</span>
-      </span>
-    ),
+    cell: ({ health }) => {
+      const name = health.node === null ? '?' : short(health.node);
+      const address = realAddress(health.clients);
+      return (
+        <span class="node-name">
+          <strong class="user-text">{name}</strong>
+          {address !== name && <span class="muted mono">{address}</span>}
+        </span>
+      );
+    },
   },
   { title: 'Role', cell: (row) => <Tag tone={toneOf(row)}>{roleOf(row)}</Tag> },
   { title: 'State', cell: ({ health }) => stateOf(health) },

@@ -35,9 +35,14 @@ export function FailoversTab({ api, state }: Parts) {
 
 /** Shows placeholders while loading, to avoid a layout shift. */
 function Availability({ outlook }: { readonly outlook: Outlook | undefined }) {
-  const shown = (field: Exclude<keyof Outlook, 'failovers'>, format: (value: number) => string) =>
-    outlook?.[field] === undefined ? '…' : format(outlook[field]);
-  const isPlanned = outlook === undefined || outlook.plannedAvailability !== undefined;
+  const shown = (
+    field: Exclude<keyof Outlook, 'failovers' | 'assumed'>,
+    format: (value: number) => string,
+  ) => (outlook?.[field] === undefined ? '…' : format(outlook[field]));
+  const { noun } = useNaming();
+  // The figure is never shown without its assumption, which a node of an earlier release omits.
+  const assumed = outlook?.assumed;
+  const isPlanned = outlook === undefined || assumed !== undefined;
   return (
     <Panel title="Availability">
       <Facts
@@ -48,6 +53,13 @@ function Availability({ outlook }: { readonly outlook: Outlook | undefined }) {
           ['Measured over', shown('measuredMs', duration)],
         ]}
       />
+      {assumed !== undefined && (
+        <p class="muted assumption">
+          The planned figure assumes that each {noun} has its own machine, fails once in{' '}
+          {duration(assumed.mtbfMs)}, and is back after {duration(assumed.mttrMs)}. It does not hold
+          if they share a machine.
+        </p>
+      )}
     </Panel>
   );
 }

@@ -99,7 +99,7 @@ function GroupList({ page, moveTo }: GroupListProps) {
 const columnsOf = (naming: Naming): readonly Column<GroupRow>[] => [
   {
     title: 'Group',
-    width: 24,
+    width: 18,
     isWide: true,
     cell: ({ name, servers }) => (
       <a class="user-text" href={hrefOf('cluster', '', name)} title={servers}>
@@ -114,7 +114,7 @@ const columnsOf = (naming: Naming): readonly Column<GroupRow>[] => [
   },
   {
     title: 'Leader',
-    width: 10,
+    width: 16,
     cell: ({ leader }) => (leader === null ? '–' : naming.name(leader)),
   },
   { title: 'Members', isWide: true, cell: (group) => <Members group={group} /> },

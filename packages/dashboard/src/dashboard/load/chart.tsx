@@ -81,7 +81,8 @@ function optionsOf({ lines, isWhole, spanMs }: ChartProps, element: HTMLElement)
     height: HEIGHT_PX,
     legend: { show: false },
     cursor: { show: false },
-    padding: [8, 4, 0, 0],
+    // A time label at the right end extends beyond the axis by half its width.
+    padding: [8, 26, 0, 0],
     scales: {
       x: { range: (_plot, min, max) => [Math.min(min, max - spanMs / 1_000), max] },
       y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] },

@@ -1,3 +1,4 @@
+import { realAddress } from '../format.ts';
 import type { ContenderRow } from '../link/messages.ts';
 import { When } from '../parts/when.tsx';
 
@@ -28,5 +29,5 @@ export function Address({ row: { session } }: { readonly row: ContenderRow }) {
       </span>
     );
   }
-  return <span class="mono">{session.address}</span>;
+  return <span class="mono">{realAddress(session.address) ?? '–'}</span>;
 }

@@ -14,8 +14,7 @@ export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
   const report = useReport<JobsReport>('jobs', parts, path);
   const actions = useActions(parts.api, 'cron', report.reload);
   const { jobs = [], atMs = 0 } = report.answer ?? {};
-  // Every replica is a client of its own node, so its address says nothing.
-  const hasAddresses = useNaming().product === undefined;
+  const { hasClientAddresses } = useNaming();
   const empty = (
     <>
       <h2>No job is declared</h2>
@@ -35,11 +34,16 @@ export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
     );
   };
   return (
-    <ReportPage title="Jobs" {...{ path, report, empty }} isEmpty={jobs.length === 0}>
+    <ReportPage
+      title="Jobs"
+      filterBy="name"
+      {...{ path, report, empty }}
+      isEmpty={jobs.length === 0}
+    >
       {table(
         'Singletons',
         'singleton',
-        singletonColumns(atMs).filter(({ title }) => hasAddresses || title !== 'Address'),
+        singletonColumns(atMs).filter(({ title }) => hasClientAddresses || title !== 'Address'),
       )}
       {table('Cron jobs', 'cron', [...cronColumns(atMs), ...actionColumns(actions)])}
       {actions.view}

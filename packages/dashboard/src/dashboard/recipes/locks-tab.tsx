@@ -1,19 +1,22 @@
 import { useState } from 'preact/hooks';
 import { Button, Panel, Tag } from '../../ui/index.ts';
-import { count } from '../format.ts';
+import { count, realAddress } from '../format.ts';
 import type { ContenderRow, LockRow, LocksReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
+import { useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { hrefOf } from '../route.ts';
 import { type SessionCloser, useSessionCloser } from '../sessions/close-session.tsx';
 import { Address, Since } from './contender-cells.tsx';
 import { ReportPage, useReport } from './report-page.tsx';
 
-const KINDS: Readonly<Record<LockRow['kind'], string>> = {
+const KINDS: Readonly<Record<LockRow['kind'] | 'singleton' | 'cron', string>> = {
   lock: 'lock',
   election: 'election',
   readWriteLock: 'read-write lock',
   semaphore: 'semaphore',
+  singleton: 'singleton',
+  cron: 'cron job',
 };
 /** Waiters that are shown until the user asks for all. */
 const WAITERS_SHOWN = 5;
@@ -22,18 +25,27 @@ export function LocksTab({ path, ...parts }: Parts & { readonly path: string }) 
   const report = useReport<LocksReport>('locks', parts, path);
   const { close, view } = useSessionCloser(parts.api, report.reload);
   const { locks = [], atMs = 0 } = report.answer ?? {};
+  const isApp = useNaming().product === 'app';
   const empty = (
     <>
       <h2>No lock is held</h2>
-      <p>
-        The locks, elections and semaphores of Bellwether's client, Curator and kazoo appear here
-        while a client holds them, if you may read their znodes.
-      </p>
+      {isApp ? (
+        <p>
+          The locks of <code>app.lock()</code>, <code>app.semaphore()</code> and jobs appear here
+          while a replica holds them.
+        </p>
+      ) : (
+        <p>
+          The locks, elections and semaphores of Bellwether's client, Curator and kazoo appear here
+          while a client holds them, if you may read their znodes.
+        </p>
+      )}
     </>
   );
   return (
     <ReportPage
-      title="Locks and elections"
+      title={isApp ? 'Locks' : 'Locks and elections'}
+      filterBy={isApp ? 'name' : 'path'}
       {...{ path, report, empty }}
       isEmpty={locks.length === 0}
     >
@@ -57,7 +69,10 @@ interface Row extends ContenderRow {
 }
 
 function LockPanel(props: LockProps) {
-  const { path, kind, holders, waiters, unlisted } = props.lock;
+  const { path, kind, holders, waiters, unlisted, object } = props.lock;
+  const { product, hasClientAddresses } = useNaming();
+  const name = object?.name ?? path;
+  const columns = columnsOf(props).filter(({ title }) => hasClientAddresses || title !== 'Address');
   const [isOpen, setIsOpen] = useState(false);
   const shown = isOpen ? waiters : waiters.slice(0, WAITERS_SHOWN);
   const rows = [
@@ -67,13 +82,16 @@ function LockPanel(props: LockProps) {
   const hidden = waiters.length - shown.length;
   const actions = (
     <span class="row">
-      <Tag>{KINDS[kind]}</Tag>
+      {object !== undefined && product !== 'app' && (
+        <span class="muted user-text">{object.app}</span>
+      )}
+      <Tag>{KINDS[object?.kind ?? kind]}</Tag>
       <a href={hrefOf('znodes', path)}>Znodes</a>
     </span>
   );
   return (
-    <Panel title={path} actions={actions}>
-      <Table label={path} columns={columnsOf(props)} rows={rows} keyOf={({ znode }) => znode} />
+    <Panel title={name} actions={actions}>
+      <Table label={name} columns={columns} rows={rows} keyOf={({ znode }) => znode} />
       {hidden > 0 && (
         <Button kind="quiet" onClick={() => setIsOpen(true)}>
           Show {count(hidden + unlisted)} more
@@ -117,7 +135,7 @@ function columnsOf({ lock: { kind }, nowMs, close }: LockProps): readonly Column
       width: 12,
       cell: ({ place, session, owner }) => {
         if (close === undefined || session === null || place > 0) return null;
-        const client = [owner, session.address].filter(Boolean).join(', ') || null;
+        const client = [owner, realAddress(session.address)].filter(Boolean).join(', ') || null;
         return <Button onClick={() => close({ ...session, client })}>Close session</Button>;
       },
     },

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button, Notice, Panel } from '../../ui/index.ts';
 import type { Parts } from '../link/parts.ts';
-import { count, duration, figure } from '../format.ts';
+import { count, duration, figure, realAddress } from '../format.ts';
 import type { SessionRow, SessionsPage } from '../link/messages.ts';
 import { useQuery } from '../link/use-query.ts';
 import { type Naming, useNaming } from '../naming.ts';
@@ -11,7 +11,10 @@ import { type SessionToClose, useSessionCloser } from './close-session.tsx';
 const REFRESH_MS = 2_000;
 
 export function SessionsTab({ api, state }: Parts) {
-  const shown = columnsOf(useNaming());
+  const naming = useNaming();
+  const shown = columnsOf(naming).filter(
+    ({ title }) => naming.hasClientAddresses || title !== 'Client',
+  );
   const [after, setAfter] = useState(0);
   const { answer, error, reload } = useQuery(
     () => api.get<SessionsPage>('sessions', { after }),
@@ -52,9 +55,11 @@ const columnsOf = ({ heading, short }: Naming): readonly Column<SessionRow>[] =>
   {
     title: 'Client',
     isWide: true,
-    cell: ({ client }) => <span class="mono">{client?.address ?? 'unknown'}</span>,
+    cell: ({ client }) => (
+      <span class="mono">{client ? (realAddress(client.address) ?? '–') : 'unknown'}</span>
+    ),
   },
-  { title: heading, kind: 'number', cell: ({ node }) => short(node) },
+  { title: heading, cell: ({ node }) => short(node) },
   { title: 'Ephemerals', kind: 'number', cell: ({ ephemerals }) => count(ephemerals) },
   {
     title: 'Watches',
@@ -80,7 +85,7 @@ function closingColumn(close: (session: SessionToClose) => void): Column<Session
     title: 'Close',
     kind: 'action',
     cell: ({ id, client }) => (
-      <Button onClick={() => close({ id, name: nameOf(id), client: client?.address ?? null })}>
+      <Button onClick={() => close({ id, name: nameOf(id), client: realAddress(client?.address) })}>
         Close
       </Button>
     ),
