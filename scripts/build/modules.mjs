@@ -15,6 +15,7 @@ import {
   ONE_BYTE_TEXT,
 } from './plugins.mjs';
 import { SQL_PROGRAM } from './sql-program.mjs';
+import { MAIN_FROM_SOURCE } from './thread-source.mjs';
 
 const INPUT = {
   cwd: PACKAGES,
@@ -70,15 +71,9 @@ export async function buildConsensusProcess() {
   const bundle = await rolldown({
     ...INPUT,
     input: join(PACKAGES, 'cluster', 'dist', 'consensus', 'channel', 'consensus-process.js'),
-    plugins: [
-      filesBeside(BUNDLE),
-      DIRECT_BUILTINS,
-      minifyModules('', { keepsPrivateNames: true }),
-      ONE_BYTE_TEXT,
-      NO_INDENTATION,
-    ],
+    plugins: [MAIN_FROM_SOURCE, DIRECT_BUILTINS],
   });
-  await bundle.write({ ...OUTPUT, chunkFileNames: '[name].js' });
+  await bundle.write({ ...OUTPUT, codeSplitting: false });
 }
 
 const DEPENDENCY = /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/;

@@ -1,6 +1,5 @@
 /* Entry point of the consensus as a worker thread of the service's process. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { assert } from '../../shared/assert.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import { fatalMessage, type ToConsensus } from '../../shared/messages.ts';
@@ -10,17 +9,20 @@ import { openLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
 import { BufferPool } from '../../shared/channel/buffer-pool.ts';
 
-assert(parentPort !== null, 'runs in a worker');
-let port = parentPort;
-
 /** From `WorkerChannel.pollAtExit`: the service reads only this port from now on. */
 interface Exiting {
   readonly type: 'exiting';
   readonly port: MessagePort;
 }
 
-// No top-level await: the published package runs this module as a script.
-start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
+let port: MessagePort;
+
+// The published package runs this module as a script, so it has no top-level await. That script is
+// also the program of the consensus process, which has no parent port.
+if (parentPort !== null) {
+  port = parentPort;
+  start(workerData as ConsensusOptions).catch((error) => port.postMessage(fatalMessage(error)));
+}
 
 async function start(options: ConsensusOptions): Promise<void> {
   const buffers = new BufferPool();
