@@ -81,8 +81,8 @@ function noteIgnoredDiscovery(_: Command, command: Command): void {
   if (!isDefault || !process.env['BELLWETHER_DISCOVERY']?.trim()) return;
   process.stderr.write(
     'bellwether: this command line is for servers, and ignores BELLWETHER_DISCOVERY. An ' +
-      'application takes health, locks, queues, backup, keep and sql, without --group, ' +
-      'history --database, and restore --to DIR\n',
+      'application takes health, status, failovers, locks, queues, backup, keep and sql, ' +
+      'without --group or --word, history --database, and restore --to DIR\n',
   );
 }
 

@@ -395,6 +395,7 @@ export class EmbeddedBackend implements Backend {
   #managed(server: EmbeddedServer): RunningNode {
     const onStatus = (): void => {
       this.#majority.onStatus(server.consensus.status, realTime.nowMs());
+      server.routes.onStatus(server.consensus.status);
       this.#replaceOutdatedSessions(server);
       this.#scripts.server?.dropOutdated(server);
     };

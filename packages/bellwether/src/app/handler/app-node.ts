@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { machineOf } from '../../node/groups/machine-report.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
+import { KnownNames } from '../../node/handler/known-names.ts';
 import { peerViews } from '../../node/peer-views.ts';
 import { type FailoversJson, failoversJson } from '../../node/reports/failover-report.ts';
 import { MachineReporter } from '../../node/reports/machine-reporter.ts';
@@ -31,7 +32,9 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
     ...outboxNotes(groups),
   ];
-  return { product: 'app', defaultGroup, keeper: node.groups.keeper, views, groupReports, notes };
+  const names = new KnownNames(views);
+  const { keeper } = node.groups;
+  return { product: 'app', defaultGroup, keeper, views, names, groupReports, notes };
 }
 
 /** A group that the program has closed still votes, and one that has failed is no longer open. */

@@ -1,3 +1,4 @@
+import type { NodeStatus } from '@bellwether/cluster';
 import { Refusal } from '../../common/refusal.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
 import type { PeerCheck, ReplicaSurvey } from '../../node/handler/peer-check.ts';
@@ -35,6 +36,10 @@ export class ServerRoutes {
 
   get warning(): string | undefined {
     return divergenceWarning(divergencesOf(this.#node.keeper));
+  }
+
+  onStatus(status: NodeStatus): void {
+    this.#node.names?.onStatus(status);
   }
 
   /** ZooKeeper's gauges get a prefix, because their bare names could be the application's. */

@@ -17,12 +17,15 @@ const SILENT = 'no answer';
 
 async function survey(options: Options, question: ViewQuestion): Promise<ReplicaSurvey> {
   const request = { type: 'replicas', question, timeoutMs: options.timeout / 2 } as const;
-  return (await askAnyReplica(options, request).catch((error: unknown) => {
+  const found = (await askAnyReplica(options, request).catch((error: unknown) => {
     if (!isClusterError(error, 'VERSION_NOT_SUPPORTED')) rethrowForUser(error);
     throw new UserError(
       'the contacted replica runs an earlier release: upgrade it, or use "bellwether health"',
     );
   })) as ReplicaSurvey;
+  const byName = (a: ReplicaAnswer, b: ReplicaAnswer): number =>
+    nameOf(a.node, found).localeCompare(nameOf(b.node, found), 'en', { numeric: true });
+  return { ...found, replicas: found.replicas.toSorted(byName) };
 }
 
 const nameOf = (node: number, { names }: ReplicaSurvey): string =>
@@ -53,8 +56,9 @@ function statusLines({ answer }: ReplicaAnswer, found: ReplicaSurvey): readonly 
     leader === null ? 'none' : nameOf(leader, found);
   const ofGroup = (group: GroupReport): string => {
     const { state, replica } = group;
-    const progress = replica ? `, leader ${leaderOf(group)}, applied index ${replica.applied}` : '';
-    return `${groupTitle(group)}: ${GROUP_STATES[state] ?? state}${progress}`;
+    const leader = group.leader === null ? '' : `, leader ${leaderOf(group)}`;
+    const progress = replica ? `, applied index ${replica.applied}` : '';
+    return `${groupTitle(group)}: ${GROUP_STATES[state] ?? state}${leader}${progress}`;
   };
   return [
     `Version: ${version}`,

@@ -2,6 +2,8 @@ import { realTime } from '@bellwether/basics';
 import { ownConfigFile } from '../../common/printed-commands.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import type { ReplicaNames } from '../../remote/cluster-check/wording/voice.ts';
+import { stateText } from '../../remote/cluster-check/node-health.ts';
+import { votersUp } from '../../remote/cluster-check/quorum.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../remote/server-answer.ts';
@@ -28,6 +30,10 @@ export interface PagesAddress {
 export interface ClusterSeen {
   readonly health: Omit<ClusterHealth, 'groups'>;
   readonly nodes: readonly NodeSeen[];
+  /** The state of each of `health.nodes`, as the command line words it. Absent in older releases. */
+  readonly states?: readonly string[];
+  /** Includes the running voters that do not count towards a quorum. Likewise. */
+  readonly votersUp?: number;
   /** This node's configuration, if the client ports accept only TLS: commands need its keys. */
   readonly configFile?: string;
   /** Present in an application. */
@@ -103,7 +109,14 @@ export class ClusterWatch {
       const nodes = answers.flatMap(nodeSeen);
       for (const { node, pages } of nodes) if (pages !== null) this.#pages.set(node, pages);
       const configFile = answers.some(({ server }) => 'tls' in server) && ownConfigFile();
-      return { health, nodes, ...(configFile && { configFile }), ...(names && { names }) };
+      const words = { states: health.nodes.map(stateText), votersUp: votersUp(health) };
+      return {
+        health,
+        nodes,
+        ...words,
+        ...(configFile && { configFile }),
+        ...(names && { names }),
+      };
     } catch {
       // The key files are being replaced.
       return undefined;

@@ -2,6 +2,7 @@ import type { GroupKeeper } from '@bellwether/cluster/internal';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { PeerViews } from '../peer-views.ts';
 import type { Reporter } from '../reports/node-report.ts';
+import type { KnownNames } from './known-names.ts';
 
 export type Product = 'app' | 'database' | 'cluster' | 'host';
 
@@ -12,6 +13,8 @@ export interface EmbeddedNode {
   /** Undefined for a node that cannot have named groups. */
   readonly keeper: GroupKeeper | undefined;
   readonly views: PeerViews;
+  /** Only an application's replicas have names. */
+  readonly names?: KnownNames;
   groupReports(): readonly GroupReport[];
   /** The product's own additions to the notes of a health check. */
   notes?(): readonly string[];

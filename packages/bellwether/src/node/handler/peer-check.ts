@@ -15,16 +15,6 @@ import type { EmbeddedNode } from './embedded-node.ts';
 
 const NO_ANSWER = new NoAnswer('timeout', 'no answer', 'check whether it is running');
 
-/** Former members keep their names for the list of failovers. */
-const NAMES_MAX = 256;
-const NAME_LENGTH_MAX = 100;
-
-interface Known {
-  readonly server: Server;
-  /** Undefined if it has never answered, or runs an earlier release. */
-  readonly name: string | undefined;
-}
-
 export interface ReplicaAnswer {
   readonly node: number;
   /** Its peer address. */
@@ -40,8 +30,6 @@ export interface ReplicaSurvey {
 /** The cluster check of a node inside a program. It asks over the peer connections. */
 export class PeerCheck {
   readonly #node: EmbeddedNode;
-  /** By server id, the most recently asked last. */
-  readonly #names = new Map<number, Known>();
 
   constructor(node: EmbeddedNode) {
     this.#node = node;
@@ -60,11 +48,11 @@ export class PeerCheck {
       Array.from(this.#members().ids, async ([server, nodeId]) => {
         const node = serverIdOf(nodeId);
         const answer = await this.#node.views.ask(nodeId, question, timeoutMs);
-        this.#remember(node, server, answer?.name);
+        this.#node.names?.remember(node, server, answer?.name);
         return { node, address: nameOf(server), answer };
       }),
     );
-    return { replicas, names: this.#namesAmong(replicas.map(({ node }) => ({ id: node }))) ?? {} };
+    return { replicas, names: this.#node.names?.labels(replicas.map(({ node }) => node)) ?? {} };
   }
 
   /** Leaves out the members that have stopped gracefully and are not needed. */
@@ -116,32 +104,14 @@ export class PeerCheck {
     const id = serverIdOf(nodeId);
     const askedMs = realTime.nowMs();
     const answer = await this.#node.views.ask(nodeId, {}, timeoutMs);
-    this.#remember(id, server, answer?.name);
+    this.#node.names?.remember(id, server, answer?.name);
     if (answer === undefined) return { ...silentAnswer(server), id, failure: NO_ANSWER };
     const { view, version, groups } = answer;
     const answerMs = realTime.nowMs() - askedMs;
     return { ...answerFromView(server, view), groups, version, answerMs };
   }
 
-  #remember(id: number, server: Server, name = this.#names.get(id)?.name): void {
-    this.#names.delete(id);
-    this.#names.set(id, { server, name: name?.slice(0, NAME_LENGTH_MAX) });
-    if (this.#names.size > NAMES_MAX) this.#names.delete(this.#names.keys().next().value!);
+  #namesAmong(answers: readonly ServerAnswer[]): ReplicaNames | undefined {
+    return this.#node.names?.labels(answers.map(({ id }) => id));
   }
-
-  #namesAmong(answers: readonly Pick<ServerAnswer, 'id'>[]): ReplicaNames | undefined {
-    if (this.#node.product !== 'app') return undefined;
-    const members = answers.flatMap(({ id }) => this.#names.get(id!) ?? []);
-    return Object.fromEntries([...this.#names].map(([id, it]) => [id, labelOf(it, members)]));
-  }
-}
-
-/** Replicas on one machine have the same name by default. */
-function labelOf(replica: Known, members: readonly Known[]): string {
-  const { name, server } = replica;
-  if (name === undefined) return nameOf(server);
-  const alike = members.filter((it) => it.name === name && nameOf(it.server) !== nameOf(server));
-  if (alike.length === 0) return name;
-  const isOneHost = alike.every((it) => it.server.host === server.host);
-  return isOneHost ? `${name}:${server.port}` : `${name} (${nameOf(server)})`;
 }

@@ -43,11 +43,18 @@ export function quorumOf(
   };
 }
 
+type Voting = Quorum & { readonly nodes: readonly Participant[] };
+
 /** A voter that runs is up, even if it does not count towards a quorum. */
-export function votersText(health: Quorum & { readonly nodes: readonly Participant[] }): string {
-  const { nodes, voters, votersAlive } = health;
-  const up = nodes.filter(({ role, state }) => role === 'voter' && state !== 'silent').length;
-  if (up <= votersAlive) return `${votersAlive} of ${voters} voters up`;
+export function votersUp({ nodes, votersAlive }: Voting): number {
+  const running = nodes.filter(({ role, state }) => role === 'voter' && state !== 'silent');
+  return Math.max(running.length, votersAlive);
+}
+
+export function votersText(health: Voting): string {
+  const { voters, votersAlive } = health;
+  const up = votersUp(health);
+  if (up === votersAlive) return `${votersAlive} of ${voters} voters up`;
   return `${up} of ${voters} voters up, ${votersAlive} of them working`;
 }
 

@@ -101,6 +101,9 @@ it('reports a database that no replica opens', async () => {
   // A graceful stop would wait for another replica to take over the only copy.
   await replicas[0]!.backend.halt(new Error('crashed'));
   await replicas[0]!.app.close();
+  // This replica has not run a check while the crashed one could give its name.
+  const { names } = await replicas[2]!.backend.routes!.replicas({}, 100);
+  expect(Object.values(names)).toContain('web-0');
   await start(0);
   await expectHealth(1, 1, /^orders +not open/m, /app\.removeGroup\('orders'\)/);
 });

@@ -60,7 +60,7 @@ function Headline({ live, cluster }: Known) {
         facts={[
           ['Term', count(term)],
           ['Leader for', sinceMs ? duration(Math.max(0, live.atMs - sinceMs)) : '–'],
-          ['Voters up', health === undefined ? '–' : `${health.votersAlive} of ${health.voters}`],
+          ['Voters up', cluster === undefined ? '–' : votersText(cluster)],
           [
             'Can tolerate losing',
             health === undefined || (health.leader === null && health.tolerance >= 0)
@@ -83,6 +83,11 @@ function Headline({ live, cluster }: Known) {
       ))}
     </section>
   );
+}
+
+function votersText({ health, votersUp = health.votersAlive }: ClusterSeen): string {
+  const working = votersUp > health.votersAlive ? ` (${health.votersAlive} working)` : '';
+  return `${votersUp} of ${health.voters}${working}`;
 }
 
 function witnessFacts({ witness, leader, voters }: ClusterSeen['health']): [string, string][] {

@@ -6,6 +6,7 @@ import { type Column, Table } from '../parts/table.tsx';
 
 interface Row {
   readonly health: NodeHealth;
+  readonly state: string;
   readonly seen: NodeSeen | undefined;
   readonly isLeader: boolean;
   readonly hasWitness: boolean;
@@ -16,13 +17,15 @@ interface Row {
 export function rowsOf(cluster: ClusterSeen, live: LiveNode): readonly Row[] {
   // Heartbeats carry the index of the default group.
   const heard = live.view.group === undefined ? live.health?.nodes : undefined;
-  return cluster.health.nodes.map((health): Row => {
+  return cluster.health.nodes.map((health, at): Row => {
     const seen = cluster.nodes.find(({ node }) => node === health.node);
     const reported = heard?.find(({ node }) => node === health.node);
     const isLeader = health.node !== null && health.node === live.view.leader;
     const isThere = health.state !== 'silent';
     return {
       health,
+      // After a failover, the page may talk to a node of an older release.
+      state: cluster.states?.[at] ?? health.state,
       seen,
       isLeader,
       hasWitness: cluster.health.witness !== undefined,
@@ -64,7 +67,7 @@ const columnsOf = ({ heading, short }: Naming): readonly Column<Row>[] => [
     },
   },
   { title: 'Role', cell: (row) => <Tag tone={toneOf(row)}>{roleOf(row)}</Tag> },
-  { title: 'State', cell: ({ health }) => stateOf(health) },
+  { title: 'State', cell: ({ state }) => state },
   {
     title: 'Log index',
     kind: 'number',
@@ -106,19 +109,4 @@ export function roleOf({ isLeader, hasWitness, health }: Row): string {
   if (health.role === null) return 'not a member';
   if (health.role === 'learner') return 'learner';
   return health.state === 'silent' ? 'down' : 'follower';
-}
-
-function stateOf({ state, reason }: NodeHealth): string {
-  switch (state) {
-    case 'serving':
-      return 'serving';
-    case 'waiting':
-      return 'waiting for a leader';
-    case 'heard':
-      return 'reachable only by its peers';
-    case 'silent':
-      return reason ?? 'no response';
-    case 'unknown':
-      return 'unknown';
-  }
 }
