@@ -22,14 +22,60 @@ const runMsOf = ({ flushMs, roundTripMs }: Conditions): number =>
   5_000 + 14 * (flushMs + roundTripMs);
 
 /** Calls back with the elapsed time, unless the fault phase ends first. */
-function when(victim: Victim, isDone: () => boolean, onDone: (tookMs: number) => void): void {
+function when(
+  victim: Victim,
+  isDone: () => boolean,
+  onDone: (tookMs: number) => void,
+  everyMs = 5,
+): void {
   const { world } = victim;
   const sinceMs = world.nowMs;
   const poll = (): void => {
     if (isDone()) onDone(world.nowMs - sinceMs);
-    else if (!victim.isOver()) world.after(5, poll);
+    else if (!victim.isOver()) world.after(everyMs, poll);
   };
   poll();
+}
+
+/**
+ * Demotes all but two followers, and cuts the leader's power when the last step has reached only
+ * the demoted nodes. Only they can win then, and they ask only the two others for votes.
+ */
+function interruptDemotion(victim: Victim, onInterrupted: () => void): void {
+  const { network, nodes } = victim;
+  const leader = leaderOf(victim)!;
+  const ids = nodes.map(({ id }) => id);
+  const staying = ids.filter((id) => id !== leader.id).slice(0, 2);
+  const demoted = ids.filter((id) => !staying.includes(id));
+  const links = [...network.links()].filter(
+    ({ from, to }) => demoted.includes(from) && staying.includes(to),
+  );
+  const hasStep = (id: number, votersOutgoing: readonly number[]): boolean => {
+    const { membership } = nodes[id - 1]!.process!.driver.core;
+    return (
+      [membership.voters, membership.votersOutgoing].join('/') ===
+      [staying, votersOutgoing].join('/')
+    );
+  };
+  const hasFlushedJoint = (id: number): boolean => {
+    const { membershipIndex, state } = nodes[id - 1]!.process!.driver.core;
+    return hasStep(id, ids) && state.log.persistedIndex >= membershipIndex;
+  };
+  const interrupt = (): void => {
+    expect(ids.filter((id) => hasStep(id, []))).toEqual(demoted);
+    leader.crash('power');
+    for (const { from, to } of links) network.reset(from, to);
+    for (const link of links) link.heal();
+    leader.start();
+    onInterrupted();
+  };
+  const withhold = (): void => {
+    for (const link of links) link.cut();
+    when(victim, () => demoted.every((id) => hasStep(id, [])), interrupt);
+  };
+  changeMembers(victim, leader, staying, demoted);
+  // Checked more often than an acknowledgement takes to reach the leader.
+  when(victim, () => staying.every(hasFlushedJoint), withhold, 0.1);
 }
 
 it('draws flush and round-trip times from their whole ranges', () => {
@@ -119,5 +165,29 @@ describe.each([
     const all = { conditions: { ...conditions, startStepMsMax: 100 }, safetyMs: 8_000 };
     const [result] = expectSeedsToPass({ first: 1, last: 1 }, all, APPLICATIONS[name]);
     expect(result?.recovery).toBeDefined();
+  });
+});
+
+describe.each([900, 2_000])('five nodes with flushes of %d ms', (flushMs) => {
+  const options = { conditions: under(flushMs, 1), nodes: 5 };
+
+  it('that are losing their votes do not depose each other', TIMEOUT, () => {
+    const failoversMs: number[] = [];
+    const fault = once((victim) => {
+      const isServed = (): boolean =>
+        leaderOf(victim)?.process?.driver.leadership.isServing === true;
+      interruptDemotion(victim, () => when(victim, isServed, (ms) => failoversMs.push(ms)));
+    });
+    const all = { ...options, safetyMs: 2 * runMsOf(options.conditions), faults: [fault] };
+    const results = expectSeedsToPass(SEEDS, all, registerApplication);
+    expect(failoversMs).toHaveLength(results.length);
+    // Two failovers, since the first winner resigns once its demotion is committed.
+    expect(Math.max(...failoversMs)).toBeLessThan(10 * flushMs);
+  });
+
+  // The invariant `stableLeader` judges each group, from before the nodes have measured their disks.
+  it("keep their named groups' first leaders", TIMEOUT, () => {
+    const calm = { ...options, clients: 1, safetyMs: 200, faults: [] };
+    expectSeedsToPass({ first: 1, last: 7 }, calm, APPLICATIONS.groups);
   });
 });

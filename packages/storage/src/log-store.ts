@@ -194,6 +194,11 @@ export class LogStore implements LogReader {
     this.#writer.confirm();
   }
 
+  /** True if the next flush starts a write of its own. */
+  get hasUnwritten(): boolean {
+    return this.#writer.hasUnwritten;
+  }
+
   /** Everything up to here is durable. Decreases when entries are replaced. <= lastIndex(). */
   get persistedIndex(): LogIndex {
     return this.#writer.persistedIndex;

@@ -98,6 +98,11 @@ export class LogWriter {
     return this.#persistedIndex;
   }
 
+  /** True if the next flush starts a write of its own. */
+  get hasUnwritten(): boolean {
+    return !this.#filling.isEmpty;
+  }
+
   get fullDisk(): Error | undefined {
     return this.#fullDisk;
   }

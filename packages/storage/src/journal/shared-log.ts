@@ -1,6 +1,5 @@
 import { deferredLog, isDamage, type OpenedLog } from '../deferred-log.ts';
 import { missingSegmentError } from '../errors.ts';
-import type { OnDone } from '../file-system.ts';
 import { isSnapshotName, segmentName, sequenceOfName } from '../format.ts';
 import { NEW_LOG } from '../initial-snapshot.ts';
 import { renameLegacySnapshots } from '../legacy-names.ts';
@@ -117,14 +116,18 @@ export class SharedLog {
     if (term > 0) this.#journal.setHardState(map, { term: 0, vote: commit > 0 ? vote : 0, commit });
   }
 
-  /** Writes once for all groups that asked for a flush, and notifies them before `onDone`. */
-  flush(onDone: OnDone): void {
+  /**
+   * Writes once for all groups that asked for a flush, and notifies them before `onDone`. There may
+   * be nothing to write: an earlier flush also takes the records of groups that have not asked yet.
+   */
+  flush(onDone: (error: Error | undefined, hasWritten: boolean) => void): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#journal.writeHardStates();
+    const { hasUnwritten } = this.#journal.store;
     this.#journal.store.flush((error) => {
       for (const log of waiting) log.onFlushed(error);
-      onDone(error);
+      onDone(error, hasUnwritten);
     });
   }
 

@@ -14,7 +14,7 @@ export class SharedDisk {
   readonly counts: RepairCounts;
   readonly #files: FileWatch;
   readonly #nowMs: () => number;
-  readonly #onFlushed: () => void;
+  readonly #onFlushed: (error: Error | undefined, hasWritten: boolean) => void;
   #ticks = 0;
   #idleTicks = 0;
 
@@ -26,8 +26,9 @@ export class SharedDisk {
     log.upkeep.onDamage = (error) => this.#files.onDamage(error);
     this.#nowMs = () => health.nowMs;
     this.timer = new AnswerTimer(this.#nowMs, health.standings.flushes);
-    this.#onFlushed = () => {
-      this.timer.onAnswered();
+    this.#onFlushed = (_error, hasWritten) => {
+      // An empty flush would make this disk look fast, and equally slow peers look stalled.
+      this.timer.onAnswered(hasWritten);
       onFlushed();
     };
   }
