@@ -157,7 +157,8 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   get mode(): ServerMode | undefined {
     const { status } = this;
     if (this.service.isReadOnly === true) return 'read-only';
-    return status === undefined || this.isCatchingUp ? undefined : modeOf(status);
+    if (status === undefined || this.isCatchingUp) return undefined;
+    return modeOf(status, this.members.newest?.members ?? []);
   }
 
   /** It follows a leader, but lacks writes from the time when it was away. */

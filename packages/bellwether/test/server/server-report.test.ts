@@ -1,6 +1,7 @@
 import type { Leadership, NodeStatus } from '@bellwether/cluster';
 import type { Membership, ProgressStatus } from '@bellwether/raft';
 import { afterEach, describe, expect, it } from 'vitest';
+import type { MemberConfig } from '../../src/node/node-config.ts';
 import { modeOf } from '../../src/node/reports/node-report.ts';
 import { type ServerReport, serverReportOf } from '../../src/zookeeper/reports/server-report.ts';
 import { TestServer } from './support/test-server.ts';
@@ -19,6 +20,7 @@ describe('the report', () => {
   async function reportFor(
     leadership: Leadership,
     raft: Partial<NodeStatus['raft']> = {},
+    roleOfFourth: MemberConfig['role'] = 'learner',
   ): Promise<ServerReport> {
     server = await TestServer.start();
     const before = server.consensus.status;
@@ -27,7 +29,9 @@ describe('the report', () => {
       leadership,
       raft: { ...before.raft, membership: THREE, ...raft },
     };
-    const node = { ...server.replica.report(), status, mode: modeOf(status), leaderUptimeMs: 7 };
+    const members = [{ id: 4, host: 'zk4', port: 2888, clientPort: 2181, role: roleOfFourth }];
+    const mode = modeOf(status, members);
+    const node = { ...server.replica.report(), status, members, mode, leaderUptimeMs: 7 };
     const { coordinator, stats } = server.server;
     return serverReportOf(node, { coordinator, stats, localSessions: 0, pendingSyncs: 5 });
   }
@@ -59,6 +63,21 @@ describe('the report', () => {
     expect(await reportFor(leadership)).toMatchObject({ mode: 'follower', learners: undefined });
     await server?.stop();
     expect((await reportFor(leadership, { id: 4 })).mode).toBe('observer');
+  });
+
+  it('calls a participant that has yet to get its vote a follower', async () => {
+    const leadership = { role: 'follower', term: 1, leaderId: 2, isServing: true } as const;
+    expect((await reportFor(leadership, { id: 4 }, 'voter')).mode).toBe('follower');
+  });
+
+  it('counts that participant neither as an observer nor towards the quorum', async () => {
+    const leadership = { role: 'leader', term: 1, leaderId: 1, isServing: true } as const;
+    const raft = { progress: [progress(1), progress(2), progress(4, { isLearner: true })] };
+    expect((await reportFor(leadership, raft, 'voter')).learners).toMatchObject({
+      syncedFollowers: 1,
+      syncedNonVotingFollowers: 1,
+      syncedObservers: 0,
+    });
   });
 
   it('has no mode until the entries of earlier terms are applied', async () => {

@@ -15,6 +15,7 @@ import {
 } from '../http/http-listener.ts';
 import { HEALTH_LIMITS } from '../limits.ts';
 import type { PeerSettings } from '../outward-port.ts';
+import { isObserver } from '../reports/node-report.ts';
 import { peerViewOf } from '../reports/node-view.ts';
 import { GroupConditions } from './group-conditions.ts';
 import type { NodeCondition } from './node-condition.ts';
@@ -118,7 +119,7 @@ function heartbeatOf(
   const report = replica?.report();
   const { leaderId = NO_NODE, term = 0, role = 'follower' } = report?.leadership ?? {};
   const status = phase === 'starting' ? undefined : report?.status;
-  const isLearner = status?.raft.membership.learners.includes(nodeId) === true;
+  const isLearner = status !== undefined && isObserver(nodeId, status, report?.members ?? []);
   const voterRole = role === 'preCandidate' ? 'candidate' : role;
   return {
     node: serverIdOf(nodeId),

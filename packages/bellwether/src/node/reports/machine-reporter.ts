@@ -54,7 +54,7 @@ export class MachineReporter implements Reporter {
       settings: this.#settings,
       status,
       leadership,
-      mode: modeOf(status),
+      mode: modeOf(status, this.#members.configs),
       isCatchingUp: false,
       failovers,
       members: this.#members.configs,

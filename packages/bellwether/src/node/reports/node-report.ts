@@ -105,13 +105,25 @@ export function nodeIdsOf(report: Pick<NodeReport, 'settings' | 'members'>): rea
 export const leaderIdOf = (report: NodeReport): number =>
   leaderIdAmong(nodeIdsOf(report), report.leadership.leaderId);
 
+/** The latest member list, which may be newer than the one in the status. */
+type Roles = readonly Pick<MemberConfig, 'id' | 'role'>[];
+
 /** Undefined until there is a leader and all writes of earlier terms have been applied here. */
-export function modeOf(status: NodeStatus): ServerMode | undefined {
+export function modeOf(status: NodeStatus, members: Roles): ServerMode | undefined {
   const { raft, leadership } = status;
   if (!leadership.isServing) return undefined;
   if (isStandalone(status)) return 'standalone';
   if (leadership.role === 'leader') return 'leader';
-  return raft.membership.learners.includes(raft.id) ? 'observer' : 'follower';
+  return isObserver(raft.id, status, members) ? 'observer' : 'follower';
+}
+
+/**
+ * True for a node that has no vote and is not meant to get one. Raft also counts a new voter as a
+ * learner until it has caught up, but ZooKeeper's tools expect the role in the member list.
+ */
+export function isObserver(id: NodeId, { raft }: NodeStatus, members: Roles): boolean {
+  const isListedAsVoter = members.some((it) => it.id === id && it.role === 'voter');
+  return !isListedAsVoter && raft.membership.learners.includes(id);
 }
 
 export function isStandalone({ raft }: NodeStatus): boolean {

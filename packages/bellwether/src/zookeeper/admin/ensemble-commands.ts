@@ -3,7 +3,7 @@ import { NO_NODE } from '@bellwether/raft';
 import { leaderIdAmong, serverIdOf } from '../../common/server-id.ts';
 import { memberLines } from '../../node/members/member-note.ts';
 import type { MemberConfig } from '../../node/node-config.ts';
-import { nodeIdsOf } from '../../node/reports/node-report.ts';
+import { isObserver, nodeIdsOf } from '../../node/reports/node-report.ts';
 import type { JsonFields } from '../../remote/admin/ask-admin.ts';
 import type { Inspection } from '../reports/inspection.ts';
 import type { ServerConfig } from '../server-config.ts';
@@ -36,7 +36,9 @@ function leader(inspection: Inspection): JsonFields {
 /** The learners that are in sync. Only the leader knows them. */
 function observers({ status, members }: Inspection): JsonFields {
   const isLeader = status?.leadership.role === 'leader';
-  const learners = isLeader ? status.raft.progress.filter(({ isLearner }) => isLearner) : [];
+  const learners = isLeader
+    ? status.raft.progress.filter(({ nodeId }) => isObserver(nodeId, status, members))
+    : [];
   const synced = learners.filter(({ recentlyActive, state }) => {
     return recentlyActive && state === 'replicate';
   });

@@ -68,8 +68,8 @@ export const ZOOKEEPER_GAUGES: readonly MonitoredMetric[] = [
   ofLeader('synced_observers', 'learners that are in sync', (l) => l.syncedObservers),
   ofLeader(
     'synced_non_voting_followers',
-    'always 0: every follower is a voter or a learner',
-    () => 0,
+    'new voters that are in sync, but do not vote yet',
+    (l) => l.syncedNonVotingFollowers,
   ),
   ofLeader('pending_syncs', 'outstanding syncs', (l) => l.pendingSyncs),
   ofLeader('last_proposal_size', 'bytes of the last entry', (l) => l.proposalBytes.last),

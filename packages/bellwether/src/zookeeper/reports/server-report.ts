@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@bellwether/cluster';
 import { type Coordinator, ephemeralCount, lastZxid } from '@bellwether/coordination';
 import type { WatchEventType } from '@bellwether/protocol';
-import { isStandalone, type NodeReport } from '../../node/reports/node-report.ts';
+import { isObserver, isStandalone, type NodeReport } from '../../node/reports/node-report.ts';
 import { openFileCount, openFileLimit } from '../../node/reports/open-files.ts';
 import type { ServerStats } from '../connections/server-stats.ts';
 import type { SizeStats } from '../connections/size-stats.ts';
@@ -35,6 +35,8 @@ export interface LearnersReport {
   readonly learners: number;
   readonly followers: number;
   readonly syncedFollowers: number;
+  /** Participants that are in sync, but have yet to get their vote. */
+  readonly syncedNonVotingFollowers: number;
   readonly syncedObservers: number;
   readonly pendingSyncs: number;
   readonly leaderUptimeMs: number;
@@ -68,15 +70,19 @@ export function serverReportOf(node: NodeReport, source: ReportSource): ServerRe
   };
 }
 
-function learnersOf(node: NodeReport, source: ReportSource, { raft }: NodeStatus): LearnersReport {
+function learnersOf(node: NodeReport, source: ReportSource, status: NodeStatus): LearnersReport {
+  const { raft } = status;
   const others = raft.progress.filter((progress) => progress.nodeId !== raft.id);
   const live = others.filter((progress) => progress.recentlyActive);
   const synced = live.filter((progress) => progress.state === 'replicate');
+  const withoutVote = synced.filter((progress) => progress.isLearner);
+  const observers = withoutVote.filter(({ nodeId }) => isObserver(nodeId, status, node.members));
   return {
     learners: live.length,
     followers: live.filter((progress) => !progress.isLearner).length,
     syncedFollowers: synced.filter((progress) => !progress.isLearner).length,
-    syncedObservers: synced.filter((progress) => progress.isLearner).length,
+    syncedNonVotingFollowers: withoutVote.length - observers.length,
+    syncedObservers: observers.length,
     pendingSyncs: source.pendingSyncs,
     leaderUptimeMs: node.leaderUptimeMs,
     proposalBytes: source.stats.proposalBytes,
