@@ -291,7 +291,7 @@ export class SimulatedTransport implements DirectTransport {
     };
     own.onLost = fail;
     this.thread.post(LIMITS.handshakeMsMax, fail);
-    const hello = this.histories?.claim();
+    const hello = this.histories?.claim(peer);
     own.send(() => {
       if (target.isGone || !areCompatible(this.edition, target.edition)) return other.close();
       const answer = target.histories?.claim();

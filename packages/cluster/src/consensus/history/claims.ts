@@ -13,6 +13,8 @@ import { isRecord } from '../../shared/membership/json.ts';
 export interface Claim {
   readonly state: 'empty' | 'initial' | 'proposed' | 'unnamed' | 'named';
   readonly identity?: Identity | undefined;
+  /** Only in a hello: the callee has taken part in this history. Older releases omit it. */
+  readonly hasMetCallee?: true;
 }
 
 const STATES = ['empty', 'initial', 'proposed', 'unnamed', 'named'] as const;
@@ -35,7 +37,8 @@ export function decodeClaim(text: string | undefined): Claim | undefined {
 export function claimIn(value: unknown): Claim | undefined {
   if (!isRecord(value)) return undefined;
   const state = STATES.find((name) => name === value['state']);
-  return state && { state, identity: identityIn(value['identity']) };
+  const met = value['hasMetCallee'] === true && { hasMetCallee: true as const };
+  return state && { state, identity: identityIn(value['identity']), ...met };
 }
 
 export const hasCommitted = ({ state }: Claim): boolean => state === 'named' || state === 'unnamed';

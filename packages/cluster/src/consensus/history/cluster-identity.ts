@@ -27,6 +27,14 @@ export interface IdentityStore {
   newId(): string;
 }
 
+interface IdentityParts {
+  readonly store: IdentityStore;
+  readonly onEvent: OnEvent;
+  readonly nowMs: () => number;
+  /** True if a disk of that peer has taken part in this node's history. */
+  readonly knowsDiskOf: (peer: NodeId) => boolean;
+}
+
 /** The messages with which a node leads or campaigns. */
 const LEADING: ReadonlySet<PeerMessage['type']> = new Set([
   'AppendEntries',
@@ -47,6 +55,7 @@ export class ClusterIdentity implements PeerHistories {
   readonly #onEvent: OnEvent;
   readonly #foreign: ForeignPeers;
   readonly #guard: BootstrapGuard;
+  readonly #knowsDiskOf: (peer: NodeId) => boolean;
   /** The claims of the connected peers; undefined for a peer of an older release. */
   readonly #claims = new Map<NodeId, Claim | undefined>();
   /** Connected peers whose first entry or whole history differs from this node's. */
@@ -62,15 +71,12 @@ export class ClusterIdentity implements PeerHistories {
   #seen: { current?: Membership; committed?: Membership; hasCommitted?: boolean } = {};
 
   /** @param identity see `startingIdentity` */
-  constructor(
-    node: LocalNode,
-    identity: Identity | undefined,
-    parts: { store: IdentityStore; onEvent: OnEvent; nowMs: () => number },
-  ) {
+  constructor(node: LocalNode, identity: Identity | undefined, parts: IdentityParts) {
     this.#node = node;
     this.#identity = identity;
     this.#store = parts.store;
     this.#onEvent = parts.onEvent;
+    this.#knowsDiskOf = parts.knowsDiskOf;
     this.#foreign = new ForeignPeers(parts.nowMs, parts.onEvent);
     const { voters } = node.core.state.config.initialMembership;
     this.#guard = new BootstrapGuard(voters.filter((id) => id !== node.id));
@@ -93,8 +99,9 @@ export class ClusterIdentity implements PeerHistories {
 
   // --- the handshake ---
 
-  claim(): string {
-    return encodeClaim(this.#claim);
+  claim(callee?: NodeId): string {
+    const hasMet = callee !== undefined && this.#knowsDiskOf(callee);
+    return encodeClaim(hasMet ? { ...this.#claim, hasMetCallee: true } : this.#claim);
   }
 
   refusalOf(peer: NodeId, claimText: string | undefined): string | undefined {

@@ -22,7 +22,8 @@ export class ForeignPeers {
     const before = this.#refused.get(nodeId)?.peer;
     if (before === undefined && this.#refused.size >= LIMITS.unidentifiedConnectionsMax) return;
     const id = theirs?.state === 'named' ? theirs.identity?.id : undefined;
-    this.#refused.set(nodeId, { peer: { nodeId, id, description }, atMs: this.#nowMs() });
+    const met = theirs?.hasMetCallee && { hasMetThisNode: true as const };
+    this.#refused.set(nodeId, { peer: { nodeId, id, description, ...met }, atMs: this.#nowMs() });
     if (before?.description === description) return;
     const text = `node ${nodeId} has ${description}, and this node has ${describeClaim(own)}: they refuse each other`;
     this.#onEvent(text, { event: 'historyConflict', peer: nodeId });

@@ -94,7 +94,8 @@ export class History implements BootstrapWatch {
   constructor(node: Owner, dependencies: Dependencies) {
     const { history: options, log, clock, onEvent = () => {} } = dependencies;
     const store = options?.identity;
-    const parts = store && { store, onEvent, nowMs: () => clock.nowMs() };
+    const knowsDiskOf = (peer: NodeId): boolean => this.#knowsDiskOf(peer);
+    const parts = store && { store, onEvent, nowMs: () => clock.nowMs(), knowsDiskOf };
     const identity = parts && new ClusterIdentity(node, startingIdentity(dependencies), parts);
     this.#node = node;
     this.#dependencies = dependencies;
@@ -159,7 +160,11 @@ export class History implements BootstrapWatch {
     // A node that is still copying knows neither the members nor their disks.
     if (this.disks === undefined || this.#rejoin !== undefined) return false;
     if (id === undefined || origin !== 'bootstrap') return false;
-    return this.#node.core.membership.voters.includes(peer) && !this.disks.peers.knownOf(peer, id);
+    return this.#node.core.membership.voters.includes(peer) && !this.#knowsDiskOf(peer);
+  }
+
+  #knowsDiskOf(peer: NodeId): boolean {
+    return this.disks?.peers.knownOf(peer, this.identity?.id) !== undefined;
   }
 
   /** True while the node is finding out what it may have promised, or is in a conflict. */

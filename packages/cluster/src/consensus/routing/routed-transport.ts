@@ -86,7 +86,7 @@ export class RoutedTransport implements Transport, RoutingNode {
         onSnapshot: (offer) => handler.onSnapshot(offer),
       },
       histories && {
-        claim: () => histories.claim(),
+        claim: (callee) => histories.claim(callee),
         refusalOf: (peer, claim) => histories.refusalOf(peer, claim),
         onConnected: (_peer, claim) => void (this.#claim = claim),
       },

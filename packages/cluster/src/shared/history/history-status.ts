@@ -36,6 +36,8 @@ export interface ForeignPeer {
   readonly description: string;
   /** Set for a voter that has never taken part in this history, which empty nodes began. */
   readonly missedBootstrap?: true;
+  /** Set if that peer has dialled this node as a member that has taken part in its history. */
+  readonly hasMetThisNode?: true;
 }
 
 /** An automatic repair in progress. */

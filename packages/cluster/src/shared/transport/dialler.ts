@@ -151,7 +151,7 @@ export class Dialler {
     const { host, port } = link.address;
     const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;
-    const history = self.histories?.claim();
+    const history = self.histories?.claim(link.id);
     const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer, isProbe };
     const dialled = security.connect(to, {
       onReady: (socket) => this.#introduce(socket, hello, onIntroduced, then),

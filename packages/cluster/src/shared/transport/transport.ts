@@ -71,8 +71,8 @@ export interface TransportHandler {
 
 /** The node's side of the handshake's check that two nodes hold the same history. */
 export interface PeerHistories {
-  /** Returns this node's encoded claim. */
-  claim(): string;
+  /** Returns this node's encoded claim. @param callee the peer that this node is dialling */
+  claim(callee?: NodeId): string;
   /** Returns the reason to refuse the peer, if any. Older builds send no `claim`. */
   refusalOf(peer: NodeId, claim: string | undefined): string | undefined;
   /** Called just before the handler's `onConnected`. */
