@@ -53,6 +53,7 @@ const INTEGRATION = [
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
+     groups/wrong-address
      membership-change
      peer-tls repair/damaged-files repair/full-disk repair/late-voter repair/lost-files
      repair/grown-cluster repair/old-disks repair/rebuild tcp-transport`,

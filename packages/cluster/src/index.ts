@@ -76,7 +76,7 @@ export type {
   StateMachine,
 } from './shared/state-machine.ts';
 export type { PeerTls } from './shared/transport/peer-tls.ts';
-export type { LinkStatus } from './shared/transport/transport.ts';
+export type { AddressFault, LinkStatus } from './shared/transport/transport.ts';
 export type { AppGroupOptions } from './library/app-group.ts';
 export { type EnvironmentOptions, optionsFromEnvironment } from './service/node-options.ts';
 export type { KeptReplica } from './library/divergence/replica-guard.ts';

@@ -74,6 +74,13 @@ async function talk(signal: Signal, one: Node, two: Node): Promise<void> {
 }
 
 describe.skipIf(reason !== undefined)(title, () => {
+  it('checks the address of a peer that has called', async () => {
+    const { start, signal } = await fixture();
+    const one = await start(1, { material: material() });
+    await talk(signal, one, await start(2, { material: material() }));
+    await expect.poll(() => one.transport.checkAddress(2), { timeout: 10_000 }).toBe('reached');
+  });
+
   it('carries messages of any size both ways, with no plaintext', async () => {
     const { start, signal } = await fixture();
     const one = await start(1, { material: material() });

@@ -1,3 +1,4 @@
+import type { AddressFault } from '@bellwether/cluster';
 import { describe, expect, test } from 'vitest';
 import { portMismatch } from '../../src/node/members/port-mismatch.ts';
 import { type ClusterHealth, healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
@@ -268,6 +269,26 @@ describe('health names the cause', () => {
     expect(problemsIn(await healthOf(lost(3), answerOf(2), third))[0]).toContain(
       'correct the peer ports',
     );
+  });
+
+  test('of a wrong peer address, which is only a note if the leader knows a right one', async () => {
+    const fault = { address: 'c:3888', reason: 'connect ECONNREFUSED', listensAt: 'c:2888' };
+    const leaderWith = (addressFault: AddressFault) =>
+      answerOf(1, {
+        peers: viewOf(1).peers.map((it) => (it.node === 3 ? { ...it, addressFault } : it)),
+      });
+    const others = [answerOf(2), answerOf(3, { portMismatch: 'a suspicion' })];
+    const health = await healthOf(leaderWith(fault), ...others);
+    expect(health).toMatchObject({
+      status: 'impaired',
+      problems: [{ code: 'wrongAddress', node: 3, address: 'c:3888', role: 'voter' }],
+    });
+    expect(health.problems[0]?.advice).toContain('members add 3 c:2888 --client');
+    expect(health.notes).toBeUndefined();
+    expect(await healthOf(leaderWith({ ...fault, hasFallback: true }), ...others)).toMatchObject({
+      status: 'well',
+      notes: [expect.stringContaining('c:3888')],
+    });
   });
 
   test('of a node that copies, even without its view', async () => {

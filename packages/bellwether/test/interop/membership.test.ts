@@ -14,6 +14,7 @@ import { TestNode } from './test-node.ts';
 
 const TEST_TIMEOUT_MS = 120_000;
 const PROMOTED_DEADLINE_MS = 60_000;
+const PATIENTLY = { timeout: PROMOTED_DEADLINE_MS };
 const SUPER = ['--auth', 'super:test'];
 const CONFIG = [
   'reconfigEnabled=true',
@@ -111,6 +112,37 @@ describe.skipIf(SERVER !== 'bellwether')('a cluster that runs', () => {
           await expect
             .poll(async () => (await members(cluster, 'list')).out)
             .toMatch(/4 +node-4\.bellwether\.test:\d+ +127\.0\.0\.1:\d+ +voter +serving/);
+        },
+        { config: CONFIG },
+      ),
+    TEST_TIMEOUT_MS,
+  );
+
+  it(
+    'gives a participant with a wrong peer port no vote, and says how to correct that',
+    () =>
+      withCluster(
+        async (cluster) => {
+          const { node: four, peerAddress } = await newcomer(cluster, 4);
+          const [port] = await findFreePorts(1);
+          const typo = peerAddress.replace(/\d+$/, String(port));
+          const add = (address: string) =>
+            members(cluster, 'add', '4', address, '--client', four.address, ...SUPER);
+          expect(await add(typo)).toMatchObject({ code: 0 });
+          four.start();
+          await four.waitUntilServing();
+          const health = (...flags: string[]) =>
+            outcomeOf('health', ...flags, '--server', cluster.connectString);
+          await expect
+            .poll(async () => JSON.parse((await health('--json')).out) as object, PATIENTLY)
+            .toMatchObject({
+              voters: 3,
+              problems: [{ code: 'wrongAddress', node: 4, address: typo, role: 'joining' }],
+            });
+          expect((await health()).out).toContain(`members add 4 ${peerAddress} --client`);
+          expect(await four.mode()).toBe('follower');
+          await isDone(cluster, [four], versionIn(await add(peerAddress)));
+          await expect.poll(async () => (await health()).out, PATIENTLY).toContain('4 of 4 voters');
         },
         { config: CONFIG },
       ),

@@ -334,8 +334,8 @@ export class Cluster<
 
   /**
    * Adds a member, or changes a member's address, role, priority or note. A new voter starts as a
-   * learner and is promoted once it has kept up for two seconds. Start the new node with `start:
-   * 'joins'`, before or after this call.
+   * learner and is promoted once it has kept up for two seconds and answers at that address.
+   * Start the new node with `start: 'joins'`, before or after this call.
    *
    * @returns the committed target membership, which may take a while to be reached
    * @throws ClusterError MEMBERS_REFUSED, with the reason. Indeterminate: ABORTED, TIMED_OUT, or

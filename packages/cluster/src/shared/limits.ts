@@ -176,6 +176,10 @@ export const LIMITS = {
   linkChecksUndialledMax: 3,
   /** The same wait for a peer that has just been added. */
   newPeerDialMs: 250,
+  /** The pause between two attempts to reach a running member at its recorded address. */
+  addressCheckMs: 1_000,
+  /** Such failures before a report. Discovery records a replica's new address sooner. */
+  addressChecksFailedMin: 3,
   /** After this much silence a peer may be dead, so a new connection with its id replaces it. */
   duplicateSilentMsMax: 500,
   /** A peer is not reached through relays for this long after a refused handshake. */

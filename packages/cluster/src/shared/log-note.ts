@@ -47,6 +47,7 @@ export type LogNoteEvent =
   | 'witnessRefused'
   | 'witnessFailed'
   | 'witnessRecovered'
+  | 'wrongAddress'
   | 'zoneRecorded';
 
 /** The structured form of a log message, from which a server writes its own line. */

@@ -10,7 +10,7 @@ import type {
   Term,
 } from '@bellwether/raft';
 import type { ScrubProgress } from '@bellwether/storage';
-import type { LinkStatus } from './transport/transport.ts';
+import type { AddressFault, LinkStatus } from './transport/transport.ts';
 import type { Failover } from './failover/failover.ts';
 import type { FailoverReport } from './failover/failover-history.ts';
 import type { HistoryStatus, RepairStatus } from './history/history-status.ts';
@@ -255,6 +255,8 @@ export interface PeerStatus {
   readonly silentMs?: number | undefined;
   /** The path to the peer; undefined if its release does not report on its links. */
   readonly link?: LinkStatus | undefined;
+  /** Only on the leader. A new voter stays a learner while it has this fault. */
+  readonly addressFault?: AddressFault | undefined;
   /** Absent unless the peer has a witness. */
   readonly witness?: PeerWitness | undefined;
 }

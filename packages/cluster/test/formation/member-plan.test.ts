@@ -20,7 +20,7 @@ type Given = Partial<VoteRules> & { readonly hosts?: string; readonly zones?: st
 
 /**
  * v: votes, l: does not; a capital letter is down. x: a voter that is leaving; G: one that is gone.
- * On probation: w votes, and n does not.
+ * On probation: w votes, and n does not. u: does not, and cannot be reached at its address.
  */
 function candidatesOf(states: string, { hosts, zones }: Given = {}): Candidate[] {
   return Array.from(states, (state, at) => {
@@ -33,7 +33,8 @@ function candidatesOf(states: string, { hosts, zones }: Given = {}): Candidate[]
       isVoting,
       isLeader: at === 0 && isVoting,
       isLeaving: state === 'x',
-      isEstablished: 'vlx'.includes(state),
+      isEstablished: 'vlxu'.includes(state),
+      isUnreached: state === 'u',
     };
   });
 }
@@ -51,6 +52,12 @@ describe('the plan of members', () => {
     ['vwn', 'vvl', { hasWitness: true }],
     ['vvV', 'vvl', { hasWitness: true, isDurable: true }],
     ['vvV', 'vvv', { hasWitness: true, isDurable: true, votersKept: 3 }],
+  ]);
+
+  plans('gives no vote to a replica that cannot be reached', [
+    ['vu', 'vl'],
+    ['vvul', 'vvlv'],
+    ['vvxu', 'vvll'],
   ]);
 
   plans('has three voters, or five', [

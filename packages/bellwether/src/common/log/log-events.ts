@@ -241,6 +241,7 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   repairProgress: NOTE,
   waitingForLock: NOTE,
   waitingForName: NOTE,
+  wrongAddress: { level: 'warn', repeats: 'peer' },
   zoneRecorded: STEP,
 };
 

@@ -167,7 +167,7 @@ export function votersIn({ voters, votersOutgoing }: Membership): readonly numbe
 }
 
 export function peerViewOf(peer: PeerStatus): PeerView {
-  const { nodeId, connected, vitals, silentMs, link } = peer;
+  const { nodeId, connected, vitals, silentMs, link, addressFault } = peer;
   const ageMs = silentMs ?? vitals?.ageMs;
   const rounded = ageMs === undefined ? null : Math.round(ageMs);
   const committed = vitals?.vitals.commit ?? null;
@@ -177,6 +177,9 @@ export function peerViewOf(peer: PeerStatus): PeerView {
     silentMs: rounded,
     committed,
     ...(connected && hasStuckDisk(peer) && { hasStuckDisk: true }),
+    ...(addressFault && {
+      addressFault: { ...addressFault, reason: withServerIds(addressFault.reason) },
+    }),
   };
   return link === undefined ? view : { ...view, link: linkViewOf(link) };
 }

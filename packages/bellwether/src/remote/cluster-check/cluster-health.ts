@@ -9,7 +9,7 @@ import { foundNodes } from './found-nodes.ts';
 import { type GroupHealth, groupsHealth } from './group-health.ts';
 import { lacksCopies } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
-import { nodeHealth, type NodeHealth } from './node-health.ts';
+import { type ExaminedNode, nodeHealth, type NodeHealth } from './node-health.ts';
 import {
   layoutAmong,
   leaderAmong,
@@ -21,8 +21,9 @@ import type { Problem } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { ALIVE, type Quorum, quorumOf } from './quorum.ts';
 import { witnessHealth, type WitnessHealth } from './witness-health.ts';
-import { SERVER_VOICE } from './wording/voice.ts';
+import { SERVER_VOICE, type Voice } from './wording/voice.ts';
 import { worded } from './wording/worded.ts';
+import { isHarmless, wrongAddresses } from './wrong-addresses.ts';
 import { zonesReport, type ZonesReport } from './zones-report.ts';
 
 export interface LeaderHealth {
@@ -92,6 +93,19 @@ function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
   return [completeCommands(view.unaddedPeers, { '--server': nameOf(server) })];
 }
 
+/** A node's own suspicion about its port counts only while the leader has found nothing. */
+function addressNotes(nodes: readonly ExaminedNode[], voice: Voice): readonly string[] {
+  const found = wrongAddresses(nodes);
+  const harmless = found.filter(isHarmless).map((it) => worded(it, voice));
+  const suspicions = nodes
+    .filter(({ health }) => !found.some(({ node }) => node === health.node))
+    .flatMap(({ answer }) => answer?.view?.portMismatch ?? []);
+  return [
+    ...harmless.map(({ what, advice }) => `${what}: ${advice}`),
+    ...suspicions.map((text) => completeCommands(text)),
+  ];
+}
+
 /** The one assessment behind the command line, the dashboard and the metrics. */
 export async function healthIn(
   observation: Observation,
@@ -129,7 +143,7 @@ export async function healthIn(
   const expiring = expiryNotes(answers);
   const notes = [
     ...diskNotes(views, Date.now(), voice),
-    ...views.flatMap(({ portMismatch }) => (portMismatch ? completeCommands(portMismatch) : [])),
+    ...addressNotes(nodes, voice),
     ...unaddedNotes(answers),
   ];
   const tls = {

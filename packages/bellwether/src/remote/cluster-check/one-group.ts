@@ -60,10 +60,12 @@ function replicaHealth(
   hosts: readonly NodeHealth[],
 ): NodeHealth {
   const { node, role, state } = member;
-  const mode = node === leader ? 'leader' : role === 'voter' ? 'follower' : 'observer';
+  const host = hosts.find((it) => it.node === node);
+  const isParticipant = role === 'voter' || host?.role === 'voter' || host?.phase === 'joins';
+  const mode = node === leader ? 'leader' : isParticipant ? 'follower' : 'observer';
   return {
     ...member,
-    zone: hosts.find((host) => host.node === node)?.zone ?? null,
+    zone: host?.zone ?? null,
     clients: servers.split(',')[nodes.indexOf(node)] ?? null,
     phase: nodes.includes(node) ? 'member' : 'leaves',
     mode: state === 'serving' ? mode : null,

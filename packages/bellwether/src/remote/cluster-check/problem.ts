@@ -86,6 +86,14 @@ export interface NodeProblems {
   nodeStalled: Subject & { readonly stall: Stall };
   notAdded: Subject & Detail;
   notMember: Subject;
+  /** `address` is the peer address in the member list. A `joining` node waits for its vote. */
+  wrongAddress: Subject &
+    Detail & {
+      readonly address: string;
+      readonly listensAt: string | null;
+      readonly role: 'voter' | 'learner' | 'joining';
+      readonly hasFallback?: true;
+    };
   unimportedData: Subject & { readonly directory: string };
   groupsWaiting: Subject & { readonly groupCount: number };
   diskFull: Repair;

@@ -12,6 +12,7 @@ import { reasonOf } from './reasons.ts';
 import { resourceProblems } from './resource-problems.ts';
 import { withoutSymptoms } from './symptoms.ts';
 import { witnessProblems } from './witness-health.ts';
+import { isHarmless, wrongAddresses } from './wrong-addresses.ts';
 
 /** What a check has learned. The quorum is the default group's. */
 interface Examination {
@@ -48,6 +49,7 @@ function findingsOf({ nodes, quorum, links, groups }: Examination): readonly Fin
     ...(isServing ? [] : lastingOutage(views)),
     ...(leaders.length > 1 ? [{ code: 'severalLeaders', leaders } as const] : []),
     ...views.flatMap(repairs),
+    ...wrongAddresses(nodes).filter((it) => !isHarmless(it)),
     ...(isServing ? outages : []),
     ...nodes.flatMap((node) => [
       ...(isServing ? isolation(node, leader) : []),

@@ -74,6 +74,12 @@ const RULES: readonly Rule[] = [
     explains: inSamePlace,
   },
   {
+    causes: ['wrongAddress'],
+    symptoms: ['linkDown', 'linkRelayed'],
+    explains: (cause, symptom) =>
+      'listensAt' in cause && cause.listensAt !== null && inSamePlace(cause, symptom),
+  },
+  {
     causes: ['linkDown'],
     symptoms: ['nodeLeaderless'],
     explains: (cause, symptom) =>

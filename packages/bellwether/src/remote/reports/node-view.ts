@@ -1,5 +1,6 @@
 import type { DatedCertificate } from '@bellwether/basics';
 import type { DiskStatus, DivergenceStatus, LinkStatus, RepairStatus } from '@bellwether/cluster';
+import type { AddressFault } from '@bellwether/cluster';
 import type { BackupStatus, Stall } from '@bellwether/cluster/internal';
 import type { Term } from '@bellwether/raft';
 import type { DiskSpace } from '../../common/disk-space.ts';
@@ -138,6 +139,8 @@ export interface PeerView {
   readonly committed?: number | null;
   /** Present if its heartbeat reports a disk that is full or does not answer. */
   readonly hasStuckDisk?: boolean;
+  /** Present on the leader if the peer runs, but does not answer at its address in the list. */
+  readonly addressFault?: AddressFault;
   /** Absent if either node's release does not report on its links. */
   readonly link?: LinkView;
 }

@@ -17,7 +17,7 @@ import type { Members, MembersChange, MembersOutcome } from '../../shared/member
 import { versionText } from '../../shared/membership/members.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import type { SelfReport } from '../../shared/membership/self-report.ts';
-import type { PeerAddress } from '../../shared/transport/transport.ts';
+import type { AddressFault, PeerAddress } from '../../shared/transport/transport.ts';
 import { MembershipLeader } from './membership-leader.ts';
 import { MembershipView } from './membership-view.ts';
 import { PendingChanges } from './pending-changes.ts';
@@ -110,6 +110,11 @@ export class MembershipDuties {
   mayBeMember(peer: NodeId): boolean {
     const { leaderId } = this.#owner.core;
     return leaderId === NO_NODE || leaderId === peer;
+  }
+
+  /** See `PeerStatus.addressFault`. */
+  addressFaultOf(peer: NodeId): AddressFault | undefined {
+    return this.#leader.addressFaultOf(peer);
   }
 
   /** Call this after anything that may have changed or committed the membership. */

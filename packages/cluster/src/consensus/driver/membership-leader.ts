@@ -23,6 +23,7 @@ import type { MembershipStep } from '../../shared/membership/next-step.ts';
 import { isReached, nextStep, stepTo } from '../../shared/membership/next-step.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import { withCurrentReports } from '../../shared/membership/self-report.ts';
+import type { AddressCheck, AddressFault } from '../../shared/transport/transport.ts';
 import type { LocalNode } from './local-node.ts';
 
 type Change = Pick<ChangeRequest, 'changeId' | 'members'>;
@@ -52,6 +53,8 @@ export class MembershipLeader {
   readonly #onEvent: OnEvent;
   readonly #deadVoters: DeadVoterWatch;
   readonly #catchUp: CatchUpWatch;
+  /** Of the connected members, at the last tick. */
+  readonly #addressChecks = new Map<NodeId, AddressCheck>();
   #waiters: Waiter[] = [];
   /** True once the last change decided here is complete and has been logged. */
   #isComplete = true;
@@ -121,6 +124,7 @@ export class MembershipLeader {
     const lagMs = LIMITS.roundTripMsMax + this.#commitAllowanceMs();
     this.#catchUp.check(core.status().progress, core.commitIndex, this.#clock.nowMs(), lagMs);
     this.#deadVoters.check(core.membership.voters, this.#livenessOfVoters(), this.#clock.nowMs());
+    this.#checkAddresses(members);
     const step = nextStep(core.membership, members.members, (id) => this.#isReady(id));
     if (step === undefined) {
       this.#reportCompletion(members);
@@ -137,12 +141,31 @@ export class MembershipLeader {
     this.#catchUp.reset(this.#owner.core.lastIndex);
   }
 
-  /** A member that has just crashed is still within the allowed lag, and must not get a vote. */
+  addressFaultOf(id: NodeId): AddressFault | undefined {
+    const check = this.#addressChecks.get(id);
+    return typeof check === 'object' ? check : undefined;
+  }
+
+  /** A member that is down answers nowhere, which says nothing about its address. */
+  #checkAddresses({ members }: Members): void {
+    const { id: ownId, transport } = this.#owner;
+    this.#addressChecks.clear();
+    for (const { id } of members) {
+      if (id === ownId || !transport.isConnected(id)) continue;
+      this.#addressChecks.set(id, transport.checkAddress?.(id) ?? 'reached');
+    }
+  }
+
+  /**
+   * Keeping up is not enough for a vote. A member that has just crashed is still within the allowed
+   * lag, and one with a wrong address keeps up only for as long as it is the one that dials.
+   */
   #isReady(id: NodeId): boolean {
-    return this.#catchUp.hasKeptUp(id) && this.#owner.transport.isConnected(id);
+    return this.#catchUp.hasKeptUp(id) && this.#addressChecks.get(id) === 'reached';
   }
 
   #reset(): void {
+    this.#addressChecks.clear();
     this.#catchUp.reset();
     this.#deadVoters.reset();
   }

@@ -28,6 +28,7 @@ export function statusOf(driver: ConsensusDriver): NodeStatus {
       vitals: driver.health.vitalsOf(id),
       silentMs: driver.health.silentMsOf(id),
       link: driver.transport.linkTo?.(id),
+      ...(membership.addressFaultOf(id) && { addressFault: membership.addressFaultOf(id) }),
       ...(driver.witness.peers.get(id) && { witness: driver.witness.peers.get(id) }),
     })),
     ...(driver.witness.isConfigured && { witness: driver.takeovers.status }),

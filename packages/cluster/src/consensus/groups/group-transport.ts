@@ -2,6 +2,7 @@ import type { InstallSnapshot, NodeId, Term } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
 import type {
+  AddressCheck,
   LinkStatus,
   PeerAddress,
   SnapshotSource,
@@ -109,6 +110,10 @@ export class GroupTransport implements Transport {
   isConnected(id: NodeId): boolean {
     const peer = this.peerOf(id);
     return peer !== undefined && peer.fault !== 'silence';
+  }
+
+  checkAddress(peer: NodeId): AddressCheck | undefined {
+    return this.#node.transport.checkAddress(peer);
   }
 
   linkTo(id: NodeId): LinkStatus | undefined {

@@ -2,6 +2,7 @@ import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
 import type {
+  AddressCheck,
   LinkStatus,
   PeerAddress,
   SnapshotSource,
@@ -67,6 +68,10 @@ export class SharedTransport implements Transport {
 
   isConnected(peer: NodeId): boolean {
     return this.#inner.isConnected(peer);
+  }
+
+  checkAddress(peer: NodeId): AddressCheck | undefined {
+    return this.#inner.checkAddress?.(peer);
   }
 
   linkTo(peer: NodeId): LinkStatus | undefined {

@@ -3,6 +3,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
 import type {
+  AddressCheck,
   DirectTransport,
   LinkStatus,
   PeerAddress,
@@ -136,6 +137,10 @@ export class RoutedTransport implements Transport, RoutingNode {
   isConnected(peer: NodeId): boolean {
     const relays = this.#routes.get(peer)?.relays;
     return relays !== undefined && (relays.length > 0 || this.direct.isConnected(peer));
+  }
+
+  checkAddress(peer: NodeId): AddressCheck | undefined {
+    return this.direct.checkAddress?.(peer);
   }
 
   linkTo(peer: NodeId): LinkStatus | undefined {

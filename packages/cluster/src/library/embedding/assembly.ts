@@ -64,6 +64,7 @@ const NEEDS_OPERATOR: ReadonlySet<string> = new Set([
   'repairBlocked',
   'witnessRefused',
   'witnessFailed',
+  'wrongAddress',
 ]);
 
 /** Suppresses repeated messages, such as those about a peer that stays unreachable. */

@@ -164,6 +164,7 @@ export class MemberManager {
       isVoting: raft.membership.voters.includes(id),
       isLeader: id === raft.id,
       isEstablished: Math.max(0, nowMs - this.#uptimes.upSinceMs(id)) >= probationMs,
+      isUnreached: peers.some((it) => it.nodeId === id && it.addressFault !== undefined),
       lacksWitness:
         !heard.some((it) => it.id === id && it.reachesWitness) &&
         !peers.some((it) => it.nodeId === id && it.witness?.isReady),

@@ -18,6 +18,8 @@ export interface Candidate extends PeerAddress {
   readonly isEstablished: boolean;
   /** True unless it has reported that it can use the witness. */
   readonly lacksWitness?: boolean;
+  /** True if the leader cannot reach it at its address, and so would not promote it. */
+  readonly isUnreached?: boolean;
 }
 
 export interface VoteRules {
@@ -47,13 +49,14 @@ export function planMembers(
   rules: VoteRules,
 ): readonly Member[] | undefined {
   const ranked = withoutSharedAddresses(candidates.toSorted(byRank));
-  const staying = ranked.filter(({ state, isLeaving }) => state === 'up' && !isLeaving);
+  const eligible = ranked.filter(({ isVoting, isUnreached }) => isVoting || !isUnreached);
+  const staying = eligible.filter(({ state, isLeaving }) => state === 'up' && !isLeaving);
   const present =
     staying.length === 0
       ? lastVoter(ranked, rules)
       : chooseVoters(staying, candidates.filter(hasVote).length, rules);
   if (present.length === 0) return undefined;
-  const absent = ranked.filter((it) => !staying.includes(it) && !present.includes(it));
+  const absent = eligible.filter((it) => !staying.includes(it) && !present.includes(it));
   const voters = withAbsentVoters(present, absent, rules);
   return ranked
     .filter((candidate) => candidate.state !== 'gone' || voters.includes(candidate))

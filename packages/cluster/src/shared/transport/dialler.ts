@@ -41,7 +41,10 @@ export interface OnOpened {
   readonly onFailed: (error: Error) => void;
 }
 
-type Purpose = Partial<Pick<Hello, 'offer' | 'isProbe'>>;
+interface Purpose extends Partial<Pick<Hello, 'offer' | 'isProbe'>> {
+  /** Default: the link's next address. */
+  readonly address?: PeerAddress;
+}
 
 /** An ordinary connection of messages. */
 const MESSAGES: Purpose = {};
@@ -143,18 +146,23 @@ export class Dialler {
     });
   }
 
-  open(link: PeerLink, { offer, isProbe }: Purpose, then: OnOpened): void {
+  open(link: PeerLink, { offer, isProbe, address: given }: Purpose, then: OnOpened): void {
     const { self, sockets, security, mayDial } = this.#options;
     if (!link.addresses.some(mayDial))
       return void setImmediate(then.onFailed, new Error(ABANDONED));
     while (!mayDial(link.address)) link.nextAddress();
-    const { host, port } = link.address;
+    const address = given ?? link.address;
+    const { host, port } = address;
     const to = { host, port, noDelay: true, lookup: lookupIn(this.#names, link.rounds) };
     const { id: from, clusterId, protocol, run } = self;
     const history = self.histories?.claim(link.id);
     const hello: Hello = { protocol, run, history, clusterId, from, to: link.id, offer, isProbe };
+    const onReady: OnOpened['onReady'] = (socket, remote) => {
+      link.onAnswered(address, remote.run);
+      then.onReady(socket, remote);
+    };
     const dialled = security.connect(to, {
-      onReady: (socket) => this.#introduce(socket, hello, onIntroduced, then),
+      onReady: (socket) => this.#introduce(socket, hello, onIntroduced, { ...then, onReady }),
       onFailed: then.onFailed,
     });
     const onIntroduced = sockets.addOutgoing(dialled, host);

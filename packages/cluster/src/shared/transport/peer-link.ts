@@ -11,6 +11,8 @@ import { LoggedOnce } from './logged-once.ts';
 import type { PeerAddress, PeerHistories, TransportHandler } from './transport.ts';
 import { DuplicateIdWatch } from './duplicate-id-watch.ts';
 
+const isSame = (a: PeerAddress, b: PeerAddress): boolean => a.host === b.host && a.port === b.port;
+
 /** The messages to and from one peer, over its current connection. */
 export class PeerLink {
   readonly id: NodeId;
@@ -44,6 +46,8 @@ export class PeerLink {
   #silentChecks = 0;
   #undialledChecks = 0;
   #remote: RemotePeer | undefined;
+  /** The addresses at which one run of the peer has answered this node. */
+  #answered: { readonly run: string | undefined; readonly at: PeerAddress[] } | undefined;
   readonly #duplicates = new DuplicateIdWatch();
 
   constructor(
@@ -95,6 +99,20 @@ export class PeerLink {
   /** The number of times that all its addresses have failed. */
   get rounds(): number {
     return Math.floor(this.#attempt / this.addresses.length);
+  }
+
+  /** That run of the peer has answered a hello of this node. */
+  onAnswered(address: PeerAddress, run: string | undefined): void {
+    if (this.#answered === undefined || this.#answered.run !== run)
+      this.#answered = { run, at: [] };
+    const { at } = this.#answered;
+    if (!at.some((it) => isSame(it, address))) at.push(address);
+  }
+
+  /** The answer of an earlier run does not count, because the peer may have moved since. */
+  hasAnsweredAt(address: PeerAddress): boolean {
+    const { run, at = [] } = this.#answered ?? {};
+    return run === (this.remote?.run ?? run) && at.some((it) => isSame(it, address));
   }
 
   /** Moves on after a failed attempt. */

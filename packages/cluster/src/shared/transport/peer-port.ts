@@ -17,7 +17,7 @@ import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import { OutwardPort } from './outward-port.ts';
 import type { PeerSecurity } from './peer-security.ts';
-import { takeSnapshot } from './snapshot-stream.ts';
+import { OFFER_DECLINED, takeSnapshot } from './snapshot-stream.ts';
 import { callerAddress, remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
 import { LoggedOnce } from './logged-once.ts';
 import type { ListenAddress, SnapshotSink } from './transport.ts';
@@ -195,9 +195,7 @@ export class PeerPort {
   #onOffer(socket: FrameSocket, offer: InstallSnapshot): void {
     const sink = this.#options.onSnapshot(offer);
     if (sink === undefined) {
-      socket.write((writer) =>
-        writeRefusal(writer, 'the snapshot is not needed, or there is no room for it'),
-      );
+      socket.write((writer) => writeRefusal(writer, OFFER_DECLINED));
       return socket.end();
     }
     this.#accept(socket);

@@ -9,6 +9,9 @@ import { LIMITS } from '../limits.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import type { SnapshotSink, SnapshotSource } from './transport.ts';
 
+/** Every release words this refusal the same way, and AddressChecks relies on that. */
+export const OFFER_DECLINED = 'the snapshot is not needed, or there is no room for it';
+
 const CHUNK = 0x43;
 const END = 0x45;
 const INSTALLED = 0x49;

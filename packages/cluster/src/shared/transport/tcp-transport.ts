@@ -7,6 +7,7 @@ import type { OnEvent } from '../log-note.ts';
 import { PEER_PROTOCOL, type Hello, type PeerProtocol } from '../wire/handshake.ts';
 import { PeerFrames } from '../wire/peer-frames.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
+import { AddressChecks } from './address-checks.ts';
 import { Dialler } from './dialler.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { describeTls } from './key-material.ts';
@@ -20,6 +21,7 @@ import { PeerSecurity, type SecurityOptions } from './peer-security.ts';
 import { sendSnapshot, type SnapshotOutcome } from './snapshot-stream.ts';
 import { nameRun, type Self, type RemotePeer } from './remote-peer.ts';
 import type {
+  AddressCheck,
   BootstrapWatch,
   DirectTransport,
   ListenAddress,
@@ -64,6 +66,7 @@ export class TcpTransport implements DirectTransport {
   readonly #security: PeerSecurity;
   readonly #port: PeerPort;
   readonly #dialler: Dialler;
+  readonly #addressChecks: AddressChecks;
   /** As given to `setPeers`. */
   #peers: readonly PeerAddress[] = [];
   #overrides: ReadonlyMap<NodeId, PeerAddress> = new Map();
@@ -96,6 +99,7 @@ export class TcpTransport implements DirectTransport {
       isCurrent: (link) => this.#isCurrent(link),
       onLost: (link, error) => this.#onLost(link, error),
     });
+    this.#addressChecks = new AddressChecks(id, this.#dialler, onEvent);
   }
 
   /**
@@ -180,6 +184,13 @@ export class TcpTransport implements DirectTransport {
 
   isConnected(peer: NodeId): boolean {
     return this.#links.get(peer)?.isConnected ?? false;
+  }
+
+  checkAddress(peer: NodeId): AddressCheck {
+    const link = this.#links.get(peer);
+    if (link === undefined || link.isGuest || !this.#isListening || this.#isClosed)
+      return 'pending';
+    return this.#addressChecks.check(link, link.addresses.find(this.#mayDial) ?? link.address);
   }
 
   breakOff(peer: NodeId, reason: string): void {

@@ -33,6 +33,20 @@ export interface LinkStatus {
   readonly detours?: readonly { readonly to: NodeId; readonly via: readonly NodeId[] }[];
 }
 
+/** A peer is running, but does not answer at its address in the member list. */
+export interface AddressFault {
+  /** That address, as `host:port`. */
+  readonly address: string;
+  /** The error of the latest attempt. */
+  readonly reason: string;
+  /** The address on which the peer says that it listens; undefined without a direct connection. */
+  readonly listensAt: string | undefined;
+  /** Present if the peer answers at the address in this node's own configuration. */
+  readonly hasFallback?: true;
+}
+
+export type AddressCheck = 'reached' | 'pending' | AddressFault;
+
 /** Reads a snapshot's chunks in order, and returns undefined at the end. May throw. */
 export interface SnapshotSource {
   readonly metadata: SnapshotMetadata;
@@ -112,6 +126,11 @@ export interface Transport {
     onDone: (outcome: 'installed' | 'failed') => void,
   ): void;
   isConnected(peer: NodeId): boolean;
+  /**
+   * Tells whether the peer has answered this node at its first address, and keeps trying for as
+   * long as it is called. Undefined if the transport has no addresses.
+   */
+  checkAddress?(peer: NodeId): AddressCheck | undefined;
   /** Undefined for a peer of a release that does not report on its links. */
   linkTo?(peer: NodeId): LinkStatus | undefined;
   /**

@@ -48,6 +48,12 @@ export const NODE_TEXTS: Texts<NodeProblems> = {
       ? 'it is joining or leaving; if this lasts, check its log'
       : `add it with "bellwether members add ${it.node ?? 'ID'} HOST:PORT --client ${it.clients?.split(':').at(-1)}", or stop it, or leave it out of --server`,
   }),
+  wrongAddress: (it, voice) => ({
+    what:
+      `${voice.name(it)} runs, but the leader cannot reach it at its peer address ${it.address} ` +
+      `(${voice.quote(it.detail)})${it.role === 'joining' ? ', so it gets no vote' : ''}`,
+    advice: adviceOnAddress(it, voice),
+  }),
   unimportedData: (it, voice) => ({
     what: `${voice.name(it)} does not serve ZooKeeper's data in ${it.directory}, which was not imported`,
     advice:
@@ -178,4 +184,16 @@ function quotaWords(it: NodeProblems['quotaReached'], voice: Voice): Words {
     what: `${voice.name(it)} ${voice.quote(quotaText(it))}`,
     advice: advice ?? voice.quote(RESOURCES[it.resource].advice),
   };
+}
+
+function adviceOnAddress(it: NodeProblems['wrongAddress'], voice: Voice): string {
+  const { node, clients, address, listensAt, role } = it;
+  const allow = `allow connections from the other ${voice.noun}s to ${address}`;
+  if (listensAt === address) return allow;
+  if (listensAt === null) return `correct that address if it is wrong; otherwise ${allow}`;
+  const learner = role === 'learner' ? ' --learner' : '';
+  const correct = voice.isEmbedded
+    ? 'correct the address that it announces or was added with'
+    : `run "bellwether members add ${node} ${listensAt} --client ${clients ?? 'PORT'}${learner}"`;
+  return `it listens at ${listensAt}: ${correct}; or, if the listed address is right, ${allow}`;
 }
