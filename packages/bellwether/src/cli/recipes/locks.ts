@@ -12,6 +12,8 @@ const KINDS: Readonly<Record<LockRow['kind'], string>> = {
   semaphore: 'semaphore',
 };
 
+const OBJECTS = { lock: 'lock', semaphore: 'semaphore', singleton: 'singleton', cron: 'cron job' };
+
 /** @throws UserError */
 export async function showLocks(path: string, options: RecipeOptions): Promise<number> {
   const { pages, ...report } = await readPages<LocksReport>('locks', path, options);
@@ -23,13 +25,15 @@ export async function showLocks(path: string, options: RecipeOptions): Promise<n
   return EXIT_DONE;
 }
 
-function textOf({ path, kind, holders, waiters, unlisted }: LockRow, nowMs: number): string {
+function textOf(lock: LockRow, nowMs: number): string {
+  const { path, kind, holders, waiters, unlisted, object } = lock;
   const cells = (role: string, row: ContenderRow, since: string): readonly string[] => [
     kind === 'readWriteLock' ? `${role} (${row.mode})` : role,
     nameForTerminal(row.owner ?? '-'),
     since,
     row.session?.name ?? '-',
-    row.session?.address ?? '-',
+    // A replica's own client has no port.
+    row.session?.address?.endsWith(':0') === false ? row.session.address : '-',
   ];
   const asked = ({ requestedMs }: ContenderRow): string =>
     requestedMs === null ? '-' : ageText(requestedMs, nowMs);
@@ -43,5 +47,6 @@ function textOf({ path, kind, holders, waiters, unlisted }: LockRow, nowMs: numb
     ...waiters.map((row, at) => cells(`waiter ${at + 1}`, row, asked(row))),
   ]);
   const lines = [...rows, ...(unlisted > 0 ? [`and ${unlisted} more`] : [])];
-  return [`${nameForTerminal(path)} (${KINDS[kind]})`, ...lines].join('\n  ');
+  const title = object ? `${OBJECTS[object.kind]} "${object.name}"` : KINDS[kind];
+  return [nameForTerminal(`${path} (${title})`), ...lines].join('\n  ');
 }

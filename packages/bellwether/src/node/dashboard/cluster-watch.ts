@@ -2,7 +2,7 @@ import { realTime } from '@bellwether/basics';
 import { ownConfigFile } from '../../common/printed-commands.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import type { ReplicaNames } from '../../remote/cluster-check/wording/voice.ts';
-import { stateText } from '../../remote/cluster-check/node-health.ts';
+import { isHeard, stateText } from '../../remote/cluster-check/node-health.ts';
 import { votersUp } from '../../remote/cluster-check/quorum.ts';
 import type { Observation } from '../../remote/cluster-check/observation.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
@@ -17,6 +17,8 @@ export interface NodeSeen {
   /** The response time, including the connection. */
   readonly answerMs: number | null;
   readonly view: NodeView;
+  /** The peers that it has not heard from lately. Absent in older releases. */
+  readonly unheard?: readonly number[];
   /** The address of its dashboard for a remote browser; null if it has none. */
   readonly pages: PagesAddress | null;
 }
@@ -131,5 +133,8 @@ function nodeSeen({ view, version, answerMs, server }: ServerAnswer): readonly N
     host: /^(0\.0\.0\.0|::)$/.test(admin.host) ? server.host : admin.host,
     port: admin.port,
   };
-  return [{ node, version: version ?? null, answerMs: answerMs ?? null, view, pages }];
+  const unheard = view.peers
+    .filter((it) => it.silentMs === null || !isHeard(it))
+    .map((it) => it.node);
+  return [{ node, version: version ?? null, answerMs: answerMs ?? null, view, unheard, pages }];
 }

@@ -189,7 +189,7 @@ describe('the command line', SLOW, () => {
     const health = await bellwether(['health', '--json', '--timeout', '20000']);
     expect(JSON.parse(health.out)).toMatchObject({ application: 'store', votersAlive: 3 });
     const locks = await app.lock('till').use(() => bellwether(['locks']));
-    expect(locks.out).toMatch(/locks\/till[^]*worker\\x1b\[2J/);
+    expect(locks.out).toMatch(/locks\/till \(lock "till"\)[^]*worker\\x1b\[2J/);
     const file = join(directory, 'cli.backup');
     expect(await bellwether(['backup', file])).toMatchObject({ code: 0 });
     expect(readFileSync(file, 'latin1')).toContain('CREATE TABLE orders');

@@ -3,7 +3,6 @@ import { Detour, Lane, laneBetween, placesFor, sizesFor, Tag, useWidth } from '.
 import { count } from '../format.ts';
 import type { ClusterSeen, LiveNode, NodeSeen } from '../link/messages.ts';
 import { useNaming } from '../naming.ts';
-import { isLate } from './connectivity-table.tsx';
 import { roleOf, rowsOf, toneOf } from './nodes-table.tsx';
 
 interface MapProps {
@@ -82,5 +81,5 @@ function linkState(
   }
   const peer = receiver.view.peers.find(({ node }) => node === from);
   if (peer?.connected !== true) return 'cut';
-  return isLate(peer) ? 'slow' : 'up';
+  return receiver.unheard?.includes(from) ? 'slow' : 'up';
 }

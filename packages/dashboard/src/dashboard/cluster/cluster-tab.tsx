@@ -49,12 +49,12 @@ function Headline({ live, cluster }: Known) {
   const problems = health?.problems ?? [];
   const sinceMs = health?.leader?.node === leader ? health?.leader?.sinceMs : undefined;
   const isDown = leader === null || (health?.status === 'down' && health.leader !== null);
-  const tone = isDown ? 'bad' : problems.length > 0 ? 'warn' : 'good';
+  const tone = isDown ? 'bad' : (health?.status ?? 'well') === 'well' ? 'good' : 'warn';
   return (
     <section class="headline" data-tone={tone} aria-label="Cluster status">
       <h1 class="user-text" aria-live="polite">
         {leader === null ? 'No leader: writes are blocked' : `${title(leader)} is the leader`}
-        {leader !== null && <small>{summaryOf(problems.length)}</small>}
+        {leader !== null && <small>{summaryOf(health)}</small>}
       </h1>
       <Facts
         facts={[
@@ -98,9 +98,11 @@ function witnessFacts({ witness, leader, voters }: ClusterSeen['health']): [stri
   ];
 }
 
-function summaryOf(problems: number): string {
-  if (problems === 0) return 'Healthy';
-  return problems === 1 ? '1 problem' : `${problems} problems`;
+function summaryOf(health: ClusterSeen['health'] | undefined): string {
+  if (health === undefined) return 'Checking …';
+  if (health.status === 'well') return 'Healthy';
+  const { length } = health.problems;
+  return length === 1 ? '1 problem' : `${length} problems`;
 }
 
 function canLose(tolerance: number): string {

@@ -2,12 +2,6 @@ import { duration } from '../format.ts';
 import type { ClusterSeen, NodeSeen } from '../link/messages.ts';
 import { useNaming } from '../naming.ts';
 
-type Peer = NodeSeen['view']['peers'][number];
-
-/** As in `bellwether health`: a link that is up may carry only one heartbeat a second. */
-export const isLate = ({ silentMs, link }: Peer): boolean =>
-  (silentMs ?? Infinity) > (link === undefined || link.state === 'down' ? 1_000 : 3_000);
-
 /** Shows, for each pair of nodes, how long ago the row's node last heard from the column's. */
 export function ConnectivityTable({ cluster }: { readonly cluster: ClusterSeen }) {
   const { noun, short, name } = useNaming();
@@ -62,5 +56,5 @@ function ConnectivityCell({ seen, other, isSelf }: CellProps) {
   if (link?.state === 'relayed')
     return <td data-tone="warn">via {link.via.map(name).join(', ')}</td>;
   if (silentMs === null) return <td data-tone="warn">no messages yet</td>;
-  return <td data-tone={isLate(peer) ? 'warn' : 'good'}>{duration(silentMs)}</td>;
+  return <td data-tone={seen.unheard?.includes(other) ? 'warn' : 'good'}>{duration(silentMs)}</td>;
 }
