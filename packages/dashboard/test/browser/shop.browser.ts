@@ -36,7 +36,10 @@ it(
     const viewer = await Viewer.launch();
     onTestFinished(() => viewer.close());
     const [buyer, onlooker] = [await viewer.newPage(), await viewer.newPage()];
-    for (const page of [buyer, onlooker]) await page.goto(url);
+    // On a busy machine, a replica listens before its database is open.
+    for (const page of [buyer, onlooker]) {
+      await expect.poll(async () => (await page.goto(url))?.status(), SLOW).toBe(200);
+    }
     const replicas = onlooker.getByRole('list').last();
 
     for (const [at, pid] of pids().entries()) {
