@@ -77,6 +77,31 @@ describe.runIf(canRun)(
       await machines.expectGrown(late);
     });
 
+    it('stops serving alone after it has grown and lost its disk, however late it is dialled', async () => {
+      const machines = await ThreeMachines.create('yaml');
+      const first = await machines.startWithData(1, [1]);
+      for (const id of [2, 3]) {
+        await machines.start(id, ALL);
+        await machines.expectWaiting(id, WAITS);
+        await followCommands(machines.node(id).output);
+      }
+      await expect.poll(() => healthAt(first.address), PATIENTLY).toContain('3 of 3 voters up');
+      expect(await healthAt(first.address)).toContain('could start a second cluster');
+      expect(first.output).toContain('event=mayStartAlone');
+
+      for (const id of [2, 3]) await machines.node(id).kill();
+      await machines.erase(1);
+      await (await machines.start(1, [1])).waitUntilServing();
+      for (const id of [2, 3]) await machines.start(id, ALL);
+      await expect.poll(() => first.output, PATIENTLY).toContain('so it stops serving');
+      await expect.poll(() => first.mode(), PATIENTLY).toBeUndefined();
+      await machines.node(2).waitUntilServing();
+
+      await machines.erase(1);
+      await machines.start(1, ALL);
+      await machines.expectGrown(1);
+    });
+
     it('grows with DNS discovery', async () => {
       const machines = await ThreeMachines.create('yaml');
       const first = await machines.startWithData(2, []);

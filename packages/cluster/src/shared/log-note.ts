@@ -21,6 +21,7 @@ export type LogNoteEvent =
   | 'linkRelayed'
   | 'logRepaired'
   | 'logRestarted'
+  | 'mayStartAlone'
   | 'membersChanged'
   | 'notAdded'
   | 'peerConnected'

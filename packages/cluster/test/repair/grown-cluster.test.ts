@@ -20,6 +20,8 @@ async function grownWithoutFirst(firstId: number) {
   await expect
     .poll(() => first.cluster.status.raft.membership, PATIENTLY)
     .toMatchObject({ voters: [1, 2, 3], votersOutgoing: [] });
+  const warns = [first, ...added].map(({ cluster }) => cluster.status.history?.mayStartAlone);
+  expect(warns).toEqual([true, undefined, undefined]);
   await first.cluster.stop();
   await added[0]!.cluster.propose(deposit('a'));
   const wipe = (): void => rmSync(join(directory, `${firstId}`), { recursive: true, force: true });

@@ -179,6 +179,7 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   },
   logRepaired: NOTE,
   logRestarted: NOTE,
+  mayStartAlone: { level: 'warn' },
   membersChanged: STEP,
   peerConnected: { ...STEP, ends: 'peerUnreachable' },
   peerLost: { level: 'warn', repeats: 'none' },

@@ -117,12 +117,19 @@ function witnessReportOf(witness: WitnessStatus): WitnessReport {
   return { description, ...(problem !== undefined && { problem }), ...pairReportOf(witness) };
 }
 
-function historyViewOf({ id, description, foreign, disk }: HistoryStatus): HistoryView {
+function historyViewOf(history: HistoryStatus): HistoryView {
+  const { id, description, foreign, disk, mayStartAlone } = history;
   const refused = foreign.map((it) => ({
     node: serverIdOf(it.nodeId),
     description: it.description,
   }));
-  return { id: id ?? null, description, foreign: refused, ...(disk && { disk }) };
+  return {
+    id: id ?? null,
+    description,
+    foreign: refused,
+    ...(disk && { disk }),
+    ...(mayStartAlone && { mayStartAlone }),
+  };
 }
 
 const repairViewOf = ({ cause, finding, phase, message }: RepairStatus): RepairView => ({

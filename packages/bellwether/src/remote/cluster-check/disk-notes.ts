@@ -27,5 +27,13 @@ export function diskNotes(
     const advice = repair.found === 'damaged' ? 'its disk' : 'that the right volume is mounted';
     return `${voice.name({ node })} started with ${FOUND[repair.found]} ${ago} ago: check ${advice}`;
   });
-  return views.some(({ present }) => present !== undefined) ? [...repairs, MOVED] : repairs;
+  const alone = views
+    .filter(({ history }) => history?.mayStartAlone)
+    .map(
+      ({ node }) =>
+        `${voice.name({ node })} was started as the only voter, and could start a second cluster ` +
+        'after the loss of its disk: list all members in its configuration',
+    );
+  const moved = views.some(({ present }) => present !== undefined) ? [MOVED] : [];
+  return [...repairs, ...alone, ...moved];
 }

@@ -171,6 +171,8 @@ export interface HistoryView {
   readonly foreign: readonly { readonly node: number; readonly description: string }[];
   /** Absent in older releases. */
   readonly disk?: DiskStatus;
+  /** Present if it would bootstrap alone on an empty disk, although the cluster has grown. */
+  readonly mayStartAlone?: true;
 }
 
 export type RepairView = Pick<RepairStatus, 'cause' | 'finding' | 'phase' | 'message'>;

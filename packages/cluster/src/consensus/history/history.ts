@@ -89,6 +89,7 @@ export class History implements BootstrapWatch {
   /** A repair is complete once the service has applied this entry. */
   #repairedIndex: LogIndex | undefined;
   #ticks = 0;
+  #hasWarned = false;
 
   /** Must be constructed before the core does any work. */
   constructor(node: Owner, dependencies: Dependencies) {
@@ -152,7 +153,16 @@ export class History implements BootstrapWatch {
     const foreign = status.foreign.map((it) =>
       this.#missedBootstrap(it.nodeId, status) ? { ...it, missedBootstrap: true as const } : it,
     );
-    return { ...status, foreign, ...(disk && { disk }) };
+    const mayStartAlone = this.#mayStartAlone && { mayStartAlone: true as const };
+    return { ...status, foreign, ...(disk && { disk }), ...mayStartAlone };
+  }
+
+  /** See `HistoryStatus.mayStartAlone`. */
+  get #mayStartAlone(): boolean {
+    const { id, core } = this.#node;
+    if (this.#dependencies.history?.mayHaveGrown !== true) return false;
+    const isOnlyInitialVoter = core.state.config.initialMembership.voters.join() === String(id);
+    return isOnlyInitialVoter && core.membership.voters.some((voter) => voter !== id);
   }
 
   /** Every member that has connected has told this node about its disk. */
@@ -221,6 +231,7 @@ export class History implements BootstrapWatch {
     const nowMs = this.#dependencies.clock.nowMs();
     this.identity?.check();
     this.addresses.check();
+    this.#warnOfStartAlone();
     this.#ownDisks?.check(nowMs);
     this.#greetings?.check(nowMs);
   }
@@ -253,6 +264,12 @@ export class History implements BootstrapWatch {
     if (this.#rejoin?.isDone === true) this.#rejoin = undefined;
     if (this.#rejoin === undefined) this.#ownDisks?.own.onParticipating();
     if (this.#repairedIndex !== undefined) this.#reportRepair(this.#repairedIndex);
+  }
+
+  #warnOfStartAlone(): void {
+    if (this.#hasWarned || !this.#mayStartAlone) return;
+    this.#hasWarned = true;
+    this.#dependencies.onEvent?.(START_ALONE, { event: 'mayStartAlone' });
   }
 
   #reportRepair(index: LogIndex): void {
@@ -370,6 +387,10 @@ export class History implements BootstrapWatch {
     });
   }
 }
+
+const START_ALONE =
+  'the cluster has grown, but this node was started as its only voter, so after the loss of its ' +
+  'disk it could start a second cluster. List all members in its peers';
 
 function outdatedText(how: Outdated, peer: NodeId): string {
   const fact = how === 'replaced' ? 'has since run on another one' : 'has had a later state';

@@ -12,6 +12,8 @@ export interface HistoryStatus {
   readonly foreign: readonly ForeignPeer[];
   /** Absent on a node without a disk. */
   readonly disk?: DiskStatus | undefined;
+  /** Set if the cluster has other voters, but this node would bootstrap alone on an empty disk. */
+  readonly mayStartAlone?: true;
 }
 
 /** The identity of a node's data directory. */
