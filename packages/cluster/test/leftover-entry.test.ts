@@ -21,6 +21,7 @@ function emptyVoter() {
     store: { stored: undefined, write: () => {}, newId: () => 'b2' },
     onEvent: (text) => void logged.push(text),
     nowMs: () => 0,
+    knowsDiskOf: () => false,
   });
   const meet = (peer: number, claim: Claim): void => identity.onConnected(peer, encodeClaim(claim));
   for (const peer of [2, 5]) meet(peer, EMPTY);

@@ -11,7 +11,8 @@ const ignore = (): void => {};
 it('flushes with nothing to write do not make a slow disk look fast', () => {
   const jobs: (() => void)[] = [];
   const fileSystem = new FaultyFileSystem({ random: () => 0, schedule: (job) => jobs.push(job) });
-  const shared = new SharedLog({ fileSystem, directory: '/data', clusterId: 'test', nodeId: 1 });
+  const place = { fileSystem, directory: '/data', clusterId: 'test', nodeId: 1 };
+  const shared = new SharedLog({ ...place, onNotCompacted: ignore });
   const health = { nowMs: 0, standings: {} };
   const disk = new SharedDisk(
     shared,
