@@ -1,10 +1,12 @@
 /* The Kubernetes witness against replies that a real API server cannot be made to give. */
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { kubernetesWitness } from '@bellwether/cluster';
 import { CertificateAuthority, titled, whyNoCertificates } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -22,9 +24,17 @@ function lease(value: string): RequestListener {
   return reply(200, JSON.stringify({ kind: 'Lease', metadata }));
 }
 
-let keys: { key: string; cert: string; ca: string };
+interface ServerKeys {
+  key: string;
+  cert: string;
+  ca: string;
+}
 
-async function serve(...replies: RequestListener[]) {
+let keys: ServerKeys;
+
+const serve = (...replies: RequestListener[]) => serveWith(keys, replies);
+
+async function serveWith(keys: ServerKeys, replies: RequestListener[]) {
   const seen = { methods: [] as unknown[], connections: 0 };
   const server = createServer(keys, (request, response) => {
     seen.methods.push(request.method);
@@ -36,7 +46,8 @@ async function serve(...replies: RequestListener[]) {
   const directory = scratchDirectory({ namespace: 'team', token: 'old', 'ca.crt': keys.ca });
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const write = (file: string, text: string): void => writeFileSync(join(directory, file), text);
-  return { witness: kubernetesWitness({ name: 'w', server: url, directory }), seen, write };
+  const options = { name: 'w', server: url, directory };
+  return { witness: kubernetesWitness(options), options, seen, write };
 }
 
 describe.skipIf(whyNoCertificates())(titled('the Kubernetes witness', whyNoCertificates()), () => {
@@ -77,6 +88,36 @@ describe.skipIf(whyNoCertificates())(titled('the Kubernetes witness', whyNoCerti
     await expect(read(witness)).rejects.toThrow('ca.crt');
     write('ca.crt', keys.ca);
     expect(await read(witness)).toBe('a');
+  });
+
+  it('trusts an intermediate CA without its root, but not its siblings or its root', async () => {
+    const root = new CertificateAuthority('root');
+    const issuing = new CertificateAuthority('issuing', root);
+    const readFrom = async (issuer: CertificateAuthority) => {
+      const { key, cert } = issuer.issue(['127.0.0.1']);
+      const own = { key, cert: cert + issuer.certificate, ca: issuing.certificate };
+      return await read((await serveWith(own, [lease('a')])).witness);
+    };
+    expect(await readFrom(issuing)).toBe('a');
+    await expect(readFrom(new CertificateAuthority('sibling', root))).rejects.toThrow('ca.crt');
+    await expect(readFrom(root)).rejects.toThrow('ca.crt');
+  });
+
+  it("does not fall back to the system's CAs if its file is empty", async () => {
+    const { options, seen, write } = await serve(lease('a'));
+    write('system.pem', keys.ca);
+    write('ca.crt', '');
+    const program = `
+      import { kubernetesWitness } from '${new URL('../../dist/index.js', import.meta.url).href}';
+      await kubernetesWitness(${JSON.stringify(options)}).read({ signal: AbortSignal.timeout(20_000) });`;
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(options.directory, 'system.pem') };
+    const run = promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], {
+      env,
+    });
+    await expect(run).rejects.toMatchObject({
+      stderr: expect.stringContaining('ca.crt') as string,
+    });
+    expect(seen).toEqual({ methods: [], connections: 1 });
   });
 
   it('abandons a silent connection', async () => {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Agent, IncomingMessage } from 'node:http';
 import { join } from 'node:path';
+import { withNodeRules } from '@bellwether/basics';
 import { STORE_LIMITS } from './limits.ts';
 
 export interface ApiReply {
@@ -61,7 +62,8 @@ export class KubernetesApi {
     const outgoing = this.#https.request(this.#server + path, {
       method,
       agent: this.#agent,
-      ca: readAccountFile(this.#directory, 'ca.crt'),
+      // In a list, because Node.js takes an empty text for its own public CAs.
+      ...withNodeRules({ ca: [readAccountFile(this.#directory, 'ca.crt')] }),
       headers: {
         accept: 'application/json',
         authorization: `Bearer ${token}`,
