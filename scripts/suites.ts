@@ -43,7 +43,7 @@ const INTEGRATION = [
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
-     witnesses/options`,
+     security/following-keys witnesses/options`,
   ),
   ...tests('client', 'servers/*'),
   ...tests(
@@ -138,7 +138,7 @@ export const ISOLATED = [
     'cluster',
     `embedding/divergence embedding/failures embedding/holds embedding/leading
      embedding/restart-by-name embedding/snapshot-check embedding/waiting io-thread news
-     snapshot-pace tcp-transport`,
+     peer-tls snapshot-pace tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost znodes-limit'),
   ...tests('sqlite', 'node/checks'),

@@ -80,7 +80,7 @@ export {
   type DatedCertificate,
   type ExpiryNotice,
 } from './tls/expiry.ts';
-export { readRevocationList, splitLists } from './tls/revocation-list.ts';
+export { isRevoked, readRevocationList, splitLists } from './tls/revocation-list.ts';
 export { subjectField, subjectOf } from './tls/subject.ts';
 export { contextOptions, type KeyMaterial } from './tls/key-material.ts';
 export { TLS_PROBE_PROTOCOL } from './tls/probes.ts';

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { connect, createServer } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
@@ -157,6 +158,67 @@ describe.skipIf(reason !== undefined)(title, () => {
   };
   const yesterday = new Date(Date.now() - 86_400_000);
   const day = yesterday.toISOString().slice(0, 10);
+
+  describe('a peer whose certificate has expired', () => {
+    const PAST = { from: new Date(0), to: yesterday };
+    const fingerprintOf = ({ cert }: Certified): string => new X509Certificate(cert).fingerprint256;
+
+    /** Connects the two in both directions. Returns the refusals, with 'accepted' for none. */
+    async function outcomes(own: KeyMaterial, peer: Certified, listed?: Certified) {
+      vi.stubEnv('BELLWETHER_EXPIRED_PEERS', listed && `00, ${fingerprintOf(listed)}`);
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const found: string[] = [];
+      for (const ownId of [1, 2]) {
+        const { start, signal, events } = await fixture();
+        for (const id of [1, 2]) await start(id, { material: id === ownId ? own : material(peer) });
+        const outcome = () => events.find((it) => /^2: (connected|node 1: .*refuse)/.test(it));
+        await signal.until(() => outcome() !== undefined);
+        found.push(outcome()!.startsWith('2: connected') ? 'accepted' : outcome()!);
+      }
+      return found;
+    }
+    const twice = (text: string): unknown[] =>
+      [1, 2].map(() => expect.stringMatching(text) as unknown);
+
+    it('is accepted by a node that has renewed it with the same key', async () => {
+      const old = issue([HOST], PAST);
+      expect(await outcomes(material(issue([HOST], { key: old.key })), old)).toEqual(
+        twice('^accepted'),
+      );
+    });
+
+    it('is refused if that renewal has other names, or has expired too', async () => {
+      const old = issue([HOST], PAST);
+      const { key } = old;
+      for (const own of [issue([HOST, 'other'], { key }), issue([HOST], { key, ...PAST })]) {
+        expect(await outcomes(material(own), old)).toEqual(twice('expired on'));
+      }
+    });
+
+    it('is accepted if its fingerprint is listed, which the refusal suggests', async () => {
+      const old = issue([HOST], PAST);
+      const setting = `BELLWETHER_EXPIRED_PEERS=${fingerprintOf(old).replaceAll(':', '').toLowerCase()}`;
+      expect(await outcomes(material(), old, issue([HOST], PAST))).toEqual(twice(setting));
+      expect(await outcomes(material(), old, old)).toEqual(twice('^accepted'));
+    });
+
+    it('is refused although it is listed, if it is revoked or for another host', async () => {
+      const [revoked, spared] = [issue([HOST], PAST), issue([HOST], PAST)];
+      authority!.revoke(revoked);
+      const own = material(issue(), { crl: [authority!.revocationList()] });
+      expect(await outcomes(own, revoked, revoked)).toEqual(twice('renew it$'));
+      expect(await outcomes(own, spared, spared)).toEqual(twice('^accepted'));
+      const misnamed = issue(['other'], PAST);
+      expect(await outcomes(own, misnamed, misnamed)).toEqual(twice('is for other'));
+    });
+
+    it('is not suggested for the list if another CA has signed it', async () => {
+      const foreign = new CertificateAuthority().issue([HOST], PAST);
+      for (const refusal of await outcomes(material(), foreign)) {
+        expect(refusal).toMatch(/refuse(?!.*BELLWETHER_EXPIRED_PEERS)/);
+      }
+    });
+  });
 
   it.each<[string, () => KeyMaterial, string]>([
     [

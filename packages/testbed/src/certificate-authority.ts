@@ -28,6 +28,8 @@ export interface CertificateTerms {
   readonly onlyFor?: 'serverAuth' | 'clientAuth';
   /** The common name. Default: the first host. */
   readonly name?: string;
+  /** The private key, for a renewal that keeps it. Default: a new one. */
+  readonly key?: string;
   /** Lines of OpenSSL's `x509v3_config`, such as `extendedKeyUsage = serverAuth,clientAuth`. */
   readonly extensions?: readonly string[];
 }
@@ -94,8 +96,7 @@ export class CertificateAuthority {
    * @param hosts names and IP addresses for which it is valid; the first is also its subject
    */
   issue(hosts: readonly string[], terms: CertificateTerms = {}): Certified {
-    const key = newKey();
-    const { name = hosts[0] ?? '' } = terms;
+    const { name = hosts[0] ?? '', key = newKey() } = terms;
     return { key, cert: this.#certify(key, name, extensionsFor(hosts, terms), terms) };
   }
 

@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { blocksIn } from './chain.ts';
 import { type DerValue, partAt, partsOf, readDer, TAG } from './der.ts';
 import { nameText } from './subject.ts';
@@ -21,14 +22,35 @@ export function splitLists(text: string): readonly string[] {
 
 /** @param text one list in PEM that OpenSSL has accepted */
 export function readRevocationList(text: string): RevocationList {
-  const der = Buffer.from(text.replace(/-----[^-]*-----/g, ''), 'base64');
-  const fields = partsOf(partAt(readDer(der), 0)).filter(({ tag }) => tag !== TAG.integer);
-  const [, issuer, thisUpdate, nextUpdate] = fields;
+  const [, issuer, thisUpdate, nextUpdate] = fieldsOf(text);
   return {
     issuer: issuer === undefined ? '' : nameText(issuer),
     startMs: timeMsOf(thisUpdate) ?? 0,
     endMs: timeMsOf(nextUpdate) ?? Infinity,
   };
+}
+
+/**
+ * True if a list of the certificate's issuer names it. The lists' signatures are not checked.
+ *
+ * @param texts lists in PEM that OpenSSL has accepted
+ */
+export function isRevoked(certificate: X509Certificate, texts: readonly string[]): boolean {
+  const parts = partsOf(partAt(readDer(certificate.raw), 0));
+  // The version before the serial number is optional.
+  const [serial, , issuer] = parts.slice(parts.findIndex(({ tag }) => tag === TAG.integer));
+  return texts.flatMap(splitLists).some((text) => {
+    const [, listIssuer, ...rest] = fieldsOf(text);
+    const entries = rest.find(({ tag }) => tag === TAG.sequence);
+    if (entries === undefined || nameText(listIssuer!) !== nameText(issuer!)) return false;
+    return partsOf(entries).some((entry) => partAt(entry, 0).content.equals(serial!.content));
+  });
+}
+
+/** The fields of a list after its optional version. */
+function fieldsOf(text: string): readonly DerValue[] {
+  const der = Buffer.from(text.replace(/-----[^-]*-----/g, ''), 'base64');
+  return partsOf(partAt(readDer(der), 0)).filter(({ tag }) => tag !== TAG.integer);
 }
 
 function timeMsOf(value: DerValue | undefined): number | undefined {

@@ -6,7 +6,9 @@ import { createLogger } from '../../common/log/logger.ts';
 import { setCommandTarget } from '../../common/printed-commands.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { loadConfig } from '../../config/load-config.ts';
+import { renewalCheck } from '../../node/check-keys.ts';
 import type { RunningServer } from '../../serve/start-server.ts';
+import { NodeSecurity } from '../../tls/node-security.ts';
 import { LeaderDialer } from '../../tools/takeover/dial-leader.ts';
 import { FollowingNode } from '../../tools/takeover/following-node.ts';
 import { readOldServers } from '../../tools/takeover/old-servers.ts';
@@ -37,19 +39,24 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   logFindings({ ...loaded, warnings }, log);
   logReopenings(log);
   ignoreClosedOutput();
-  const peers = config.security?.peers;
-  const dialer = new LeaderDialer(
+  const security =
+    config.security &&
+    new NodeSecurity(config.security, log, renewalCheck(config), (keys) => dialer.renew(keys));
+  const peers = security?.peers;
+  const dialer: LeaderDialer = new LeaderDialer(
     peers?.call === 'tls' && !options.plainQuorum ? peers : undefined,
-    log,
   );
+  const keyFault = (): string | undefined => security?.fault;
   const oldPaths = options.zookeeperData ?? oldPathsBeside(config, options.config);
   let server: RunningServer | undefined;
   const isServing = (): boolean => server?.defaultGroup.leadership.isServing ?? false;
   // The data on disk is crash-safe.
   const leaveSignals = onStopSignals(() => process.exit(EXIT_DONE));
-  const node = new FollowingNode({ link, servers, oldPaths, dialer, log, isServing });
+  const node = new FollowingNode({ link, servers, oldPaths, dialer, log, isServing, keyFault });
   startConsensusAhead();
   await withFileErrors(() => node.run()).finally(leaveSignals);
+  // The server watches the files from here on.
+  security?.close();
   return await runNode(config, { supervised: false, onStarted: (started) => (server = started) });
 }
 

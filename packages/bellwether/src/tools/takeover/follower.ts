@@ -82,7 +82,6 @@ export class Follower {
   stop(): void {
     this.#isStopped = true;
     this.takeCopy();
-    this.#options.dialer.close();
   }
 
   /**

@@ -29,6 +29,8 @@ export interface FollowingOptions {
   readonly log: Logger;
   /** True once the server that is started after `run` is serving clients. */
   readonly isServing: () => boolean;
+  /** Why that server could not work with the TLS files as they are now. */
+  readonly keyFault: () => string | undefined;
 }
 
 /**
@@ -103,6 +105,7 @@ export class FollowingNode implements Commands {
       };
     }
     this.#staging.checkIsUnused();
+    this.#checkKeys();
     const { leader, trouble, members } = this.#follower;
     const known = { ...own, logTrouble, members, copy: this.#copyStatus() };
     return leader === undefined
@@ -120,6 +123,7 @@ export class FollowingNode implements Commands {
     return this.#exclusively(async () => {
       await this.#checkStopped(gone);
       await checkPortsAreFree(this.#config);
+      this.#checkKeys();
       const { epoch, members, proposedZxid } = this.#follower;
       const files = this.#logs.files();
       const known = { copy: this.#follower.takeCopy(), epoch, earlier: this.#last };
@@ -181,6 +185,11 @@ export class FollowingNode implements Commands {
     const awaited = await this.awaited(gone);
     if (awaited.length > 0)
       throw new DataError(`ZooKeeper has not stopped at ${awaited.join(', ')}`);
+  }
+
+  #checkKeys(): void {
+    const fault = this.#options.keyFault();
+    if (fault !== undefined) throw new DataError(`its TLS files would not work: ${fault}`);
   }
 
   async #compareLogs(): Promise<void> {

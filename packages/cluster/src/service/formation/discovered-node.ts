@@ -136,6 +136,8 @@ export class DiscoveredNode {
         ? new LocalApplication({ ...options, isSecured, onWarning })
         : undefined,
       options.scripts,
+      // A secret has only one way to fail, which the formation reports.
+      tls && onWarning,
     );
     this.#directories =
       options.dataDir === undefined ? undefined : this.#directoriesIn(options.dataDir);

@@ -5,6 +5,7 @@ import type { NodeId } from '@bellwether/raft';
 import { readBytes } from '../../shared/transport/read-bytes.ts';
 import { SecureSocketError, type SecureSockets } from '../../shared/transport/secure-socket.ts';
 import {
+  addressText,
   isSameAddress,
   parseAnnouncement,
   type Address,
@@ -12,6 +13,7 @@ import {
   type ProbeResult,
 } from './announcement.ts';
 import { isLoopback } from '../../shared/transport/interfaces.ts';
+import { LoggedOnce } from '../../shared/transport/logged-once.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import type { LocalApplication } from './local-application.ts';
 import type { ScriptHost } from './scripts.ts';
@@ -36,12 +38,23 @@ export class DiscoveryPort {
   readonly #security: SecureSockets;
   readonly #application: LocalApplication | undefined;
   readonly #scripts: ScriptHost | undefined;
+  readonly #onDenied: ((text: string) => void) | undefined;
+  readonly #denials = new LoggedOnce();
   readonly #sockets = new Set<Socket>();
   readonly #handshakes = new Set<AbortController>();
   #server: Server | undefined;
 
-  /** @param application if given, the replicas of other applications appear under another name */
-  constructor(security: SecureSockets, application?: LocalApplication, scripts?: ScriptHost) {
+  /**
+   * @param application if given, the replicas of other applications appear under another name
+   * @param onDenied receives each distinct reason for which a probe was denied, as a sentence
+   */
+  constructor(
+    security: SecureSockets,
+    application?: LocalApplication,
+    scripts?: ScriptHost,
+    onDenied?: (text: string) => void,
+  ) {
+    this.#onDenied = onDenied;
     this.#scripts = scripts;
     this.#application = application;
     this.#security = security;
@@ -67,7 +80,13 @@ export class DiscoveryPort {
       socket = await this.#secure((signal) => this.#security.connect(host, port, { signal }));
     } catch (error) {
       if (!(error instanceof SecureSocketError)) throw error;
-      if (error.failure === 'denied') return this.#explainDenial({ host, port }, request);
+      if (error.failure === 'denied') {
+        const result = await this.#explainDenial({ host, port }, request);
+        const where = addressText({ host, port });
+        if (result === 'denied' && this.#denials.isNew(where, error.message))
+          this.#onDenied?.(`cannot connect to the replica at ${where}: ${error.message}`);
+        return result;
+      }
       if (error.failure === 'failed') return 'silent';
       const isLocal = host === request.host || isLoopback(host);
       return isLocal ? explainLocalRefusal({ host, port }) : 'refused';

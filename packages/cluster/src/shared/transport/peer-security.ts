@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { connect as connectPlain, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import {
@@ -9,12 +10,14 @@ import {
   startMsOf,
   TLS_FIRST_BYTE,
   TlsAcceptor,
+  type CertificateOwner,
   type Given,
   type KeyMaterial,
   type WireSecurity,
 } from '@bellwether/basics';
 import { assert } from '../assert.ts';
 import { ClusterError } from '../errors.ts';
+import { ExpiredPeers } from './expired-peers.ts';
 import { checkMaterial, ownCertificate, peerContext } from './key-material.ts';
 import { refusalAsPeer, type KnownHosts, type PeerRules } from './peer-identity.ts';
 import type { PeerTls } from './peer-tls.ts';
@@ -59,6 +62,7 @@ interface InUse {
   readonly context: SecureContext;
   readonly acceptor: TlsAcceptor;
   readonly rules: PeerRules;
+  readonly expiredPeers: ExpiredPeers;
   readonly material: Given<KeyMaterial>;
 }
 
@@ -124,7 +128,9 @@ export class PeerSecurity {
     const acceptor = new TlsAcceptor({ ...options, ...judgedHere });
     const { checkNames, peerNames } = this.#tls ?? {};
     const own = ownCertificate(material);
-    return { context, acceptor, material: { ...material }, rules: { own, checkNames, peerNames } };
+    const rules = { own, checkNames, peerNames };
+    const copy = { ...material };
+    return { context, acceptor, material: copy, rules, expiredPeers: new ExpiredPeers(own, copy) };
   }
 
   /**
@@ -205,8 +211,7 @@ export class PeerSecurity {
     assert(this.#inUse !== undefined, 'certificates are loaded before listening');
     this.#inUse.acceptor.accept(socket, {
       onSecure: (secure) => {
-        const certificate = certificateOf(secure);
-        const refusal = refusalOfCertificate(secure, certificate, 'the caller');
+        const refusal = this.#refusalOfChain(secure, certificateOf(secure), 'the caller');
         if (refusal === undefined) then.onReady(secure);
         else refuse(secure, refusal, then);
       },
@@ -236,10 +241,25 @@ export class PeerSecurity {
 
   #refusalOfCalled(socket: TLSSocket, host: string): string | undefined {
     const certificate = certificateOf(socket);
-    const untrusted = refusalOfCertificate(socket, certificate, 'the called node');
+    const untrusted = this.#refusalOfChain(socket, certificate, 'the called node');
     if (untrusted !== undefined || certificate === undefined) return untrusted;
     const hosts = { claimed: [host], members: [host] };
     return refusalAsPeer(certificate, 'the called node', hosts, this.#rules);
+  }
+
+  #refusalOfChain(
+    socket: TLSSocket,
+    certificate: X509Certificate | undefined,
+    who: CertificateOwner,
+  ): string | undefined {
+    const refusal = refusalOfCertificate(socket, certificate, who);
+    if (certificate === undefined || String(socket.authorizationError) !== 'CERT_HAS_EXPIRED')
+      return refusal;
+    assert(this.#inUse !== undefined, 'a TLS connection needs certificates');
+    const { expiredPeers } = this.#inUse;
+    if (expiredPeers.accepts(certificate)) return undefined;
+    const advice = expiredPeers.adviceFor(certificate);
+    return advice === undefined ? refusal : `${refusal}, ${advice}`;
   }
 
   get #sharedSecrets(): SharedSecrets {
