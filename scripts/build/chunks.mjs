@@ -3,7 +3,7 @@
 
 /** The modules that each use loads, together with their static imports. */
 const USES = {
-  ahead: /bellwether\/dist\/cli\/start-node\.js$/,
+  ahead: /bellwether\/dist\/(cli\/start-node|common\/hangups)\.js$/,
   server: /bellwether\/dist\/cli\/serve\/serve(-program)?\.js$/,
   config: /bellwether\/dist\/config\/.*\/(yaml-config|zoo-cfg)\.js$/,
   cli: /bellwether\/dist\/cli\/run\.js$/,

@@ -107,8 +107,9 @@ describe.skipIf(whyNoCertificates())(titled('the Kubernetes witness', whyNoCerti
     const { options, seen, write } = await serve(lease('a'));
     write('system.pem', keys.ca);
     write('ca.crt', '');
+    const library = new URL('../../dist/index.js', import.meta.url).href;
     const program = `
-      import { kubernetesWitness } from '${new URL('../../dist/index.js', import.meta.url).href}';
+      import { kubernetesWitness } from ${JSON.stringify(library)};
       await kubernetesWitness(${JSON.stringify(options)}).read({ signal: AbortSignal.timeout(20_000) });`;
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(options.directory, 'system.pem') };
     const run = promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], {

@@ -274,7 +274,7 @@ describe.skipIf(whyNoNetworks())(
       const library = new URL('../../../dist/index.js', import.meta.url).href;
       const programs = [1, 2].map((id) => {
         const main = `
-        import { Cluster, valueRestore, valueSnapshot } from '${library}';
+        import { Cluster, valueRestore, valueSnapshot } from ${JSON.stringify(library)};
         const stateMachine = { apply: () => 'applied', snapshot: () => valueSnapshot(0),
           restore: () => valueRestore(() => {}) };
         const options = ${JSON.stringify({ id, peers, dataDir: 'data' })};
