@@ -191,3 +191,36 @@ describe.each([900, 2_000])('five nodes with flushes of %d ms', (flushMs) => {
     expectSeedsToPass({ first: 1, last: 7 }, calm, APPLICATIONS.groups);
   });
 });
+
+it('a silent relay gives way to a working link without the round trip of a probe', TIMEOUT, () => {
+  const roundTripMs = 90;
+  const returnsMs: number[] = [];
+  const failRelay = once((victim) => {
+    const { network, nodes, world } = victim;
+    const leader = leaderOf(victim)!;
+    const [peer = 0, relay = 0] = nodes.filter((it) => it !== leader).map(({ id }) => id);
+    const [direct, fromRelay] = [network.link(peer, leader.id), network.link(relay, leader.id)];
+    const stateOfRoute = () => leader.process!.driver.transport.linkTo?.(peer)?.state;
+    const onReturned = (ms: number): void => {
+      returnsMs.push(ms);
+      fromRelay.heal();
+    };
+    const cutRelay = (): void => {
+      expect(stateOfRoute()).toBe('relayed');
+      fromRelay.cut();
+      when(victim, () => stateOfRoute() === 'direct', onReturned);
+    };
+    const healDirect = (): void => {
+      direct.heal();
+      world.after(2_000, cutRelay);
+    };
+    direct.cut();
+    when(victim, () => stateOfRoute() === 'relayed', healDirect);
+  });
+  const conditions = { ...under(1, roundTripMs), hasDefaults: true };
+  const options = { conditions, nodes: 3, safetyMs: 8_000, faults: [failRelay] };
+  const results = expectSeedsToPass(SEEDS, options, registerApplication);
+  expect(returnsMs).toHaveLength(results.length);
+  // Three heartbeat intervals and two ticks, after the packets that were in flight.
+  expect(Math.max(...returnsMs)).toBeLessThanOrEqual(170 + roundTripMs / 2);
+});

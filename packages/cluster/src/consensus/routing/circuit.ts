@@ -29,6 +29,8 @@ export class Circuit {
   readonly end: CircuitEnd;
   readonly snapshots: RelayedSnapshots;
   heardTick: number;
+  /** False until the peer's first packet, which takes a round trip through the relays. */
+  isAnswered = false;
   readonly #node: RoutingNode;
   readonly #output = new ByteWriter();
   readonly #input = new FrameSplitter((body) => this.#onFrame(body));
@@ -92,6 +94,7 @@ export class Circuit {
   onData({ offset, acknowledged, bytes }: Data): void {
     if (!this.#isOpen || offset !== this.#received) return;
     this.heardTick = this.#node.tick;
+    this.isAnswered = true;
     this.#acknowledged = Math.min(acknowledged, this.#sent);
     this.#received += bytes.length;
     try {

@@ -31,6 +31,8 @@ export class DirectLink {
   /** When a request was first sent since the peer was heard. */
   #askedTick = Infinity;
   #reportedTick = 0;
+  /** When the peer last echoed a report, which shows that both directions work. */
+  #echoedTick = -Infinity;
   #reportedReach: Reach | undefined;
   /** When `report` arrived; undefined once it has been echoed. */
   #receivedMs: number | undefined;
@@ -51,6 +53,10 @@ export class DirectLink {
 
   get silentTicks(): number {
     return this.isResting ? 0 : this.#node.tick - this.#heardTick;
+  }
+
+  get unechoedTicks(): number {
+    return this.#node.tick - this.#echoedTick;
   }
 
   get unreportedTicks(): number {
@@ -105,6 +111,7 @@ export class DirectLink {
     this.#receivedMs = nowMs;
     const roundTripMs = nowMs - report.echoMs - report.heldMs;
     if (report.heldMs < 0 || !(roundTripMs > 0)) return;
+    this.#echoedTick = this.#node.tick;
     if (this.#roundTrips.push(roundTripMs) > ROUTING_LIMITS.roundTripSamples) {
       this.#roundTrips.shift();
     }

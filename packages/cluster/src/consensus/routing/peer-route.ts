@@ -45,6 +45,8 @@ export class PeerRoute {
   #connects = 0;
   #mayRest = false;
   #lostTick = 0;
+  /** Consecutive ticks in which the circuit was silent while the unused link worked. */
+  #linkOnlyTicks = 0;
   /** Since when the neighbours have been connected to the peer. */
   #offeredTick: number;
 
@@ -238,6 +240,11 @@ export class PeerRoute {
     // A pause of the peer silences both paths, and says nothing about the link.
     const lagTicks = (this.link?.silentTicks ?? Infinity) - circuit.silentTicks;
     if (lagTicks >= ticks.probeAfter + ticks.grace) this.#recovery.onBad();
+    // Echoes prove what a probe of the link would, without waiting for its round trip.
+    const isEchoing = (this.link?.unechoedTicks ?? Infinity) <= ticks.probeAfter;
+    const isSilent = circuit.isAnswered && circuit.silentTicks > 1;
+    this.#linkOnlyTicks = isEchoing && isSilent ? this.#linkOnlyTicks + 1 : 0;
+    if (this.#linkOnlyTicks >= ticks.probeAfter + ticks.grace) this.onRelayLost();
   }
 
   #isOverdue(): boolean {
