@@ -20,13 +20,14 @@ import {
 } from '@bellwether/raft';
 import type { Logger } from '../common/log/logger.ts';
 import type { Server } from '../remote/ask-word.ts';
-import type { GroupReport, RelayedGroups } from '../remote/reports/group-report.ts';
+import type { GroupReport } from '../remote/reports/group-report.ts';
 import type {
   AdminAddress,
   BackupStatus,
   FullView,
   NodeView,
   ServerMode,
+  RelayedReport,
 } from '../remote/reports/node-view.ts';
 import { isOfCatalogue, withCatalogue } from './groups/catalogue-format.ts';
 import { ReplicatedCatalogue } from './groups/replicated-catalogue.ts';
@@ -71,7 +72,7 @@ export interface NodeFacts {
   readonly adminAddress?: (() => Omit<AdminAddress, 'path'> | undefined) | undefined;
   readonly groups?: () => readonly GroupFigures[];
   readonly groupReports?: () => readonly GroupReport[];
-  readonly peerGroups?: () => Promise<readonly RelayedGroups[]>;
+  readonly peerGroups?: () => Promise<readonly RelayedReport[]>;
   readonly backups?: () => BackupStatus | undefined;
 }
 

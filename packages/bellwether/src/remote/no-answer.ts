@@ -1,7 +1,8 @@
 import { TlsError } from '@bellwether/basics';
 
 /**
- * - certificate: either side rejects the other's certificate.
+ * - expired: the server's certificate has expired.
+ * - certificate: either side rejects the other's certificate for another reason.
  * - tls: the two sides disagree on TLS for another reason.
  * - wrongPort: something else listens there.
  * - notAllowed: the server's whitelist lacks the four-letter word.
@@ -13,6 +14,7 @@ export type NoAnswerCode =
   | 'unknownHost'
   | 'lookupFailed'
   | 'unreachable'
+  | 'expired'
   | 'certificate'
   | 'tls'
   | 'wrongPort'
@@ -68,7 +70,7 @@ const NOT_OF_CERTIFICATES: readonly TlsError['failure'][] = [
 export function noAnswerBecause(error: Error, port: PortKind = 'its client port'): NoAnswer {
   if (error instanceof TlsError) {
     const code = NOT_OF_CERTIFICATES.includes(error.failure) ? 'tls' : 'certificate';
-    return new NoAnswer(code, ...partsOf(error), error);
+    return new NoAnswer(error.failure === 'expired' ? 'expired' : code, ...partsOf(error), error);
   }
   const code = SYSTEM_CODES[(error as NodeJS.ErrnoException).code ?? ''];
   const reason = code === undefined ? error.message : REASONS[code];
@@ -77,6 +79,8 @@ export function noAnswerBecause(error: Error, port: PortKind = 'its client port'
 
 function adviceOn(code: NoAnswerCode | undefined, port: PortKind): string {
   if (code === 'refused') return `is the server running, and is this ${port}?`;
+  if (code === 'unknownHost' || code === 'lookupFailed')
+    return 'check the name and the DNS servers';
   return code === 'closed' ? `is this ${port}?` : 'check the address and the network';
 }
 
@@ -86,6 +90,9 @@ export function noAnswerWithin(timeoutMs: number, port: PortKind = 'its client p
   const advice = `is its machine up and reachable, and is this ${port}?`;
   return new NoAnswer('timeout', `no answer in ${time}`, advice);
 }
+
+export const lookupTooSlow = (): NoAnswer =>
+  new NoAnswer('lookupFailed', REASONS.lookupFailed, adviceOn('lookupFailed', 'its client port'));
 
 /** The error for a server that closed the connection without a response. */
 export function closedWithoutAnswer(): NoAnswer {

@@ -2,8 +2,6 @@
  * Releases up to 0.4.0 send sentences without codes. Their texts are translated here, where they
  * arrive, and nowhere else. The texts are those of released versions, so they never change.
  */
-import type { ClusterHealth } from './cluster-check/cluster-health.ts';
-import type { GroupHealth } from './cluster-check/group-health.ts';
 import type { Problem, Words } from './cluster-check/problem.ts';
 import type { Reason, ReasonCode } from './cluster-check/reasons.ts';
 import type { NodeView, RepairView, StartingCode } from './reports/node-view.ts';
@@ -28,15 +26,25 @@ function withReasonCode<T extends Reason>(it: T): T {
   return { ...it, reasonCode };
 }
 
-export const groupWithCodes = (group: GroupHealth): GroupHealth => ({
+interface SentGroup {
+  readonly members: readonly Reason[];
+}
+
+interface SentHealth {
+  readonly nodes: readonly Reason[];
+  readonly problems: readonly Words[];
+  readonly groups?: readonly SentGroup[];
+}
+
+export const groupWithCodes = <T extends SentGroup>(group: T): T => ({
   ...group,
   members: group.members.map(withReasonCode),
 });
 
-export const healthWithCodes = <T extends ClusterHealth>(health: T): T => ({
+export const healthWithCodes = <T extends SentHealth>(health: T): T => ({
   ...health,
   nodes: health.nodes.map(withReasonCode),
-  problems: health.problems.map((it: Words): Problem => ({ code: 'other', ...it })),
+  problems: health.problems.map((it): Problem => ({ code: 'other', ...it })),
   ...(health.groups && { groups: health.groups.map(groupWithCodes) }),
 });
 

@@ -32,6 +32,10 @@ export interface ServerAnswer {
   /** The status message of a node that is still starting. */
   readonly starting?: string | undefined;
   readonly startingCode?: StartingCode | undefined;
+  /** It is a Bellwether node whose whitelist lacks `view`. */
+  readonly hidesView?: true;
+  /** The caller has named this address, and so expects to reach it. */
+  readonly isGiven?: true;
   /** The version of its software, as the server reports it. */
   readonly version?: string | undefined;
   /** How long the first answer took, in ms. */
@@ -66,13 +70,16 @@ export async function askServer(server: Server, timeUntilMs: number): Promise<Se
   }
 }
 
+/** ZooKeeper's wording. */
+const NOT_WHITELISTED = /not in the whitelist/;
+
 /** The time left until a deadline; at least 1 ms. */
 export function leftMs(untilMs: number): number {
   return Math.max(1, untilMs - performance.now());
 }
 
 function answerIn(server: Server, summary: string, view?: NodeView): ServerAnswer {
-  if (/not in the whitelist/.test(summary) && view === undefined) {
+  if (NOT_WHITELISTED.test(summary) && view === undefined) {
     const failure = new NoAnswer(
       'notAllowed',
       'srvr is not whitelisted',
@@ -133,9 +140,10 @@ async function zooKeeperFacts(
 async function viewOf(
   server: Server,
   untilMs: number,
-): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting' | 'startingCode'>> {
+): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting' | 'startingCode' | 'hidesView'>> {
   try {
     const text = await askWord(server, 'view', leftMs(untilMs));
+    if (NOT_WHITELISTED.test(text)) return { view: undefined, hidesView: true };
     if (!text.startsWith('{')) {
       const [, starting, code] = /^Starting: (.*)(?:\nCode: (\w+))?/.exec(text) ?? [];
       if (starting === undefined) return { view: undefined };

@@ -7,7 +7,7 @@ import type { Logger } from '../common/log/logger.ts';
 import { NODE_LIMITS } from '../node/limits.ts';
 import type { Replica } from '../node/replica.ts';
 import type { ClaimSlot } from '../node/resources/client-slots.ts';
-import { PEER_GROUPS_WORD } from '../remote/reports/group-report.ts';
+import { PEER_GROUPS_WORD } from '../remote/reports/node-view.ts';
 import type { ClientConnections } from './connections/client-connections.ts';
 import type { ClientSocket } from './connections/client-socket.ts';
 import type { ConnectionEvents } from './connections/connection-events.ts';

@@ -238,10 +238,11 @@ describe('connections between nodes without TLS', () => {
     expect(plaintextLinks).toEqual([
       [1, 2],
       [1, 3],
+      [2, 3],
     ]);
     expect(linksInClear, 'the deprecated name').toEqual(plaintextLinks);
     expect(await thirdLine(...moving)).toBe(
-      'still without TLS: the connections between nodes 1 and 2, 1 and 3',
+      'still without TLS: the connections between nodes 1 and 2, 1 and 3, 2 and 3',
     );
   });
 

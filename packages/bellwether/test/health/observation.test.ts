@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { names } from '@bellwether/basics';
+import { describe, expect, test, vi } from 'vitest';
 import type { Server } from '../../src/remote/ask-word.ts';
 import { leaderAmong, observe } from '../../src/remote/cluster-check/observation.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';
@@ -89,6 +90,16 @@ describe('observing a cluster', () => {
       ).port;
     const { answers } = await observe([{ host: HOST, port: ports[0] ?? 0 }], 400);
     expect(answers.map(({ state }) => state).sort()).toEqual(['serving', 'serving', 'silent']);
+  });
+
+  test('is not delayed by a name that gets no answer', async () => {
+    const server = await serverThat(() => summaryOf('standalone', 1));
+    const find = names.find.bind(names);
+    using _ = vi.spyOn(names, 'find').mockImplementation((host) => {
+      return host === 'mute.test' ? new Promise(() => undefined) : find(host);
+    });
+    const { answers } = await observe([server, { host: 'mute.test', port: 1 }], 400);
+    expect(answers[1]?.failure?.code).toBe('lookupFailed');
   });
 
   test('does not mistake entries in flight for lag', async () => {

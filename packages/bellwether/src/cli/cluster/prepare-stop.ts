@@ -5,7 +5,7 @@ import { UserError } from '../../common/user-error.ts';
 import { memberListOf } from '../../remote/cluster-check/configuration-text.ts';
 import { type StopVerdict, VOTERS_FOR_RESTARTS } from '../../remote/cluster-check/stop-verdict.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
-import { askServer } from '../../remote/server-answer.ts';
+import { askServer, type ServerAnswer } from '../../remote/server-answer.ts';
 import type { AdminOptions } from '../admin/admin-options.ts';
 import { awaitVerdict, type UpgradeCheckOptions } from '../status/upgrade-check.ts';
 import { transferByLeader } from './transfer.ts';
@@ -16,7 +16,20 @@ export type PrepareStopOptions = Omit<UpgradeCheckOptions, 'node'> & AdminOption
 const HAND_OVER_MS_MAX = 5_000;
 const AGAIN_MS = 200;
 
-const isFinal = ({ canStop, isPermanent }: StopVerdict): boolean => canStop || isPermanent === true;
+/** The default group has too few voters to do without any of them. */
+const isAlwaysNeeded = ({ code, groups }: StopVerdict): boolean =>
+  code === 'tooFewVoters' && !groups;
+
+const isFinal = (verdict: StopVerdict): boolean =>
+  verdict.canStop || verdict.isPermanent === true || isAlwaysNeeded(verdict);
+
+function isWorthWaiting({ view, state, hidesView }: ServerAnswer): boolean {
+  if (view === undefined) return hidesView === true && state === 'serving';
+  return (
+    (view.mode !== null || view.isCatchingUp === true) &&
+    (view.voters.length >= VOTERS_FOR_RESTARTS || isOfWitnessedPair(view))
+  );
+}
 
 /**
  * Prepares for a stop that can be delayed but not prevented.
@@ -30,12 +43,9 @@ export async function prepareStop(options: PrepareStopOptions): Promise<number> 
   }
   const fetchView = async (): Promise<NodeView | undefined> =>
     (await askServer(server, performance.now() + options.timeout)).view;
-  const view = await fetchView();
-  const isWorthWaiting =
-    view !== undefined &&
-    (view.mode !== null || view.isCatchingUp === true) &&
-    (view.voters.length >= VOTERS_FOR_RESTARTS || isOfWitnessedPair(view));
-  const reason = isWorthWaiting ? (await awaitVerdict(options, isFinal)).reason : null;
+  const own = await askServer(server, performance.now() + options.timeout);
+  const verdict = isWorthWaiting(own) ? await awaitVerdict(options, isFinal) : undefined;
+  const reason = verdict === undefined || isAlwaysNeeded(verdict) ? null : verdict.reason;
   const handedTo = await handOver(await fetchView(), options);
   const ready = reason === null;
   const words = ready ? 'ready to stop' : `the cluster still needs it: ${reason}`;

@@ -12,7 +12,8 @@ One server is enough, because it lists the others. Give several in case one is d
 reports less, so list all of its servers.
 
 Exit codes follow the Nagios convention: 0 healthy, 1 degraded (serving, but with a problem),
-2 down (some group accepts no writes, or no server answers), 3 invalid arguments or no such group.`;
+2 down (some group accepts no writes, or no server answers), 3 invalid arguments, no such group,
+or TLS settings that no server accepts.`;
 
 export function addHealth(program: Command, onExitCode: (code: number) => void): void {
   const command = program

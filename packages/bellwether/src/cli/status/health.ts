@@ -23,7 +23,8 @@ export async function showHealth(options: HealthOptions): Promise<number> {
     throw new UserError(`${obstacle.reason}\n  ${obstacle.advice}`, HEALTH_EXIT_CODES.unknown);
   const health = group === undefined ? cluster : narrowed(cluster, group);
   process.stdout.write(json ? `${JSON.stringify(health, undefined, 2)}\n` : healthText(health));
-  return HEALTH_EXIT_CODES[health.status];
+  // Monitoring must not take its own wrong credentials for an outage.
+  return HEALTH_EXIT_CODES[health.isRefused ? 'unknown' : health.status];
 }
 
 /** Without a leader the list of groups may be incomplete, so the cluster's outage is the answer. */

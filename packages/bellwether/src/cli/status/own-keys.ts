@@ -9,7 +9,7 @@ export async function ownKeysObstacle(
 ): Promise<Obstacle | undefined> {
   const isRefused =
     nodes.every(({ state }) => state === 'silent') &&
-    nodes.some(({ reasonCode }) => reasonCode === 'certificate');
+    nodes.some(({ reasonCode }) => reasonCode === 'certificate' || reasonCode === 'expired');
   if (keysFrom === undefined || !isRefused) return undefined;
   const { checkKeys, firstError } = await import('../../node/check-keys.ts');
   const advice = firstError(await checkKeys(keysFrom));

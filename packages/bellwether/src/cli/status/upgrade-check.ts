@@ -101,7 +101,11 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
       throw new UserError(
         'the servers do not report their ids: give only the one to be stopped, without --node',
       );
-    throw new UserError(`there is no node ${node}: the members are ${ids}`);
+    const which =
+      node === undefined
+        ? `${nameOf(first)} is unknown, so use --node`
+        : `there is no node ${node}`;
+    throw new UserError(`${which}: the members are ${ids}`);
   }
   const verdict = stopVerdict(health, found, spare, allowOutage);
   const view = observation.answers.find((answer) => answer.view?.node === verdict.node)?.view;

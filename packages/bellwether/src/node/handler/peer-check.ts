@@ -39,7 +39,21 @@ export class PeerCheck {
     const { ids, isPresent } = this.#members();
     const ask = (server: Server) => this.#ask(server, ids.get(server)!, timeoutMs / 2);
     const { list, ...rest } = await observeWith([...ids.keys()], ask, timeoutMs);
-    return { ...rest, list: list && { ...list, members: list.members.filter(isPresent) } };
+    // Of these, the ones that are still heard have a blocked event loop.
+    const relayed = rest.answers.flatMap(({ id, view }) =>
+      view || !this.#wouldAnswer(id) ? [] : { node: id! },
+    );
+    return { ...rest, relayed, list: list && { ...list, members: list.members.filter(isPresent) } };
+  }
+
+  /**
+   * A standalone node answers only if its program has a handler. The releases that do not know the
+   * question do not report on their links either.
+   */
+  #wouldAnswer(id: number | undefined): boolean {
+    if (this.#node.product !== 'app') return false;
+    const { peers = [] } = this.#node.defaultGroup.report().status ?? {};
+    return peers.some(({ nodeId, link }) => serverIdOf(nodeId) === id && link !== undefined);
   }
 
   /** Asks each member once. */

@@ -191,10 +191,11 @@ export function peerViewOf(peer: PeerStatus): PeerView {
   return link === undefined ? view : { ...view, link: linkViewOf(link) };
 }
 
-const linkViewOf = ({ state, via, roundTripMs, detours }: LinkStatus): LinkView => ({
+const linkViewOf = ({ state, via, roundTripMs, detours, refusal }: LinkStatus): LinkView => ({
   state,
   via: via.map(serverIdOf),
   roundTripMs: roundTripMs === undefined ? null : Number(roundTripMs.toFixed(2)),
+  ...(refusal !== undefined && { refusal: withServerIds(refusal) }),
   ...(detours && {
     detours: detours.map((one) => ({ to: serverIdOf(one.to), via: one.via.map(serverIdOf) })),
   }),

@@ -16,11 +16,15 @@ export interface BadLink {
   readonly via: readonly number[];
   /** Present if an end's peer port is not the one in the member list, which is the likely cause. */
   readonly hasPortMismatch?: true;
+  /** Present if only one of the two has TLS between nodes, which is the likely cause. */
+  readonly hasTlsMismatch?: true;
+  /** Present if they reach each other, but their handshake fails: why. */
+  readonly detail?: string;
 }
 
 /** Combines the views of both ends, so that each link is listed once. */
 export function badLinks(nodes: readonly ExaminedNode[]): readonly BadLink[] {
-  const hearsay = nodes.flatMap(({ answer }) => answer?.view?.peers ?? []);
+  const hearsay = nodes.flatMap(({ view }) => view?.peers ?? []);
   return nodes.flatMap((one) => nodes.flatMap((other) => linkBetween(one, other, hearsay) ?? []));
 }
 
@@ -35,15 +39,22 @@ function linkBetween(
   if (one.health.state === 'silent' || other.health.state === 'silent') return undefined;
   // A node that is still opening its data, as on a full disk, has no links yet.
   if ([one, other].some(({ answer }) => answer?.starting !== undefined)) return undefined;
-  if (areForeign(one.answer?.view, other.answer?.view)) return undefined;
-  const there = one.answer?.view?.peers.find(({ node }) => node === second.id);
-  const back = other.answer?.view?.peers.find(({ node }) => node === first.id);
+  if ([one, other].some(({ health }) => health.reasonCode === 'otherHistory')) return undefined;
+  if (areForeign(one.view, other.view)) return undefined;
+  const there = one.view?.peers.find(({ node }) => node === second.id);
+  const back = other.view?.peers.find(({ node }) => node === first.id);
+  const detail = there?.link?.refusal ?? back?.link?.refusal;
+  const withTls = [one, other].flatMap(({ view }) =>
+    view ? Array.isArray(view.peersInClear) : [],
+  );
   const ends = {
     nodes: [first.id, second.id],
     addresses: [nameOf(first), nameOf(second)],
-    ...([one, other].some(({ answer }) => answer?.view?.portMismatch) && {
+    ...([one, other].some(({ view }) => view?.portMismatch) && {
       hasPortMismatch: true as const,
     }),
+    ...(new Set(withTls).size > 1 && { hasTlsMismatch: true as const }),
+    ...(detail !== undefined && { detail }),
   } as const;
   const relaysOf = (from: number, to: number, own: PeerView | undefined) =>
     own === undefined ? reportedRelays(hearsay, from, to) : relaysTo(own);
@@ -69,8 +80,8 @@ function reportedRelays(
   return detours.find((detour) => detour.to === to)?.via;
 }
 
-const answers = ({ health }: ExaminedNode): boolean =>
-  health.state === 'serving' || health.state === 'waiting';
+const answers = ({ health, view }: ExaminedNode): boolean =>
+  health.state === 'serving' || health.state === 'waiting' || view !== undefined;
 
 const isUnheard = (peer: PeerView | undefined): boolean => peer !== undefined && !isHeard(peer);
 

@@ -5,11 +5,11 @@ import { type BadLink, badLinks } from './bad-links.ts';
 import { foreignNodes } from './data-problems.ts';
 import { diskNotes } from './disk-notes.ts';
 import { expiryNotes } from './expiries.ts';
-import { foundNodes } from './found-nodes.ts';
+import { type FoundNode, foundNodes, strayNodes, withReport } from './found-nodes.ts';
 import { type GroupHealth, groupsHealth } from './group-health.ts';
 import { lacksCopies } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
-import { type ExaminedNode, nodeHealth, type NodeHealth } from './node-health.ts';
+import { type ExaminedNode, isServingNode, nodeHealth, type NodeHealth } from './node-health.ts';
 import {
   layoutAmong,
   leaderAmong,
@@ -39,6 +39,8 @@ export interface LeaderHealth {
 export interface ClusterHealth extends Quorum {
   /** well: healthy. impaired: serving, but degraded. down: some group accepts no writes. */
   readonly status: 'well' | 'impaired' | 'down';
+  /** Present if no server accepts the TLS settings of the check, so that `status` is unknown. */
+  readonly isRefused?: true;
   /** Present in the report of one named group: its quorum, leader and replicas. */
   readonly group?: string;
   /** null while the default group is down. */
@@ -86,6 +88,10 @@ export async function clusterHealth(
   return await healthIn({ ...second, answers: [...others, ...second.answers] });
 }
 
+const HIDDEN_VIEWS =
+  'disks, certificates, backups and named groups were not checked on all nodes: add view to their ' +
+  'fourLetterWords (zoo.cfg: 4lw.commands.whitelist)';
+
 /** The commands name the member, because the given servers may be the nodes that wait. */
 function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
   const { view, server } = answers.find((it) => it.view?.unaddedPeers !== undefined) ?? {};
@@ -111,13 +117,21 @@ export async function healthIn(
   observation: Observation,
   voice = SERVER_VOICE,
 ): Promise<ClusterHealth> {
-  const { answers } = observation;
-  const found = await foundNodes(observation);
-  const views = found.flatMap(({ answer }) => answer?.view ?? []);
-  const foreign = foreignNodes(views, informantAmong(answers)?.view);
+  const found = (await foundNodes(observation)).map((it) => withReport(it, observation));
+  const views = found.flatMap(({ view }) => view ?? []);
+  const strays = strayNodes(found);
+  // Beside nodes without data, a stray one is the cluster.
+  const hasData = found.some(
+    (it) => !strays.includes(it) && (it.answer?.progress?.entries ?? 0) > 0,
+  );
+  const outsiders = hasData ? strays : [];
+  const answers = observation.answers.filter(
+    (it) => !outsiders.some(({ answer }) => answer === it),
+  );
+  const foreign = [...idsOf(outsiders), ...foreignNodes(views, informantAmong(answers)?.view)];
   const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers, foreign) }));
   const all = nodes.map(({ health }) => health);
-  const isServing = all.some(({ state }) => state === 'serving');
+  const isServing = all.some(isServingNode);
   const quorum = quorumOf(
     all,
     isServing ? 'led' : 'electing',
@@ -131,7 +145,13 @@ export async function healthIn(
         : group,
   );
   const links = badLinks(nodes);
-  const problems = problemsOf({ nodes, quorum, links, groups: groups ?? [] });
+  const problems = problemsOf({
+    nodes,
+    strays: idsOf(strays),
+    quorum,
+    links,
+    groups: groups ?? [],
+  });
   const isDown =
     !isServing || quorum.tolerance < 0 || groups?.some(({ state }) => state === 'down') === true;
   const status = isDown ? 'down' : problems.length > 0 ? 'impaired' : 'well';
@@ -144,7 +164,8 @@ export async function healthIn(
   const notes = [
     ...diskNotes(views, Date.now(), voice),
     ...addressNotes(nodes, voice),
-    ...unaddedNotes(answers),
+    ...unaddedNotes(answers.filter(({ id }) => !foreign.includes(id!))),
+    ...(answers.some(({ hidesView }) => hidesView) ? [HIDDEN_VIEWS] : []),
   ];
   const tls = {
     plaintextLinks: plaintext,
@@ -160,11 +181,19 @@ export async function healthIn(
     badLinks: links,
     ...tls,
     ...(notes.length > 0 && { notes }),
+    ...(isRefused(all) && { isRefused: true }),
     placement,
     problems: problems.map((finding) => worded(finding, voice)),
     ...(groups && { groups }),
   };
 }
+
+const idsOf = (nodes: readonly FoundNode[]): readonly number[] =>
+  nodes.flatMap(({ member }) => member?.id ?? []);
+
+const isRefused = (nodes: readonly NodeHealth[]): boolean =>
+  nodes.every(({ state }) => state === 'silent') &&
+  nodes.some(({ reasonCode }) => reasonCode === 'certificate' || reasonCode === 'tls');
 
 function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]): LeaderHealth {
   const answer = leaderAmong(answers);

@@ -1,4 +1,5 @@
 import { nameOf } from '../ask-word.ts';
+import type { NodeView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import type { ListedMember } from './configuration-text.ts';
 import type { Observation } from './observation.ts';
@@ -11,6 +12,31 @@ export interface FoundNode {
   readonly answer: ServerAnswer | undefined;
   /** The current role; null for a non-member. */
   readonly role: 'voter' | 'learner' | null;
+}
+
+/** A node with its own report, whether it has given that here or to a peer. */
+export interface ReportedNode extends FoundNode {
+  readonly view: NodeView | undefined;
+  /** A peer hears its consensus, but has asked its service in vain. */
+  readonly ignoresPeers: boolean;
+}
+
+export function withReport(found: FoundNode, { relayed = [] }: Observation): ReportedNode {
+  const report = relayed.find(({ node }) => node === found.member?.id);
+  const ignoresPeers = report !== undefined && report.groups === undefined;
+  return { ...found, view: found.answer?.view ?? report?.view, ignoresPeers };
+}
+
+/** The members that run as clusters of their own, at the addresses that the others list. */
+export function strayNodes(nodes: readonly FoundNode[]): readonly FoundNode[] {
+  const members = nodes.filter(({ member }) => member !== undefined);
+  const historyOf = ({ answer }: FoundNode) => answer?.view?.history?.id ?? null;
+  // The last member of a cluster that has shrunk is still in the list of a removed node.
+  const hasShrunk = (node: FoundNode): boolean =>
+    historyOf(node) !== null &&
+    nodes.some((it) => it !== node && historyOf(it) === historyOf(node));
+  if (members.length < 2) return [];
+  return members.filter((it) => it.answer?.mode === 'standalone' && !hasShrunk(it));
 }
 
 /** The members in order of their ids, then the others. */

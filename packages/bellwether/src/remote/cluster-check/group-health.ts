@@ -1,5 +1,6 @@
 /* The quorum of every named group, judged by the rules of the default group. */
-import type { GroupReport, RelayedGroups } from '../reports/group-report.ts';
+import type { GroupReport } from '../reports/group-report.ts';
+import type { RelayedReport } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import { lagByHearsay, type NodeHealth, type Participant } from './node-health.ts';
 import { type AppliedIndexes, appliedIndexes } from './group-progress.ts';
@@ -71,7 +72,7 @@ type Hosts = ReadonlyMap<number, Host>;
  */
 export function groupsHealth(
   nodes: readonly { readonly health: NodeHealth; readonly answer: ServerAnswer | undefined }[],
-  relayed: readonly RelayedGroups[],
+  relayed: readonly RelayedReport[],
   targets?: AppliedIndexes,
 ): readonly GroupHealth[] | undefined {
   const answers = nodes.flatMap(({ health, answer }) => {

@@ -19,9 +19,14 @@ export function healthText(health: ClusterHealth, nowMs = Date.now()): string {
     withZoneColumn([HEADINGS, ...nodes.map((node) => cellsOf(node, health))], nodes),
   );
   const links = linksText(health.plaintextLinks);
+  const isSilent = nodes.every(({ state }) => state === 'silent');
   const subject = health.group === undefined ? '' : `group ${health.group} is `;
-  return [subject + leaderLine(health, nowMs), toleranceLine(health)]
-    .concat(witnessLines(health), groupsLine(health))
+  return [subject + leaderLine(health, nowMs)]
+    .concat(
+      isSilent && health.group === undefined ? [] : toleranceLine(health),
+      witnessLines(health),
+      groupsLine(health),
+    )
     .concat(links === undefined ? [] : [links], health.expiring ?? [], health.notes ?? [])
     .concat('', table)
     .concat(problemLines(problems))
@@ -41,6 +46,7 @@ export const VERDICTS = { well: 'healthy', impaired: 'degraded', down: 'down' } 
 function leaderLine(health: ClusterHealth, nowMs: number): string {
   const { leader, nodes, status, tolerance, groups = [] } = health;
   const verdict = VERDICTS[status];
+  if (health.isRefused) return "unknown: the servers and this command's TLS settings do not match";
   if (nodes.every(({ state }) => state === 'silent')) return `${verdict}: no server answers`;
   if (leader === null) return `${verdict}: no leader`;
   if (tolerance < 0) return `${verdict}: no majority can write`;
@@ -58,8 +64,6 @@ function leaderLine(health: ClusterHealth, nowMs: number): string {
 
 function toleranceLine(health: ClusterHealth): string {
   const { nodes, tolerance, toleranceMax } = health;
-  const isSilent = nodes.every(({ state }) => state === 'silent');
-  if (isSilent && health.group === undefined) return 'no server answers';
   const alive = votersText(health);
   if (tolerance < 0) return `${alive}; no quorum`;
   if (health.leader === null) {

@@ -6,6 +6,7 @@ import { type ListedMember, type MemberList, readMemberList } from './configurat
 import { type NodeHealth, type NodeState, stateText } from './node-health.ts';
 import { type Observation, observe } from './observation.ts';
 import { toleranceText, votersText } from './quorum.ts';
+import type { ReasonCode } from './reasons.ts';
 import { witnessLines } from './witness-health.ts';
 import { withZoneColumn, zoneLines, type ZonesReport } from './zones-report.ts';
 
@@ -18,6 +19,9 @@ export interface ReportedMember extends ZooServer {
   /** Its client address; null if unknown. */
   readonly clients: string | null;
   readonly state: 'serving' | 'no answer' | 'not known';
+  /** As in the health report, where a node without a leader is `waiting`. */
+  readonly condition: NodeState;
+  readonly reasonCode?: ReasonCode;
   /** A description of `state`. */
   readonly detail: string;
   /** Present while it has yet to get its vote. */
@@ -119,6 +123,8 @@ function reportedMember(member: ListedMember, nodes: readonly NodeHealth[]): Rep
     zone: found?.zone ?? null,
     clients: found?.clients ?? (clients === undefined ? null : nameOf(clients)),
     state,
+    condition: found?.state ?? 'unknown',
+    ...(found?.reasonCode && { reasonCode: found.reasonCode }),
     detail: phase === 'joins' ? `${detail}, joins` : detail,
     ...(phase === 'joins' && { isJoining: true }),
   };

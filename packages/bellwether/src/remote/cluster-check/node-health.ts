@@ -1,7 +1,7 @@
 import { nameOf } from '../ask-word.ts';
 import type { PeerView, RepairView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
-import type { FoundNode } from './found-nodes.ts';
+import type { FoundNode, ReportedNode } from './found-nodes.ts';
 import { behind, layoutAmong, leaderAmong, informantAmong } from './observation.ts';
 import { because, NO_REASON, type Reason } from './reasons.ts';
 
@@ -42,7 +42,7 @@ export interface NodeHealth extends Reason {
 }
 
 /** A node with its answer and its derived health. */
-export interface ExaminedNode extends FoundNode {
+export interface ExaminedNode extends ReportedNode {
   readonly health: NodeHealth;
 }
 
@@ -50,9 +50,13 @@ export interface ExaminedNode extends FoundNode {
 export type Participant = Pick<NodeHealth, 'node' | 'role' | 'state' | 'behind' | keyof Reason> &
   Partial<Pick<NodeHealth, 'clients' | 'hasStuckDisk'>>;
 
+/** A node with another history may serve, but not this cluster. */
+export const isServingNode = ({ state, reasonCode }: NodeHealth): boolean =>
+  state === 'serving' && reasonCode !== 'otherHistory';
+
 /** @param foreign the nodes whose history is not the cluster's */
 export function nodeHealth(
-  found: FoundNode,
+  found: ReportedNode,
   answers: readonly ServerAnswer[],
   foreign: readonly number[],
 ): NodeHealth {
@@ -69,7 +73,7 @@ export function nodeHealth(
     : isHearsay
       ? heardBehind(member.id, answers)
       : null;
-  const { groupsWaiting, history, repair, groupRepairs = [] } = answer?.view ?? {};
+  const { groupsWaiting, history, repair, groupRepairs = [] } = found.view ?? {};
   // Named groups wait for the default group to give the disk its new identity.
   const holdsUpGroups = repair?.cause === 'emptyDisk' && repair.phase === 'blocked';
   const blocked = groupRepairs.filter(({ phase }) => phase === 'blocked' || holdsUpGroups);
@@ -108,8 +112,8 @@ function isCopying({ member, answer }: FoundNode, leader: ServerAnswer | undefin
   return (peer.committed ?? Infinity) < applied;
 }
 
-function hasStuckDisk({ member, answer }: FoundNode, answers: readonly ServerAnswer[]): boolean {
-  if (answer?.view !== undefined) return answer.view.repair?.cause === 'diskFull';
+function hasStuckDisk({ member, view }: ReportedNode, answers: readonly ServerAnswer[]): boolean {
+  if (view !== undefined) return view.repair?.cause === 'diskFull';
   return (
     informantAmong(answers)?.view?.peers.find(({ node }) => node === member?.id)?.hasStuckDisk ===
     true

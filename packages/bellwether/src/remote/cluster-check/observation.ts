@@ -1,8 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { prepareNames } from '@bellwether/basics';
+import { names } from '@bellwether/basics';
 import { nameOf, type Server } from '../ask-word.ts';
-import type { RelayedGroups } from '../reports/group-report.ts';
-import { askServer, entriesBehind, leftMs, type ServerAnswer } from '../server-answer.ts';
+import { lookupTooSlow, noAnswerBecause } from '../no-answer.ts';
+import type { RelayedReport } from '../reports/node-view.ts';
+import {
+  askServer,
+  entriesBehind,
+  leftMs,
+  type ServerAnswer,
+  silentAnswer,
+} from '../server-answer.ts';
 import type { ServerTls } from '../server-tls.ts';
 import {
   type MemberList,
@@ -12,7 +19,8 @@ import {
   withUsualPort,
 } from './configuration-text.ts';
 import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
-import { relayedGroups } from './relayed-groups.ts';
+import { relayedReports } from './relayed-reports.ts';
+import { withIds } from './same-host.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
 /** The answers of a cluster's servers, as seen from this machine. */
@@ -20,8 +28,8 @@ export interface Observation {
   /** Undefined for a standalone server, or if no server reports it. */
   readonly list: MemberList | undefined;
   readonly answers: readonly ServerAnswer[];
-  /** The groups of the nodes that could be asked only through a peer. */
-  readonly relayed?: readonly RelayedGroups[];
+  /** The reports of the nodes that could be asked only through a peer. */
+  readonly relayed?: readonly RelayedReport[];
   /** How far each named group was in the first answers. A replica below that index lags. */
   readonly groupTargets?: AppliedIndexes;
 }
@@ -41,7 +49,8 @@ const FIRST_SHARE = 0.75;
  * @param timeoutMs overall timeout
  */
 export async function observe(servers: readonly Server[], timeoutMs: number): Promise<Observation> {
-  await prepareNames(servers.map(({ host }) => host));
+  // Slow name servers say nothing about the cluster, so the time counts from the first address.
+  await Promise.any(servers.map(({ host }) => names.find(host))).catch(() => undefined);
   const nowMs = performance.now();
   const untilMs = nowMs + timeoutMs;
   const survey = new Survey(nowMs + timeoutMs * FIRST_SHARE, servers[0]?.tls);
@@ -54,7 +63,7 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
     survey.askMembers(list);
     answers = await survey.answers();
   }
-  let relayed = await relayedGroups(answers, untilMs);
+  let relayed = await relayedReports(answers, untilMs);
   const groupTargets = appliedIndexes([...answers, ...relayed]);
   const settledMs = Math.min(untilMs, performance.now() + SETTLE_MS_MAX);
   [answers, relayed] = await Promise.all([
@@ -62,7 +71,12 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
     settleRelayed(relayed, answers, groupTargets, settledMs),
   ]);
   answers = await withFreshInformant(answers, untilMs);
-  return { list: newestList(answers) ?? list, answers, relayed, groupTargets };
+  list = newestList(answers) ?? list;
+  const given = new Set(servers.map(nameOf));
+  answers = (await withIds(answers, list)).map((answer) => {
+    return given.has(nameOf(answer.server)) ? { ...answer, isGiven: true } : answer;
+  });
+  return { list, answers, relayed, groupTargets };
 }
 
 type Ask = (server: Server, untilMs: number) => Promise<ServerAnswer>;
@@ -94,6 +108,17 @@ async function withFreshInformant(
   return answers.map((answer) => (answer === informant ? { ...informant, view } : answer));
 }
 
+/** One name that gets no answer from the name servers must not hold up the others' reports. */
+async function askByDeadline(server: Server, untilMs: number): Promise<ServerAnswer> {
+  const over = new AbortController();
+  const failure = await Promise.race([
+    names.find(server.host).then(() => undefined, noAnswerBecause),
+    sleep(leftMs(untilMs), undefined, over).then(lookupTooSlow),
+  ]);
+  over.abort();
+  return failure ? { ...silentAnswer(server), failure } : await askServer(server, untilMs);
+}
+
 /** Queries each server once, and each listed member as soon as an answer names it. */
 class Survey {
   readonly #untilMs: number;
@@ -111,7 +136,7 @@ class Survey {
   ask(server: Server): void {
     const name = nameOf(server);
     if (this.#asked.has(name)) return;
-    const answer = askServer(server, this.#untilMs);
+    const answer = askByDeadline(server, this.#untilMs);
     this.#asked.set(
       name,
       answer.then((given) => {
@@ -223,16 +248,20 @@ async function settle(
 
 /** Like `settle`. A peer's previous report is kept if it does not answer again in time. */
 async function settleRelayed(
-  first: readonly RelayedGroups[],
+  first: readonly RelayedReport[],
   answers: readonly ServerAnswer[],
   groupTargets: AppliedIndexes,
   untilMs: number,
-): Promise<readonly RelayedGroups[]> {
+): Promise<readonly RelayedReport[]> {
   let relayed = first;
-  const isUnsettled = (peer: RelayedGroups): boolean => hasUnsettledGroup(peer, groupTargets);
+  const isUnsettled = (peer: RelayedReport): boolean =>
+    peer.groups === undefined ||
+    peer.view?.mode === null ||
+    (peer.view?.stall ?? null) !== null ||
+    hasUnsettledGroup(peer, groupTargets);
   while (performance.now() < untilMs && relayed.some(isUnsettled)) {
     await pause(groupTargets, untilMs);
-    const newer = await relayedGroups(answers, untilMs);
+    const newer = await relayedReports(answers, untilMs);
     relayed = relayed.map((peer) => newer.find(({ node }) => node === peer.node) ?? peer);
   }
   return relayed;
@@ -264,13 +293,18 @@ async function askAgain(
   return newer.state === 'silent' || isCutShort ? answer : newer;
 }
 
+const rankOf = ({ mode }: ServerAnswer): number => Number(mode === 'leader');
+
 const termOf = ({ view }: ServerAnswer): number => view?.term ?? 0;
 
-/** The leader. If two nodes claim to be, the one with the higher term: the other is stale. */
+/**
+ * The leader. If two nodes claim to be, the one with the higher term: the other is stale. A
+ * standalone server beside the leader of a majority has strayed from that cluster.
+ */
 export function leaderAmong(answers: readonly ServerAnswer[]): ServerAnswer | undefined {
   return answers
     .filter(({ mode }) => mode === 'leader' || mode === 'standalone')
-    .sort((a, b) => termOf(b) - termOf(a))[0];
+    .sort((a, b) => rankOf(b) - rankOf(a) || termOf(b) - termOf(a))[0];
 }
 
 /** The best source on peer connectivity: the leader, or a follower if the leader is unreachable. */

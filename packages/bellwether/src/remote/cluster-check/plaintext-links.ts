@@ -9,15 +9,13 @@ export type Link = readonly [node: number, other: number];
  * @returns null if no node has TLS
  */
 export function plaintextLinks(answers: readonly ServerAnswer[]): readonly Link[] | null {
+  const views = answers.flatMap(({ view }) => view ?? []);
+  // Releases without TLS do not report this.
+  const isTls = views.some(({ peersInClear }) => Array.isArray(peersInClear));
   const links = new Map<string, Link>();
-  let isTls = false;
-  for (const { view } of answers) {
-    // Releases without TLS do not report this.
-    const peers = view?.peersInClear ?? undefined;
-    if (view === undefined || peers === undefined) continue;
-    isTls = true;
-    for (const peer of peers) {
-      const link = [Math.min(view.node, peer), Math.max(view.node, peer)] as const;
+  for (const { node, peers, peersInClear } of views) {
+    for (const peer of peersInClear ?? peers.filter((it) => it.connected).map((it) => it.node)) {
+      const link = [Math.min(node, peer), Math.max(node, peer)] as const;
       links.set(link.join(), link);
     }
   }

@@ -43,6 +43,9 @@ interface OfLink {
   readonly nodes: readonly [number, number];
   readonly addresses: readonly [string, string];
   readonly hasPortMismatch?: true;
+  readonly hasTlsMismatch?: true;
+  /** Why their handshake fails. */
+  readonly detail?: string;
 }
 
 /** An older release reports only the days. */
@@ -77,8 +80,13 @@ export interface ClusterProblems {
 }
 
 export interface NodeProblems {
-  /** `hint` is the advice for an address that is not known to be a member's. */
+  /** `hint` is the advice of the failed connection, where that is the best one. */
   nodeSilent: Subject & Reason & { readonly isJoining?: true; readonly hint?: string };
+  /** Its peers hear from it, but an address that the caller has named does not answer. */
+  nodeUnreachable: Subject & Reason & { readonly hint: string };
+  nodeUnresponsive: Subject & { readonly part: 'service' | 'consensus' };
+  /** `hasOnlyCopy`: the nodes that list it have no data. */
+  runsAlone: Subject & { readonly hasOnlyCopy: boolean };
   nodeStarting: Subject & Reason;
   nodeCatchingUp: Subject;
   nodeLeaderless: Subject & { readonly leader: number | null };

@@ -4,11 +4,11 @@ import { divergence, lastingOutage, repairs, twoHistories } from './data-problem
 import { expiryProblems, keyFileProblems } from './expiries.ts';
 import type { GroupHealth } from './group-health.ts';
 import { groupProblems, mergeGroups } from './group-problems.ts';
-import type { ExaminedNode, NodeHealth } from './node-health.ts';
+import { type ExaminedNode, isServingNode, type NodeHealth } from './node-health.ts';
 import { informantAmong } from './observation.ts';
 import type { Finding, Subject } from './problem.ts';
 import type { Quorum } from './quorum.ts';
-import { reasonOf } from './reasons.ts';
+import { isAbsent, reasonOf } from './reasons.ts';
 import { resourceProblems } from './resource-problems.ts';
 import { withoutSymptoms } from './symptoms.ts';
 import { witnessProblems } from './witness-health.ts';
@@ -17,6 +17,8 @@ import { isHarmless, wrongAddresses } from './wrong-addresses.ts';
 /** What a check has learned. The quorum is the default group's. */
 interface Examination {
   readonly nodes: readonly ExaminedNode[];
+  /** The members that run as clusters of their own. */
+  readonly strays: readonly number[];
   readonly quorum: Quorum;
   readonly links: readonly BadLink[];
   readonly groups: readonly GroupHealth[];
@@ -30,13 +32,13 @@ export function problemsOf(examination: Examination): readonly Finding[] {
   return mergeGroups(withoutSymptoms(findingsOf(examination)));
 }
 
-function findingsOf({ nodes, quorum, links, groups }: Examination): readonly Finding[] {
+function findingsOf({ nodes, strays, quorum, links, groups }: Examination): readonly Finding[] {
   const leaders = nodes.filter(({ health }) => isLeading(health)).map(subjectOf);
-  const isServing = nodes.some(({ health }) => health.state === 'serving');
+  const isServing = nodes.some(({ health }) => isServingNode(health));
   const isStarting = nodes.every(
     ({ health, answer }) => health.state === 'silent' || answer?.starting !== undefined,
   );
-  const views = nodes.flatMap(({ answer }) => answer?.view ?? []);
+  const views = nodes.flatMap(({ view }) => view ?? []);
   const leader = informantAmong(nodes.flatMap(({ answer }) => answer ?? []))?.view?.leader ?? null;
   const ofGroups = (some: readonly GroupHealth[]): readonly Finding[] =>
     some.flatMap((group) => groupProblems(group, { ...quorum, isServing }));
@@ -44,6 +46,10 @@ function findingsOf({ nodes, quorum, links, groups }: Examination): readonly Fin
   return [
     ...divergence(views),
     ...twoHistories(views, quorum),
+    ...strays.map((node): Finding => {
+      const hasOnlyCopy = nodes.some(({ health }) => health.node === node && isServingNode(health));
+      return { code: 'runsAlone', node, hasOnlyCopy };
+    }),
     ...witnessProblems(nodes, quorum),
     ...(isServing || isStarting ? [] : [leaderless(nodes, quorum)]),
     ...(isServing ? [] : lastingOutage(views)),
@@ -65,6 +71,7 @@ function findingsOf({ nodes, quorum, links, groups }: Examination): readonly Fin
 
 const problemsOfNode = (node: ExaminedNode): readonly Finding[] => [
   ...silence(node),
+  ...unreachable(node),
   ...unfinishedStart(node),
   ...nonMember(node),
   ...unimported(node),
@@ -73,8 +80,8 @@ const problemsOfNode = (node: ExaminedNode): readonly Finding[] => [
   ...stalled(node),
   ...fullDisk(node),
   ...unwritableDirectory(node),
-  ...keyFileProblems(subjectOf(node), node.answer?.view),
-  ...expiryProblems(subjectOf(node), node.answer?.view),
+  ...keyFileProblems(subjectOf(node), node.view),
+  ...expiryProblems(subjectOf(node), node.view),
 ];
 
 const subjectOf = ({ health: { node, clients } }: Pick<ExaminedNode, 'health'>): Subject => ({
@@ -100,7 +107,8 @@ export function silence(
   const { health, member, answer } = examined;
   if (health.state !== 'silent') return [];
   // An address from the member list is assumed to be correct.
-  const hint = member === undefined ? answer?.failure?.advice : undefined;
+  const isOfPort = member !== undefined && isAbsent(health);
+  const hint = isOfPort ? undefined : answer?.failure?.advice;
   return [
     {
       code: 'nodeSilent',
@@ -112,6 +120,22 @@ export function silence(
   ];
 }
 
+/** A node that its peers hear votes, but it may serve no client. */
+function unreachable(node: ExaminedNode): readonly Finding[] {
+  const { health, answer, view, ignoresPeers } = node;
+  if (health.state !== 'heard') return [];
+  const subject = subjectOf(node);
+  if (ignoresPeers) return [{ code: 'nodeUnresponsive', ...subject, part: 'service' }];
+  if (health.reasonCode === 'expired' && view === undefined) {
+    return [{ code: 'certificateExpired', ...subject, daysLeft: -1 }];
+  }
+  // An address from the member list may be closed to this machine on purpose.
+  if (answer?.failure === undefined || answer.isGiven !== true) return [];
+  return [
+    { code: 'nodeUnreachable', ...subject, ...reasonOf(health), hint: answer.failure.advice },
+  ];
+}
+
 function unfinishedStart(node: ExaminedNode): readonly Finding[] {
   if (node.answer?.starting === undefined) return [];
   return [{ code: 'nodeStarting', ...subjectOf(node), ...reasonOf(node.health) }];
@@ -120,21 +144,23 @@ function unfinishedStart(node: ExaminedNode): readonly Finding[] {
 /** For a cluster that serves. */
 function isolation(node: ExaminedNode, leader: number | null): readonly Finding[] {
   const { state, role, reasonCode } = node.health;
-  if (state !== 'waiting' || role === null || node.answer?.starting !== undefined) return [];
-  if (reasonCode === 'catchingUp') return [{ code: 'nodeCatchingUp', ...subjectOf(node) }];
+  const isWaiting = state === 'waiting' || (state === 'heard' && node.view?.mode === null);
+  if (!isWaiting || role === null || node.answer?.starting !== undefined) return [];
+  if (reasonCode === 'catchingUp' || node.view?.isCatchingUp)
+    return [{ code: 'nodeCatchingUp', ...subjectOf(node) }];
   return [{ code: 'nodeLeaderless', ...subjectOf(node), leader }];
 }
 
 function nonMember(node: ExaminedNode): readonly Finding[] {
-  const detail = node.answer?.view?.howToAdd;
+  const detail = node.view?.howToAdd;
   if (detail !== undefined) return [{ code: 'notAdded', ...subjectOf(node), detail }];
   if (node.health.role !== null || node.health.state === 'silent') return [];
   return [{ code: 'notMember', ...subjectOf(node) }];
 }
 
 function unimported(node: ExaminedNode): readonly Finding[] {
-  const directory = node.answer?.view?.unimportedData;
-  if (directory === undefined || node.health.state !== 'serving') return [];
+  const directory = node.view?.unimportedData;
+  if (directory === undefined || node.view?.mode === null) return [];
   return [{ code: 'unimportedData', ...subjectOf(node), directory }];
 }
 
@@ -151,7 +177,7 @@ export function waitingGroups(health: NodeHealth): readonly Finding[] {
 }
 
 function stalled(node: ExaminedNode): readonly Finding[] {
-  const stall = node.answer?.view?.stall ?? null;
+  const stall = node.view?.stall ?? null;
   return stall === null ? [] : [{ code: 'nodeStalled', ...subjectOf(node), stall }];
 }
 
@@ -159,13 +185,13 @@ const FREE_SHARE_MIN = 0.05;
 const FREE_BYTES_ENOUGH = 10 * 1024 ** 3;
 
 function fullDisk(node: ExaminedNode): readonly Finding[] {
-  const { freeBytes = Infinity, totalBytes = 0 } = node.answer?.view?.disk ?? {};
+  const { freeBytes = Infinity, totalBytes = 0 } = node.view?.disk ?? {};
   if (freeBytes >= Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_ENOUGH)) return [];
   return [{ code: 'diskNearlyFull', ...subjectOf(node), freeBytes }];
 }
 
 function unwritableDirectory(node: ExaminedNode): readonly Finding[] {
-  const directory = node.answer?.view?.unwritable;
+  const directory = node.view?.unwritable;
   if (directory === undefined) return [];
   return [{ code: 'directoryUnwritable', ...subjectOf(node), directory }];
 }

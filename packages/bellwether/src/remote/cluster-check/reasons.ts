@@ -29,6 +29,10 @@ export const because = (code: keyof typeof TEXTS): Reason => ({
   reasonCode: code,
 });
 
+/** True if a node that does not answer has probably stopped, or is cut off. */
+export const isAbsent = ({ reasonCode = 'timeout' }: Reason): boolean =>
+  ['refused', 'closed', 'timeout', 'unreachable'].includes(reasonCode);
+
 /** The reason alone, without the other fields of its node. */
 export const reasonOf = ({ reason, reasonCode }: Reason): Reason =>
   reasonCode === undefined ? { reason } : { reason, reasonCode };

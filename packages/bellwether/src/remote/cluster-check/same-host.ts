@@ -1,6 +1,8 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lookUpAddresses, names as knownNames } from '@bellwether/basics';
+import type { ServerAnswer } from '../server-answer.ts';
+import type { MemberList } from './configuration-text.ts';
 
 /** An unresponsive name server must not delay the check. */
 const LOOKUP_MS_MAX = 300;
@@ -25,12 +27,38 @@ async function addressesOf(name: string): Promise<readonly string[]> {
   return await Promise.race([found, sleep(LOOKUP_MS_MAX, [], { ref: false })]);
 }
 
-/** True if the name refers to this machine. */
-export async function isThisHost(name: string): Promise<boolean> {
+/** Identifies the servers that report no id, and were asked under another name of a member. */
+export async function withIds(
+  answers: readonly ServerAnswer[],
+  list: MemberList | undefined,
+): Promise<readonly ServerAnswer[]> {
+  const isNameless = ({ id, state }: ServerAnswer) => id === undefined && state !== 'silent';
+  if (list === undefined || !answers.some(isNameless)) return answers;
+  const places = list.members.flatMap(({ id, clients }) => (clients ? { id, ...clients } : []));
+  const hosts = [...places, ...answers.map(({ server }) => server)].map(({ host }) => host);
+  const isSameHost = await sameHostAmong(hosts);
+  const isHere = await Promise.all(places.map(({ host }) => addressesOf(host).then(areOwn)));
+  return answers.map((answer) => {
+    if (!isNameless(answer)) return answer;
+    const { host, port } = answer.server;
+    const atPort = places.filter((it) => it.port === port);
+    const named = atPort.filter((it) => isSameHost(it.host, host));
+    const isLocal = host === 'localhost' || host === '::1' || host.startsWith('127.');
+    const local = isLocal ? atPort.filter((it) => isHere[places.indexOf(it)]) : [];
+    const [match, ...others] = named.length > 0 ? named : local;
+    return match === undefined || others.length > 0 ? answer : { ...answer, id: match.id };
+  });
+}
+
+function areOwn(addresses: readonly string[]): boolean {
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  // The caller has just connected to it, so a slow or failed lookup falls back on that answer.
-  const addresses = await knownNames.find(name).catch(() => []);
   return addresses.some(
     (address) => address.startsWith('127.') || own.some((one) => one.address === address),
   );
+}
+
+/** True if the name refers to this machine. */
+export async function isThisHost(name: string): Promise<boolean> {
+  // The caller has just connected to it, so a slow or failed lookup falls back on that answer.
+  return areOwn(await knownNames.find(name).catch(() => []));
 }

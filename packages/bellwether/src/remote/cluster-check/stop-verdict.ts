@@ -81,7 +81,8 @@ export function stopVerdict(
   const own =
     node === undefined || health.leader === null
       ? leaderless(health)
-      : obstacleTo(health, { ...health, members: health.nodes }, node, spare);
+      : (unidentified(node) ??
+        obstacleTo(health, { ...health, members: health.nodes }, node, spare));
   const down = judged.filter(({ state }) => state === 'down');
   const replicas = judged.flatMap((group) => {
     const replica = group.members.find((member) => member.node === node?.node);
@@ -105,6 +106,16 @@ export function stopVerdict(
     order: orderOf(health),
     ...(groups.length > 0 && { groups }),
     ...(obstacle !== passing && { isPermanent: true }),
+  };
+}
+
+/** A server that reports no id may be any of the voters. */
+function unidentified({ node, role, state, mode, clients }: NodeHealth): Obstacle | undefined {
+  if (node !== null || role !== null || state === 'silent' || mode === 'observer') return undefined;
+  return {
+    code: 'stateUnknown',
+    reason: `it is unknown which member ${clients} is`,
+    advice: 'give its id with --node, or add view to its fourLetterWords',
   };
 }
 
@@ -273,6 +284,12 @@ const unknownState = (name: string): Obstacle => ({
   advice: 'list all servers in --server, and give the one to be stopped with --node',
 });
 
+function isLastingFault(problem: Problem): boolean {
+  if (problem.code === 'certificateExpired') return problem.use !== 'trusted';
+  if (problem.code === 'diskFull' || problem.code === 'noDescriptors') return !problem.group;
+  return problem.code === 'runsAlone' || problem.code === 'nodeUnresponsive';
+}
+
 /** Returns why a voter cannot be relied on while another is down; undefined if it is healthy. */
 export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle | undefined {
   const name = nodeName(voter);
@@ -283,6 +300,11 @@ export function obstacleOf(health: ClusterHealth, voter: Participant): Obstacle 
   const [groups] = hosts.flatMap(waitingGroups);
   if (groups !== undefined) return obstacleFrom(worded(groups));
   const { repair } = health.nodes.find(({ node }) => node === voter.node) ?? {};
+  // Such a voter serves no client, or cannot connect to a peer that has restarted.
+  const fault = health.problems.find(
+    (it) => isLastingFault(it) && 'node' in it && it.node === voter.node,
+  );
+  if (fault !== undefined) return obstacleFrom(fault);
   if (repair && (state === 'serving' || repair.phase === 'blocked')) {
     const code = repair.phase === 'blocked' ? 'repairBlocked' : 'repairing';
     return { code, reason: `${name} is not repaired yet`, advice: repair.message };

@@ -1,5 +1,6 @@
 /* A cause suppresses its symptoms, whose advice would mislead. */
 import type { Finding, ProblemCode } from './problem.ts';
+import { isAbsent } from './reasons.ts';
 
 interface Rule {
   readonly causes: readonly ProblemCode[];
@@ -35,7 +36,7 @@ const NOT_SERVING = ['nodeLeaderless', 'nodeCatchingUp', 'nodeLags', ...OF_GROUP
 /** In order: a problem that an earlier rule has suppressed explains nothing. */
 const RULES: readonly Rule[] = [
   {
-    causes: ['twoHistories', 'notAdded', 'witnessRefuses', ...REPAIRS],
+    causes: ['twoHistories', 'runsAlone', 'notAdded', 'witnessRefuses', ...REPAIRS],
     symptoms: ['noLeader', 'noQuorum'],
     // Voters that are down are a cause of their own.
     explains: (cause, symptom) =>
@@ -44,15 +45,30 @@ const RULES: readonly Rule[] = [
   {
     causes: ['noQuorum', 'noLeader'],
     symptoms: ['nodeSilent', 'backupOverdue'],
-    explains: always,
+    // Starting a node does not help if its name or its certificate is at fault.
+    explains: (_, symptom) => symptom.code !== 'nodeSilent' || isAbsent(symptom),
   },
   {
     causes: ['noQuorum'],
     symptoms: ['groupNoQuorum'],
     explains: (cause, symptom) => silentIn(cause) === silentIn(symptom),
   },
-  { causes: ['twoHistories'], symptoms: ['severalLeaders'], explains: always },
-  { causes: ['twoHistories', 'notAdded'], symptoms: ['notMember'], explains: inSamePlace },
+  { causes: ['twoHistories', 'runsAlone'], symptoms: ['severalLeaders'], explains: always },
+  {
+    causes: ['runsAlone'],
+    symptoms: ['nodeLeaderless'],
+    explains: (cause, symptom) => 'leader' in symptom && nodesOf(cause).includes(symptom.leader),
+  },
+  {
+    causes: ['nodeUnresponsive', 'runsAlone'],
+    symptoms: ['linkDown', 'linkRelayed', ...NOT_SERVING],
+    explains: inSamePlace,
+  },
+  {
+    causes: ['twoHistories', 'notAdded'],
+    symptoms: ['notMember', 'runsAlone'],
+    explains: inSamePlace,
+  },
   {
     causes: ['repairBlocked'],
     symptoms: ['lastingOutage'],
@@ -88,7 +104,7 @@ const RULES: readonly Rule[] = [
   { causes: ['nodeStalled', 'nodeLags'], symptoms: LAGS, explains: inSamePlace },
   {
     causes: ['certificateExpired'],
-    symptoms: ['linkDown', 'linkRelayed', 'nodeLeaderless'],
+    symptoms: ['linkDown', 'linkRelayed', 'nodeLeaderless', 'nodeUnreachable'],
     // An expired authority in a trust store may be unused.
     explains: (cause, symptom) =>
       !('use' in cause && cause.use === 'trusted') && inSamePlace(cause, symptom),

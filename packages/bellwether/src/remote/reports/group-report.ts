@@ -53,12 +53,3 @@ export interface ReplicaReport extends PairReport {
   /** On the leader: the followers that lack committed entries, with their last index. */
   readonly trailing?: readonly { readonly node: number; readonly index: number }[];
 }
-
-/** The groups as a peer of the queried node sees them. */
-export interface RelayedGroups {
-  readonly node: number;
-  readonly groups: readonly GroupReport[];
-}
-
-/** The four-letter word that returns `{ peers: RelayedGroups[] }`. It is enabled with `view`. */
-export const PEER_GROUPS_WORD = 'grps';

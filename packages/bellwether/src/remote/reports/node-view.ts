@@ -105,6 +105,20 @@ export interface FullView extends NodeView {
   readonly groups?: readonly GroupReport[];
 }
 
+/** A peer of the queried node. It has neither groups nor a view if its service has not answered. */
+export interface RelayedReport {
+  readonly node: number;
+  readonly groups?: readonly GroupReport[] | undefined;
+  /** Absent in older releases. */
+  readonly view?: NodeView | undefined;
+}
+
+/**
+ * The four-letter word that returns `{ peers: RelayedReport[], unanswered: number[] }`. It is enabled
+ * with `view`.
+ */
+export const PEER_GROUPS_WORD = 'grps';
+
 /** read-only: there is no quorum, and read-only clients are served from the local state. */
 export type ServerMode = 'leader' | 'follower' | 'observer' | 'standalone' | 'read-only';
 
@@ -151,6 +165,8 @@ export interface LinkView {
   readonly via: readonly number[];
   /** The lowest recent round trip of the direct connection; null if it is unknown. */
   readonly roundTripMs: number | null;
+  /** Why the latest handshake with the peer failed, if this node has dialled it. */
+  readonly refusal?: string;
   /** The peer's own relayed links, as it reports them. Absent if there are none. */
   readonly detours?: readonly { readonly to: number; readonly via: readonly number[] }[];
 }

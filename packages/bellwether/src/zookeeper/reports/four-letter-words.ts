@@ -9,8 +9,7 @@ import { memberLines } from '../../node/members/member-note.ts';
 import { failoversJson } from '../../node/reports/failover-report.ts';
 import { healthLines } from '../../node/reports/health-report.ts';
 import { certificateDaysLeft } from '../../node/reports/node-report.ts';
-import { PEER_GROUPS_WORD } from '../../remote/reports/group-report.ts';
-import type { NodeView, Starting } from '../../remote/reports/node-view.ts';
+import { type NodeView, PEER_GROUPS_WORD, type Starting } from '../../remote/reports/node-view.ts';
 import { configuration, quorumConfiguration } from './configuration-report.ts';
 import { environment } from './environment.ts';
 import { byPath, type Inspection } from './inspection.ts';
@@ -91,7 +90,10 @@ export function isEnabled(word: string, whitelist: readonly string[]): boolean {
 
 /** The answer to `grps`, the only word that waits for other nodes. */
 export async function peerGroupsLine({ replica }: Inspection): Promise<string> {
-  return `${JSON.stringify({ peers: (await replica.options.node?.peerGroups?.()) ?? [] })}\n`;
+  const reports = (await replica.options.node?.peerGroups?.()) ?? [];
+  const peers = reports.filter(({ groups }) => groups);
+  const unanswered = reports.filter(({ groups }) => !groups).map(({ node }) => node);
+  return `${JSON.stringify({ peers, unanswered })}\n`;
 }
 
 /** The answer to a word that is not whitelisted. */

@@ -145,7 +145,10 @@ export class RoutedTransport implements Transport, RoutingNode {
 
   linkTo(peer: NodeId): LinkStatus | undefined {
     const route = this.#routes.get(peer);
-    return route?.isOld === true ? undefined : (route?.status ?? NO_LINK);
+    if (route?.isOld === true) return undefined;
+    const status = route?.status ?? NO_LINK;
+    const refusal = this.direct.refusalBy?.(peer);
+    return refusal === undefined ? status : { ...status, refusal };
   }
 
   allowRest(peer: NodeId, isAllowed: boolean): boolean {

@@ -200,8 +200,10 @@ export class Dialler {
     link.nextAddress();
     const { id: peer } = link;
     const name = `node ${peer}`;
+    const isRefused = error instanceof ClusterError && !link.isConnected && !isClosedPort(error);
+    link.refusal = isRefused ? error.message : undefined;
+    if (isRefused) link.refusedMs = systemClock.nowMs();
     if (error instanceof ClusterError) {
-      if (!link.isConnected && !isClosedPort(error)) link.refusedMs = systemClock.nowMs();
       const text = `${name}: ${error.message}`;
       if (!link.failures.isNew(name, text)) return;
       return this.#options.onEvent(text, { event: 'peerRefused', peer });

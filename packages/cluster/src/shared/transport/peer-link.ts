@@ -43,6 +43,8 @@ export class PeerLink {
   /** Frames and partial frames received on all connections, now and at the last check. */
   #heard = 0;
   #heardAtCheck = 0;
+  /** Why the handshake of the latest attempt to dial failed. */
+  refusal: string | undefined;
   #silentChecks = 0;
   #undialledChecks = 0;
   #remote: RemotePeer | undefined;
@@ -138,6 +140,7 @@ export class PeerLink {
     this.detach();
     this.failures.clear();
     this.refusedMs = undefined;
+    this.refusal = undefined;
     this.#socket = socket;
     this.#remote = remote;
     this.#isRegular = false;

@@ -186,6 +186,10 @@ export class TcpTransport implements DirectTransport {
     return this.#links.get(peer)?.isConnected ?? false;
   }
 
+  refusalBy(peer: NodeId): string | undefined {
+    return this.#links.get(peer)?.refusal;
+  }
+
   checkAddress(peer: NodeId): AddressCheck {
     const link = this.#links.get(peer);
     if (link === undefined || link.isGuest || !this.#isListening || this.#isClosed)

@@ -31,6 +31,8 @@ export interface LinkStatus {
   readonly usualRoundTripMs?: number | undefined;
   /** The peer's own relayed links, as it reports them. Absent if there are none. */
   readonly detours?: readonly { readonly to: NodeId; readonly via: readonly NodeId[] }[];
+  /** Present if the latest attempt to dial reached a port, but the handshake failed: why. */
+  readonly refusal?: string;
 }
 
 /** A peer is running, but does not answer at its address in the member list. */
@@ -157,4 +159,6 @@ export interface DirectTransport extends Transport {
   expectSilence?(peer: NodeId, isExpected: boolean): void;
   /** Ends the snapshot streams to the peer, which then fail. */
   abortSnapshots?(peer: NodeId): void;
+  /** See `LinkStatus.refusal`. */
+  refusalBy?(peer: NodeId): string | undefined;
 }

@@ -18,7 +18,7 @@ export const BLOCKED_ADVICE = `waiting does not help: see ${RECOVERY_PAGE}`;
 export const WITNESS_ADVICE = `until this is fixed, two voters tolerate no failure: see ${WITNESS_PAGE}`;
 
 export const makeRoom = ({ noun }: Voice): string =>
-  `free up space or enlarge the disk: the ${noun} then resumes by itself`;
+  `free up space (or inodes), or enlarge the disk: the ${noun} then resumes by itself`;
 
 /** For a voter that the witness does not allow to lead. */
 export const refusalAdvice = ({ noun }: Voice): string =>

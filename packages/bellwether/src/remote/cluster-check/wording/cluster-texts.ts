@@ -77,7 +77,7 @@ export const CLUSTER_TEXTS: Texts<ClusterProblems> = {
     advice: `give all ${voice.noun}s the same witness; during a deploy, wait for it to finish`,
   }),
   linkDown: (link, voice) => ({
-    what: `the link between ${voice.nodes(link.nodes, ' and ')} is down`,
+    what: `the link between ${voice.nodes(link.nodes, ' and ')} is down${link.detail ? `: ${voice.quote(link.detail)}` : ''}`,
     advice: `${checkLink(link)}, and both logs for failed connections`,
   }),
   linkRelayed: (link, voice) => {
@@ -121,7 +121,10 @@ function howToKeep({ nodes, isViable }: History, all: readonly number[], voice: 
   return `to keep the history of ${voice.nodes(nodes)}, ${way}`;
 }
 
-function checkLink({ addresses, hasPortMismatch }: ClusterProblems['linkDown']): string {
+function checkLink(link: ClusterProblems['linkDown']): string {
+  const { addresses, hasPortMismatch, hasTlsMismatch, detail } = link;
+  if (hasTlsMismatch) return 'only one of them has TLS: check their settings';
+  if (detail) return 'their handshake fails: check their settings and certificates';
   const ports = hasPortMismatch
     ? 'correct the peer ports in the member list, as the health report says; otherwise '
     : '';

@@ -3,6 +3,7 @@ import type { Stall } from '@bellwether/cluster/internal';
 import { digits } from '../../../common/text/digits.ts';
 import { mibText, quotaText, RESOURCES } from '../../reports/quota-view.ts';
 import type { NodeProblems, Words } from '../problem.ts';
+import { isAbsent } from '../reasons.ts';
 import { LAG_ADVICE, makeRoom } from './advice.ts';
 import type { Texts, Voice } from './voice.ts';
 
@@ -18,6 +19,25 @@ export const NODE_TEXTS: Texts<NodeProblems> = {
       advice: adviceOnSilence(it, voice),
     };
   },
+  nodeUnreachable: (it, voice) => ({
+    what: `${voice.name(it)} runs, but does not answer at ${it.clients}: ${it.reason}`,
+    advice: isAbsent(it)
+      ? 'check the address on which it listens for clients, and the firewalls on the way'
+      : it.hint,
+  }),
+  nodeUnresponsive: (it, voice) => {
+    const part = it.part === 'service' && voice.isEmbedded ? 'event loop' : it.part;
+    return {
+      what: `${voice.name(it)} runs, but its ${part} does not respond`,
+      advice: 'it is blocked, suspended or swapping: if this lasts, restart it',
+    };
+  },
+  runsAlone: (it, voice) => ({
+    what: `${voice.name(it)} runs as a single server, but the others list it as a member`,
+    advice: it.hasOnlyCopy
+      ? 'only it has data: to add the others, see docs/operating/membership.md#growing-a-single-server'
+      : 'to return it to their cluster, stop it, move its data away and start it with their member list',
+  }),
   nodeStarting: (it, voice) => ({
     what: `${voice.name(it)} is not serving yet: ${it.reason}`,
     advice: adviceOnStart(it, voice),
@@ -43,7 +63,7 @@ export const NODE_TEXTS: Texts<NodeProblems> = {
     advice: voice.quote(it.detail),
   }),
   notMember: (it, voice) => ({
-    what: `${voice.name(it)} at ${it.clients} is not a member of this cluster`,
+    what: `${voice.name(it)}${it.node === null ? '' : ` at ${it.clients}`} is not a member of this cluster`,
     advice: voice.isEmbedded
       ? 'it is joining or leaving; if this lasts, check its log'
       : `add it with "bellwether members add ${it.node ?? 'ID'} HOST:PORT --client ${it.clients?.split(':').at(-1)}", or stop it, or leave it out of --server`,
