@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { Cluster, ConsensusClient, type MakeConsensus } from '@bellwether/cluster/internal';
-import { expect, it, onTestFinished } from 'vitest';
-import { LIMITS } from '../src/shared/limits.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Accounts, bank, deposit } from './embedding/accounts.ts';
 import { transports } from './transports.ts';
 
@@ -52,13 +51,13 @@ it('restarts a cluster whose nodes all have new addresses', async () => {
 });
 
 it('soon dials a new member with a higher id, which does not know this node', async () => {
+  // No link check runs.
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
   const { start, connected, members } = await transports(2);
   const [one, two] = [await start(1, {}, []), await start(2, {}, [])];
   two.recorder.guests = [1];
-  const beganMs = performance.now();
   one.transport.setPeers(members);
   await connected(one, two);
-  expect(performance.now() - beganMs).toBeLessThan(
-    LIMITS.linkChecksUndialledMax * LIMITS.linkCheckMs,
-  );
+  expect(two.transport.isConnected(1)).toBe(true);
 });

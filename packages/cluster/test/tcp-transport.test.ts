@@ -241,13 +241,15 @@ describe('the transport between two nodes', () => {
     two.transport.setPeers([]);
     two.recorder.guests = [1];
     const one = await start(1);
-    vi.advanceTimersByTime(LIMITS.linkCheckMs * LIMITS.linkChecksUndialledMax);
     expect(one.transport.isConnected(2)).toBe(false);
     vi.advanceTimersByTime(LIMITS.linkCheckMs);
     await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));
     two.transport.close();
     await signal.until(() => one.recorder.connections.at(-1) === '-2');
+    // No link check follows: a lone node without a disk would not wait that long for the call.
     const again = await start(2);
+    again.transport.setPeers([]);
+    again.recorder.guests = [1];
     await signal.until(() => again.transport.isConnected(1) && one.transport.isConnected(2));
   });
 
@@ -261,7 +263,7 @@ describe('the transport between two nodes', () => {
     onTestFinished(() => void relay.close());
     const one = await start(1);
     one.transport.setPeers([members[0]!, { id: 2, host: '127.0.0.1', port: relayPort }]);
-    vi.advanceTimersByTime(LIMITS.linkCheckMs * (LIMITS.linkChecksUndialledMax + 1));
+    vi.advanceTimersByTime(LIMITS.linkCheckMs);
     const [call] = (await once(relay, 'connection')) as [Socket];
     const two = await start(2);
     await signal.until(() => one.transport.isConnected(2) && two.transport.isConnected(1));

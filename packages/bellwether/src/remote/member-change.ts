@@ -98,7 +98,9 @@ export function planJoin(
     throw new UserError(`node ${other.id} has the address ${address}: give node ${id} its own`);
   }
   const wasVoter = members.some((it) => it.id === id && it.role === 'voter' && !it.isJoining);
-  const asVoter = wasVoter ? 'stays a voter' : 'votes once it has kept up for two seconds';
+  const asVoter = wasVoter
+    ? 'stays a voter'
+    : 'votes once it has kept up for two seconds and answers at that address';
   const then = learner ? 'is a learner' : asVoter;
   const replaced = replace === undefined ? [] : [replace];
   const notes = [`node ${id} is a member: it ${then}`, ...nonMemberNotes(replaced, members)];

@@ -4,8 +4,8 @@ import { planJoin } from '../../src/remote/member-change.ts';
 
 test.each([
   ['voter', 'stays a voter', undefined],
-  ['voter', 'votes once it has kept up for two seconds', true],
-  ['learner', 'votes once it has kept up for two seconds', undefined],
+  ['voter', 'votes once it has kept up for two seconds and answers at that address', true],
+  ['learner', 'votes once it has kept up for two seconds and answers at that address', undefined],
 ])('a %s that is added as a voter %s', (role, text, isJoining) => {
   const member = { id: 2, host: 'old', port: 2888, role, isJoining } as ReportedMember;
   const { notes } = planJoin(2, 'new:2888', { client: '2181', learner: false }, [member]);

@@ -169,12 +169,9 @@ export const LIMITS = {
   linkChecksSilentMax: 4,
   /** A snapshot transfer that makes no progress for this long is aborted. */
   snapshotStallMsMax: 30_000,
-  /**
-   * Consecutive checks without a connection from a peer that should dial this node, after which
-   * this node dials instead: the peer may not know it yet.
-   */
-  linkChecksUndialledMax: 3,
-  /** The same wait for a peer that has just been added. */
+  /** A peer that should dial this node is dialled instead while it is away. So many attempts log nothing. */
+  absentDialsQuiet: 6,
+  /** The wait for the call of a peer that has just been added, and may not know this node yet. */
   newPeerDialMs: 250,
   /** The pause between two attempts to reach a running member at its recorded address. */
   addressCheckMs: 1_000,

@@ -10,8 +10,8 @@ Without a command, the members are listed. docs/operating/membership.md explains
 
 const ADD_HELP = `
 Start the node with "join: true" in its configuration, before or after this. A new voter starts
-as a learner, and is promoted once it has kept up for two seconds. For an existing member, this
-changes its address or role.`;
+as a learner, and is promoted once it has kept up for two seconds and answers at its address.
+For an existing member, this changes its address or role.`;
 
 const REMOVE_HELP = `
 The change is refused if a named group would lose its quorum or its last voter: move that group

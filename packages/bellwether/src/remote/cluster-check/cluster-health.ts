@@ -112,11 +112,8 @@ function addressNotes(nodes: readonly ExaminedNode[], voice: Voice): readonly st
   ];
 }
 
-/** The one assessment behind the command line, the dashboard and the metrics. */
-export async function healthIn(
-  observation: Observation,
-  voice = SERVER_VOICE,
-): Promise<ClusterHealth> {
+/** Judges each node, and leaves out the answers of those that run as clusters of their own. */
+async function examine(observation: Observation) {
   const found = (await foundNodes(observation)).map((it) => withReport(it, observation));
   const views = found.flatMap(({ view }) => view ?? []);
   const strays = strayNodes(found);
@@ -130,6 +127,15 @@ export async function healthIn(
   );
   const foreign = [...idsOf(outsiders), ...foreignNodes(views, informantAmong(answers)?.view)];
   const nodes = found.map((node) => ({ ...node, health: nodeHealth(node, answers, foreign) }));
+  return { nodes, views, answers, strays: idsOf(strays), foreign };
+}
+
+/** The one assessment behind the command line, the dashboard and the metrics. */
+export async function healthIn(
+  observation: Observation,
+  voice = SERVER_VOICE,
+): Promise<ClusterHealth> {
+  const { nodes, views, answers, strays, foreign } = await examine(observation);
   const all = nodes.map(({ health }) => health);
   const isServing = all.some(isServingNode);
   const quorum = quorumOf(
@@ -147,7 +153,7 @@ export async function healthIn(
   const links = badLinks(nodes);
   const problems = problemsOf({
     nodes,
-    strays: idsOf(strays),
+    strays,
     quorum,
     links,
     groups: groups ?? [],

@@ -69,6 +69,8 @@ export class Dialler {
   readonly #options: DiallerOptions;
   readonly #names: AddressBook;
   readonly #series = new WeakMap<PeerLink, symbol>();
+  /** The peers that are being dialled out of turn until they connect. */
+  readonly #absent = new WeakSet<PeerLink>();
 
   constructor(options: DiallerOptions) {
     this.#options = options;
@@ -125,6 +127,25 @@ export class Dialler {
     this.#dialOutOfTurn(link, MESSAGES, (error) => this.#onFailed(link, error, 'lastingly'));
   }
 
+  /**
+   * Keeps dialling such a peer while it is away. If it has lost its disk and lists no other node, it
+   * waits only one election timeout for a call before it starts a cluster of its own.
+   */
+  dialAbsent(link: PeerLink): void {
+    if (link.isConnected || this.#absent.has(link)) return;
+    this.#absent.add(link);
+    const end = (): void => void this.#absent.delete(link);
+    const attempt = (count: number): void => {
+      if (!this.#options.isCurrent(link) || link.isConnected) return end();
+      const onFailed = (error: Error): void => {
+        this.#onFailed(link, error, count < LIMITS.absentDialsQuiet ? 'briefly' : 'lastingly');
+        setTimeout(attempt, LIMITS.reconnectMsMax, count + 1).unref();
+      };
+      this.#dialOutOfTurn(link, MESSAGES, onFailed, end);
+    };
+    setTimeout(attempt, LIMITS.reconnectMsMax, 0).unref();
+  }
+
   /** Keeps dialling such a peer while this node may bootstrap: it may have a cluster without it. */
   dialBeforeBootstrap(link: PeerLink): void {
     const { bootstrap, isCurrent } = this.#options;
@@ -135,9 +156,15 @@ export class Dialler {
     });
   }
 
-  #dialOutOfTurn(link: PeerLink, purpose: Purpose, onFailed: OnOpened['onFailed']): void {
+  #dialOutOfTurn(
+    link: PeerLink,
+    purpose: Purpose,
+    onFailed: OnOpened['onFailed'],
+    onAnswered?: () => void,
+  ): void {
     this.open(link, purpose, {
       onReady: (socket, remote) => {
+        onAnswered?.();
         if (!this.#options.isCurrent(link) || link.isConnected) return socket.destroy();
         this.#onConnected(link);
         link.attach(socket, remote, (error) => this.#options.onLost(link, error));

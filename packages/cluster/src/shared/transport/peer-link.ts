@@ -46,7 +46,6 @@ export class PeerLink {
   /** Why the handshake of the latest attempt to dial failed. */
   refusal: string | undefined;
   #silentChecks = 0;
-  #undialledChecks = 0;
   #remote: RemotePeer | undefined;
   /** The addresses at which one run of the peer has answered this node. */
   #answered: { readonly run: string | undefined; readonly at: PeerAddress[] } | undefined;
@@ -180,18 +179,6 @@ export class PeerLink {
   /** Closes the connection. The handler is notified later, as for any other loss. */
   breakOff(reason: Error): void {
     this.#socket?.destroy(reason);
-  }
-
-  /**
-   * Call this every `linkCheckMs`.
-   *
-   * @returns true if the peer should have dialled long ago; the count then restarts
-   */
-  checkUndialled(): boolean {
-    this.#undialledChecks = this.isConnected ? 0 : this.#undialledChecks + 1;
-    if (this.#undialledChecks <= LIMITS.linkChecksUndialledMax) return false;
-    this.#undialledChecks = 0;
-    return true;
   }
 
   /** Closes permanently without notifying the handler. Queued messages are still sent. */

@@ -306,7 +306,7 @@ export class TcpTransport implements DirectTransport {
     for (const link of this.#links.values()) {
       link.checkSilence();
       if (link.isGuest) this.#checkGuest(link);
-      else if (link.id > this.#options.id && link.checkUndialled()) this.#dialler.dialOnce(link);
+      else if (link.id > this.#options.id) this.#dialler.dialAbsent(link);
     }
   }
 
@@ -347,6 +347,7 @@ export class TcpTransport implements DirectTransport {
     if (!this.#isCurrent(link)) return;
     const text = `lost node ${link.id}: ${error?.message ?? 'connection closed'}`;
     this.#options.onEvent(text, { event: 'peerLost', peer: link.id });
+    if (link.id > this.#options.id && !link.isGuest) this.#dialler.dialAbsent(link);
   }
 
   // --- incoming connections ---
