@@ -18,6 +18,8 @@ export interface Finding {
   readonly what: string;
   /** The remedy or consequence. */
   readonly advice: string;
+  /** Present if a command must recognize it. */
+  readonly code?: 'unreadZooKeeperData';
 }
 
 /** Collects errors, warnings and notes, so that all can be reported at once. */
@@ -28,8 +30,8 @@ export class Findings {
     this.#add({ severity: 'error', place, what, advice });
   }
 
-  warn(place: Place, what: string, advice: string): void {
-    this.#add({ severity: 'warning', place, what, advice });
+  warn(place: Place, what: string, advice: string, code?: Finding['code']): void {
+    this.#add({ severity: 'warning', place, what, advice, ...(code && { code }) });
   }
 
   note(place: Place, what: string, advice: string): void {

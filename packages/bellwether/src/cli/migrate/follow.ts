@@ -35,7 +35,7 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   const link = linkOf(config, options);
   const log = createLogger(config.log, 'follow');
   // The warning that ZooKeeper's data is not read applies only to `serve`.
-  const warnings = loaded.warnings.filter(({ what }) => !what.startsWith('ZooKeeper data in'));
+  const warnings = loaded.warnings.filter(({ code }) => code !== 'unreadZooKeeperData');
   logFindings({ ...loaded, warnings }, log);
   logReopenings(log);
   ignoreClosedOutput();

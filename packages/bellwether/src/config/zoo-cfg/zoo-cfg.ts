@@ -168,7 +168,7 @@ function readDataDir(settings: ZooSettings, findings: Findings): Placed<string> 
     const own = join(value, DATA_SUBDIRECTORY);
     const empty = ', and starts empty unless "bellwether import" creates that directory';
     const advice = `this node keeps its own data in ${own}${existsSync(own) ? '' : empty}`;
-    findings.warn(place, `ZooKeeper data in ${value} is not read`, advice);
+    findings.warn(place, `ZooKeeper data in ${value} is not read`, advice, 'unreadZooKeeperData');
   }
   return { value, place };
 }

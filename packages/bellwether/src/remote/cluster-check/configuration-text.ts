@@ -70,11 +70,15 @@ function clientsOf({ host, clientAddress, clientPort }: ZooServer): Server | und
  * Guesses missing client addresses. A zoo.cfg rarely lists them, but servers on separate hosts
  * usually use the same port.
  */
-export function withUsualPort({ version, members }: MemberList, port: number): MemberList {
+export function withUsualPort(
+  { version, members }: MemberList,
+  port: number,
+  isSameHost?: (one: string, other: string) => boolean,
+): MemberList {
   return {
     version,
     members: members.map((member) => {
-      const usual = isAlone(member, members) ? { host: member.host, port } : undefined;
+      const usual = isAlone(member, members, isSameHost) ? { host: member.host, port } : undefined;
       return { ...member, clients: member.clients ?? usual };
     }),
   };
@@ -103,6 +107,10 @@ export function withTlsPort(
   return { version, members: members.map((one) => ({ ...one, clients: placeOf(one) })) };
 }
 
-function isAlone({ host }: ListedMember, members: readonly ListedMember[]): boolean {
-  return members.filter((member) => member.host === host).length === 1;
+function isAlone(
+  { host }: ListedMember,
+  members: readonly ListedMember[],
+  isSameHost = (one: string, other: string): boolean => one === other,
+): boolean {
+  return members.filter((member) => isSameHost(member.host, host)).length === 1;
 }

@@ -20,7 +20,7 @@ import {
 } from './configuration-text.ts';
 import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
 import { relayedReports } from './relayed-reports.ts';
-import { withIds } from './same-host.ts';
+import { sameHostAmong, withIds } from './same-host.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
 /** The answers of a cluster's servers, as seen from this machine. */
@@ -204,7 +204,10 @@ async function listForClients(
   try {
     const { data } = await client.getConfig();
     const list = readMemberList(Buffer.from(data ?? []).toString());
-    return list && withUsualPort(list, first.server.port);
+    if (list === undefined) return undefined;
+    // Under several names of one machine, one server would answer for all its members.
+    const isSameHost = await sameHostAmong(list.members.map(({ host }) => host));
+    return withUsualPort(list, first.server.port, isSameHost);
   } catch {
     return undefined;
   } finally {

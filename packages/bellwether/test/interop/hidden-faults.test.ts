@@ -1,0 +1,53 @@
+import { describe, expect, it } from 'vitest';
+import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
+import { outcomeOf } from '../support/outcome.ts';
+import { withCluster } from './cluster-fixture.ts';
+import { SERVER } from './server-command.ts';
+
+const PATIENTLY = { timeout: 30_000 };
+
+async function problemsAt(server: string): Promise<ClusterHealth['problems']> {
+  const { out } = await outcomeOf('health', '--json', '--server', server);
+  return (JSON.parse(out) as ClusterHealth).problems;
+}
+
+describe.runIf(SERVER === 'bellwether')(
+  'a fault that one server hides',
+  { timeout: 90_000 },
+  () => {
+    it('is found in a node whose service is frozen, although it still votes', () =>
+      withCluster(async (cluster) => {
+        const leader = await cluster.waitForLeader();
+        const [frozen] = await cluster.followers();
+        process.kill(frozen!.pid!, 'SIGSTOP');
+        try {
+          await expect
+            .poll(() => problemsAt(leader.address), PATIENTLY)
+            .toContainEqual(
+              expect.objectContaining({ code: 'nodeUnresponsive', node: frozen!.id }),
+            );
+        } finally {
+          process.kill(frozen!.pid!, 'SIGCONT');
+        }
+        await expect.poll(() => problemsAt(leader.address), PATIENTLY).toEqual([]);
+      }));
+
+    it('prevents a stop, also if the whitelist lacks view', () =>
+      withCluster(
+        async (cluster) => {
+          await cluster.waitForLeader();
+          const [own, dead] = await cluster.followers();
+          await dead!.kill();
+          // The members share a machine, and the list has no client ports.
+          const server = own!.address.replace(/.*:/, 'localhost:');
+          for (const command of ['upgrade-check', 'prepare-stop']) {
+            expect(await outcomeOf(command, '--server', server, '--wait', '0')).toMatchObject({
+              code: 1,
+              out: expect.stringMatching(/the state of .* is unknown/),
+            });
+          }
+        },
+        { config: ['4lw.commands.whitelist=ruok,mntr'], without: ['group'] },
+      ));
+  },
+);
