@@ -15,6 +15,8 @@ export interface Place {
   readonly port: number;
   /** Resolves a host name. Default: the system resolver. */
   readonly lookup?: LookupFunction;
+  /** The time limit of each probe. The default suits a caller that has other servers to try. */
+  readonly probeMs?: number;
 }
 
 /**
@@ -34,7 +36,7 @@ export type TlsProbeResult = 'nothing' | 'handshake' | 'answer' | 'unknown';
 
 /** Checks whether a server answers in plaintext. Returns a function that cancels the probe. */
 export function probePlaintext(
-  { host, port, lookup }: Place,
+  { host, port, lookup, probeMs = ANSWER_MS_MAX }: Place,
   onDone: (result: PlaintextProbeResult) => void,
 ): () => void {
   let result: PlaintextProbeResult = 'unknown';
@@ -47,12 +49,12 @@ export function probePlaintext(
     if (/^[\x20-\x7e\r\n]+$/.test(bytes.toString('latin1'))) result = 'answer';
     socket.destroy();
   });
-  return untilClosed(socket, (isLate) => onDone(isLate ? 'unknown' : result));
+  return untilClosed(socket, probeMs, (isLate) => onDone(isLate ? 'unknown' : result));
 }
 
 /** Checks how far a TLS connection gets. Returns a function that cancels the probe. */
 export function probeTls(
-  { host, port, lookup }: Place,
+  { host, port, lookup, probeMs = ANSWER_MS_MAX }: Place,
   options: ConnectionOptions,
   onDone: (result: TlsProbeResult) => void,
 ): () => void {
@@ -75,15 +77,19 @@ export function probeTls(
   });
   socket.once('secureConnect', () => (result = 'handshake'));
   below.on('error', () => socket.destroy());
-  return untilClosed(socket, (isLate) => onDone(isLate ? 'unknown' : result));
+  return untilClosed(socket, probeMs, (isLate) => onDone(isLate ? 'unknown' : result));
 }
 
-function untilClosed(socket: Socket, onClosed: (isLate: boolean) => void): () => void {
+function untilClosed(
+  socket: Socket,
+  timeoutMs: number,
+  onClosed: (isLate: boolean) => void,
+): () => void {
   let isLate = false;
   const timer = setTimer(() => {
     isLate = true;
     socket.destroy();
-  }, ANSWER_MS_MAX);
+  }, timeoutMs);
   let isWanted = true;
   socket.on('error', () => undefined);
   socket.once('end', () => socket.destroy());

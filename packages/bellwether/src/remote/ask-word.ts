@@ -21,13 +21,16 @@ export interface Server {
 /** Limits the memory that a misbehaving server can use up. */
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
+/** Not a NoAnswer: the diagnosis takes an error with a `code` as already explained. */
+const CLOSED = new Error('the server closed the connection');
+
 /** Servers that have answered in plaintext, so that later failures need no TLS diagnosis. */
 const plain = new Set<string>();
 
 /**
  * Sends a four-letter word, and resolves with everything received until the server closes the
  * connection. Rejects with NoAnswer if it is unreachable, too slow, or not a ZooKeeper-protocol
- * server.
+ * server. The search for the cause of a closed connection may outlast the timeout.
  *
  * @param book for tests
  */
@@ -41,24 +44,36 @@ export function askWord(
     const chunks: Buffer[] = [];
     let bytes = 0;
     const socket = dialServer(server, lookupIn(book), () => socket.write(word));
-    // A TLS server does not reject four bytes but waits for more, so check for TLS at half time.
+    let endDiagnosis = (): void => undefined;
+    const diagnose = (reason: Error, onKnown: (why: Error) => void): void => {
+      endDiagnosis();
+      if (server.tls === undefined && plain.has(nameOf(server))) return onKnown(reason);
+      endDiagnosis = whyUnanswered(server, reason, onKnown);
+    };
+    // A TLS server may not reject four bytes but wait for more, so check for TLS at half time.
     const tlsCheck = setTimer(() => {
       if (bytes > 0 || server.tls !== undefined) return;
-      explain(new Error('no response'), (why) => {
+      diagnose(new Error('no response'), (why) => {
         if (why instanceof TlsError) fail(noAnswerBecause(why));
       });
     }, timeoutMs / 2);
-    let endExplanation = (): void => undefined;
-    const explain = (reason: Error, onKnown: (why: Error) => void): void => {
-      if (server.tls === undefined && plain.has(nameOf(server))) return onKnown(reason);
-      endExplanation = whyUnanswered(server, reason, onKnown);
+    const stopWaiting = (): void => {
+      clearTimer(tlsCheck);
+      endDiagnosis();
+      endLimit();
     };
     const fail = (error: NoAnswer): void => {
-      clearTimer(tlsCheck);
-      endExplanation();
-      endLimit();
+      stopWaiting();
       socket.destroy();
       reject(error);
+    };
+    // The server has reacted in time, so the timeout must not replace the cause.
+    const onUnanswered = (reason: Error): void => {
+      stopWaiting();
+      socket.destroy();
+      diagnose(reason, (why) =>
+        reject(why === CLOSED ? closedWithoutAnswer() : noAnswerBecause(why)),
+      );
     };
     const onLate = (): void => fail(noAnswerWithin(timeoutMs));
     const endLimit = limitTime(socket, server.host, timeoutMs, onLate);
@@ -71,18 +86,17 @@ export function askWord(
           new NoAnswer('wrongPort', 'the answer is too long', 'check that this is a client port'),
         );
     });
-    socket.on('error', (error) => explain(error, (why) => fail(noAnswerBecause(why))));
+    socket.on('error', onUnanswered);
     socket.on('end', () => {
       const text = Buffer.concat(chunks).toString('utf8');
-      if (text === '') {
-        const closed = closedWithoutAnswer();
-        return explain(closed, (why) => fail(why === closed ? closed : noAnswerBecause(why)));
-      }
+      if (text === '') return onUnanswered(CLOSED);
       if (text.startsWith('HTTP/'))
         return fail(new NoAnswer('wrongPort', 'this is an HTTP port', WEB_ADVICE));
-      clearTimer(tlsCheck);
-      endLimit();
-      socket.end();
+      stopWaiting();
+      socket
+        .off('error', onUnanswered)
+        .on('error', () => undefined)
+        .end();
       resolve(text);
     });
   });

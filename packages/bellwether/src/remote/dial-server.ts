@@ -2,6 +2,9 @@ import { connect, type LookupFunction, type Socket } from 'node:net';
 import { diagnoseTls, lookupIn, names, serverNameFor } from '@bellwether/basics';
 import type { Server } from './ask-word.ts';
 
+/** A command has one attempt to find the cause, and a handshake is slow on a busy machine. */
+const PROBE_MS_MAX = 10_000;
+
 /**
  * Connects to a server, over TLS if it has TLS settings.
  *
@@ -31,7 +34,7 @@ export function whyUnanswered(
   const options = tls && { ...serverNameFor(host), ...tls.options };
   return diagnoseTls(
     reason,
-    { host, port, lookup: lookupIn(names), tls: options, certificate },
+    { host, port, lookup: lookupIn(names), tls: options, certificate, probeMs: PROBE_MS_MAX },
     onKnown,
   );
 }

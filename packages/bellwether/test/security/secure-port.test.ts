@@ -1,10 +1,15 @@
+import { once } from 'node:events';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { connect as connectPlain } from 'node:net';
+import { type AddressInfo, connect as connectPlain, createServer } from 'node:net';
+import { Readable } from 'node:stream';
 import { connect } from 'node:tls';
 import { Client, type TlsOptions } from '@bellwether/client';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { certificateDaysLeft } from '../../src/node/reports/node-report.ts';
+import { askAdmin } from '../../src/remote/admin/ask-admin.ts';
+import { askWord } from '../../src/remote/ask-word.ts';
+import { ServerTls } from '../../src/remote/server-tls.ts';
 import { Authority } from '../../src/tls/authority.ts';
 import type { ClientTlsConfig } from '../../src/tls/security-config.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
@@ -209,5 +214,80 @@ describe('the admin server over TLS', () => {
     await expect(fetch(`http://${HOST}:${port}/commands`)).rejects.toThrow();
     await admin.close();
     await server.stop();
+  });
+});
+
+describe('a command that a TLS port refuses', () => {
+  const TIMEOUT_MS = 1_500;
+
+  async function start() {
+    const certificates = new Certificates();
+    const files = { keyStore: { path: certificates.node }, trustStore: { path: certificates.ca } };
+    const config = { address: HOST, port: 0, commandPath: '', changes: 'local' } as const;
+    const listen = { address: HOST, port: 0 };
+    const server = await TestServer.start({
+      admin: config,
+      security: {
+        clients: { files, callers: 'need', listen, otherPort: 'plain' },
+        admin: { files, callers: 'need', accept: 'tls' },
+      },
+    });
+    const admin = server.admin(config);
+    onTestFinished(async () => {
+      await admin.close();
+      await server.stop();
+    });
+    const ca = readFileSync(certificates.ca);
+    const foreign = new Certificates().tlsFor('ann') as ServerTls['options'];
+    const cases = [
+      [{}, 'requires TLS'],
+      [{ tls: new ServerTls({ ca }) }, 'requires a client certificate'],
+      [{ tls: new ServerTls({ ...foreign, ca }) }, "does not accept this client's certificate"],
+    ] as const;
+    return {
+      cases,
+      port: server.server.secureAddress!.port,
+      adminPort: (await admin.listen()).port,
+    };
+  }
+
+  it('names the cause for a four-letter word', async () => {
+    const { cases, port } = await start();
+    for (const [tls, cause] of cases) {
+      await expect(askWord({ host: HOST, port, ...tls }, 'srvr', 10_000)).rejects.toThrow(cause);
+    }
+  });
+
+  it.each(['GET', 'POST'] as const)(
+    'names the cause for a %s to the admin server',
+    async (method) => {
+      const { cases, adminPort: port } = await start();
+      for (const [tls, cause] of cases) {
+        const body = method === 'POST' ? Readable.from([Buffer.from('data')]) : undefined;
+        const asked = askAdmin(
+          { host: HOST, port, path: '', isLocal: true, ...tls },
+          { method, command: 'ruok', timeoutMs: 10_000, content: 'public', body },
+        );
+        await expect(asked).rejects.toThrow(cause);
+      }
+    },
+  );
+
+  it('names the cause if finding it takes longer than the timeout', async () => {
+    const { port } = await start();
+    let connections = 0;
+    const slow = createServer((socket) => {
+      socket.on('error', () => undefined);
+      const forward = (): void => {
+        const onward = connectPlain(port, HOST).on('error', () => socket.destroy());
+        socket.pipe(onward).pipe(socket);
+      };
+      connections += 1;
+      setTimeout(forward, connections === 2 ? TIMEOUT_MS + 100 : 0);
+    });
+    onTestFinished(() => void slow.close());
+    await once(slow.listen(0, HOST), 'listening');
+    const server = { host: HOST, port: (slow.address() as AddressInfo).port };
+    await expect(askWord(server, 'srvr', TIMEOUT_MS)).rejects.toThrow('requires TLS');
   });
 });

@@ -2,19 +2,13 @@
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { Readable } from 'node:stream';
-import { checkServerIdentity } from 'node:tls';
-import {
-  AddressBook,
-  explainTls,
-  lookupIn,
-  names,
-  serverNameFor,
-  TlsError,
-} from '@bellwether/basics';
+import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
+import { AddressBook, lookupIn, names, serverNameFor, TlsError } from '@bellwether/basics';
 import { CHANGE_HEADER, SASL_HEADER } from '../../common/admin-headers.ts';
 import { UserError } from '../../common/user-error.ts';
 import { nameOf } from '../ask-word.ts';
 import { whyUnanswered } from '../dial-server.ts';
+import { ServerTls } from '../server-tls.ts';
 import { type LoginOptions, saslLoginOf } from '../login.ts';
 import { NoAnswer, noAnswerBecause, noAnswerWithin } from '../no-answer.ts';
 import { type AdminEndpoint, withoutTls } from './admin-endpoint.ts';
@@ -52,7 +46,7 @@ export async function askAdmin(
     return await send(endpoint, request);
   } catch (error) {
     if (error instanceof NoAnswer || error instanceof UserError) throw error;
-    const cause = await causeOf(error as Error, endpoint, request);
+    const cause = await causeOf(error as Error, endpoint);
     if (!(cause instanceof TlsError)) throw noAnswerBecause(cause, PORT);
     const mayFallBack = endpoint.isLocal || endpoint.allowsHttp || request.content === 'public';
     if (cause.failure === 'plainServer' && mayFallBack && request.body === undefined) {
@@ -147,7 +141,11 @@ function headersOf(endpoint: AdminEndpoint, request: AdminRequest): Record<strin
 }
 
 /** The certificate may be for the node's name where the endpoint is an address of that node. */
-function identityCheckOf({ host, tls, nodeName = host }: AdminEndpoint): RequestOptions {
+function identityCheckOf({
+  host,
+  tls,
+  nodeName = host,
+}: AdminEndpoint): Pick<ConnectionOptions, 'servername' | 'checkServerIdentity'> {
   const check = tls?.options.checkServerIdentity ?? checkServerIdentity;
   return {
     servername: serverNameFor(nodeName).servername ?? '',
@@ -156,13 +154,10 @@ function identityCheckOf({ host, tls, nodeName = host }: AdminEndpoint): Request
   };
 }
 
-/** An HTTPS-only port closes a plaintext connection silently: a handshake reveals the cause. */
-function causeOf(error: Error, endpoint: AdminEndpoint, { body }: AdminRequest): Promise<Error> {
-  const { tls } = endpoint;
-  if (tls !== undefined) {
-    const certificate = tls.options.cert === undefined ? 'absent' : 'present';
-    return Promise.resolve(explainTls(error, certificate) ?? error);
-  }
-  if (body !== undefined) return Promise.resolve(error);
-  return new Promise((resolve) => whyUnanswered(endpoint, error, resolve));
+/** A port closes a connection silently if it is in plaintext or has a refused certificate. */
+function causeOf(error: Error, endpoint: AdminEndpoint): Promise<Error> {
+  const { host, port, tls } = endpoint;
+  const options = tls && { ...tls.options, ...identityCheckOf(endpoint) };
+  const server = { host, port, ...(options && { tls: new ServerTls(options) }) };
+  return new Promise((resolve) => whyUnanswered(server, error, resolve));
 }
