@@ -56,7 +56,7 @@ const INTEGRATION = [
      groups/wrong-address
      membership-change
      peer-tls repair/damaged-files repair/full-disk repair/late-voter repair/lost-files
-     repair/grown-cluster repair/old-disks repair/rebuild tcp-transport`,
+     repair/grown-cluster repair/old-disks repair/rebuild silence-watch tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),
   ...tests('dashboard', 'playground/stories'),

@@ -88,6 +88,9 @@ export {
 } from './shared/transport/secure-socket.ts';
 export { problemsInSecrets } from './shared/transport/shared-secret.ts';
 export { DirectOutput, readDirectly, readIntoSharedBuffer } from './shared/transport/shortcuts.ts';
+export { silenceOf } from './service/channel/silence-watch.ts';
+export { exitPromptly } from './shared/channel/exit-promptly.ts';
+export { listenOnName } from './shared/transport/own-name.ts';
 export { OutwardPort } from './shared/transport/outward-port.ts';
 export type { ListenAddress } from './shared/transport/transport.ts';
 export type * from './shared/transport/transport.ts';

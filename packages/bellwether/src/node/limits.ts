@@ -12,8 +12,6 @@ export const NODE_LIMITS = {
   loopDelayMs: 20,
   /** A port that is in use is retried for this long: the node's previous run may still hold it. */
   portFreeMsMax: 1_000,
-  /** A listen address that is a name may take this long to resolve to this machine. */
-  ownNameMsMax: 30_000,
   /** A faster start opens the client ports only once, to serve. */
   slowStartMs: 3_000,
 } as const;
@@ -51,10 +49,8 @@ export const HEALTH_LIMITS = {
   requestMsMax: 5_000,
   /** The keep-alive timeout; longer than the interval of most health checks. */
   idleMsMax: 15_000,
-  /** The interval at which the liveness probe checks for a new status from the consensus. */
-  checkMs: 1_000,
-  /** A consensus that misses this many checks in a row is stuck. */
-  missedChecksMax: 30,
+  /** A node whose consensus has been silent for this long is not live. */
+  silentMsMax: 30_000,
   /** The shortest interval between notifications to systemd. */
   notifyMs: 250,
   /** A node that has no leader for this long after its start reports readiness to systemd. */

@@ -175,7 +175,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
 
   /** No leader has been known for longer than a failover takes, or this node cannot follow one. */
   get isIsolated(): boolean {
-    if (this.#outage !== undefined) return true;
+    if (this.#outage !== undefined || this.status?.consensusSilentMs !== undefined) return true;
     return (this.#elapsedMs(this.#leaderUnknownSinceMs) ?? 0) >= NODE_LIMITS.isolatedAfterMs;
   }
 

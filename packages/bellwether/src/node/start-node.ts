@@ -65,7 +65,7 @@ export interface RunningNode<S extends ProtocolService = ProtocolService> {
 }
 
 /**
- * Starts a node that serves a protocol.
+ * Starts a node that serves a protocol. It waits until its own host names resolve.
  *
  * @throws when a port is in use or the data directory cannot be opened
  */
@@ -77,15 +77,17 @@ export async function startNode<S extends ProtocolService>(
   if (problem !== undefined) throw new UserError(problem, EXIT_USAGE);
   // The probes answer first, so that a long start is not mistaken for a dead node.
   const health = given.health && probeListener(given.health, given, condition, log);
-  await awaitOwnName(given.health?.address, log);
-  await listenWithRetry(() => health?.listen());
   const ports = new StartupPorts(protocol.discovery, condition);
+  const reports = { log, condition };
   try {
+    await awaitOwnName(given.health?.address, reports);
+    await listenWithRetry(() => health?.listen(), reports);
+    // These ports open after the consensus starts, and a node must not vote long before it serves.
     const places = [given.client, given.security?.clients?.listen, given.admin, given.metrics];
     for (const host of new Set(
       places.map((place) => (place?.port === undefined ? undefined : place.address)),
     ))
-      await awaitOwnName(host, log);
+      await awaitOwnName(host, reports);
     const discovered = await withDiscovered(given, { log, condition, ports });
     const config = await awaitingStandalonePeers(discovered, ports.exchange, log);
     const node = new Node({ ...options, config, condition }, health);
@@ -107,7 +109,9 @@ function consensusOf(
     write(advice ? `${text}: ${advice}` : text, note);
     condition?.onEvent(text, note);
   };
-  const options = consensusOptionsOf(config, tls);
+  const common = consensusOptionsOf(config, tls);
+  const listenOn = common.listenOn && { ...common.listenOn, ifUnresolved: 'wait' as const };
+  const options = { ...common, listenOn };
   const channel = consensusAs === 'process' ? new ProcessChannel(options) : undefined;
   return nodeConsensus(options, onEvent, channel);
 }
@@ -174,11 +178,12 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
 
   async start(ports: StartupPorts): Promise<void> {
     await this.#node.start();
+    this.#condition.onNameWait(undefined);
     try {
       this.#node.consensus.useWitness(this.defaultGroup.settings.witness);
       await this.#openHttpPorts();
       await ports.close();
-      this.#clientAddress = await listenWithRetry(() => this.defaultGroup.listen());
+      this.#clientAddress = await this.#listen(() => this.defaultGroup.listen());
       this.groups.start(this.#clientAddress);
       const { backups } = this.#extension;
       this.#schedule = scheduleBackups(this.defaultGroup, backups);
@@ -226,8 +231,13 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     const parts = { defaultGroup, groups, commands, tls: this.#security?.admin };
     this.#admin = admin && new AdminServer(admin, { ...parts, pages: createPages?.() });
     this.#metrics = metrics && new MetricsServer(metrics, defaultGroup, metricsText);
-    await listenWithRetry(() => this.#admin?.listen());
-    await listenWithRetry(() => this.#metrics?.listen());
+    await this.#listen(() => this.#admin?.listen());
+    await this.#listen(() => this.#metrics?.listen());
+  }
+
+  #listen<T>(listen: () => T): Promise<Awaited<T>> {
+    const { log } = this.defaultGroup.options;
+    return listenWithRetry(listen, { log, condition: this.#condition });
   }
 
   async #closeHelpers(): Promise<void> {

@@ -102,17 +102,17 @@ it('is alive and not ready while a snapshot is restored', async () => {
   expect(await checks()).toBe('200 200 200 503 yes: the node is the leader');
 });
 
-it('is not alive after a long silence of its consensus', async () => {
+it('is not ready while its consensus is silent, and not alive after a long silence', async () => {
+  condition.onStarted();
+  node.consensus.lead();
   const { status } = node.consensus;
-  vi.spyOn(node.replica, 'status', 'get').mockReturnValue(status);
-  const stuck = new NodeCondition();
-  stuck.observe(node.replica);
-  onTestFinished(() => stuck.onStopping());
-  stuck.onStarted();
-  for (let looks = 0; looks < HEALTH_LIMITS.missedChecksMax; looks++) stuck.checkConsensus();
-  expect(stuck.isAlive).toBe(true);
-  stuck.checkConsensus();
-  expect(stuck.isAlive).toBe(false);
+  const reported = vi.spyOn(node.replica, 'status', 'get');
+  const reason = "no: the node's consensus is not responding";
+  reported.mockReturnValue({ ...status, consensusSilentMs: HEALTH_LIMITS.silentMsMax - 1 });
+  expect(await checks()).toBe(`200 503 503 503 ${reason}`);
+  reported.mockReturnValue({ ...status, consensusSilentMs: HEALTH_LIMITS.silentMsMax });
+  expect(await checks()).toBe(`503 503 503 503 ${reason}`);
+  expect(await (await fetch(`${url}/live`)).text()).toBe(`${reason}\n`);
 });
 
 it('accepts the methods that load balancers use, and lists its paths', async () => {

@@ -18,7 +18,12 @@ function statusWith(peers: readonly number[]): NodeStatus {
 }
 
 /** The lines logged while there is no leader, each with its time in seconds. */
-function saidIn(seconds: number, peers: readonly number[], leaderAt: number): string[] {
+function saidIn(
+  seconds: number,
+  peers: readonly number[],
+  leaderAt: number,
+  statusAt = (_nowMs: number): NodeStatus | undefined => statusWith(peers),
+): string[] {
   const said: string[] = [];
   let nowMs = 0;
   const sink = {
@@ -29,7 +34,7 @@ function saidIn(seconds: number, peers: readonly number[], leaderAt: number): st
   const watch = new LeaderlessWatch(
     log,
     () => nowMs,
-    () => statusWith(peers),
+    () => statusAt(nowMs),
   );
   for (; nowMs < seconds * 1000; nowMs += 100) {
     if (nowMs === leaderAt * 1000) watch.onLeadership(leadership(2));
@@ -40,6 +45,14 @@ function saidIn(seconds: number, peers: readonly number[], leaderAt: number): st
 }
 
 describe('a node without a leader', () => {
+  it.each([
+    ['has not started', undefined],
+    ['is silent', { ...statusWith([]), consensusSilentMs: 2_000 }],
+  ])('does not count the time in which its consensus %s', (_, status) => {
+    const said = saidIn(70, [], Infinity, (nowMs) => (nowMs <= 60_000 ? status : statusWith([])));
+    expect(said.map((line) => line.split(':')[0])).toEqual(['65']);
+  });
+
   it('logs which nodes are missing, at growing intervals', () => {
     const said = saidIn(1_000, [], Infinity);
     expect(said.map((line) => line.split(':')[0])).toEqual(['5', '20', '80', '320', '920']);

@@ -473,7 +473,9 @@ export class Cluster<
 
   #onLeadership(leadership: Leadership): void {
     const leads = leadership.role === 'leader' && leadership.isServing;
-    this.#parts.terms.onLeadership(leads ? leadership.term : undefined);
+    const { consensus, terms } = this.#parts;
+    // A hold expires by its own timer. Ended sooner, it could resume with the same fencing token.
+    if (!consensus.isSilent) terms.onLeadership(leads ? leadership.term : undefined);
     this.#facts.times.onLeadership(leadership);
     this.#notifier.onLeadership(leadership);
   }

@@ -159,7 +159,7 @@ export const LIMITS = {
   /** Anyone who sees a handshake can test guesses offline, so a secret must not be a password. */
   secretCharactersMin: 16,
   secretsMax: 8,
-  /** A starting node retries resolving its own name for this long while DNS fails. */
+  /** A node's own name may have a foreign address for this long: see `listenOnName`. */
   ownLookupMsMax: 30_000,
   /** Interval between attempts to find and open the address that a peer reaches. */
   outwardRetryMs: 1_000,
@@ -193,6 +193,10 @@ export const LIMITS = {
   /** The same on an application's follower that has had no news for `restAfterMs`. */
   restingStatusMs: 1_000,
   restAfterMs: 3_000,
+  /** The service checks this often whether its consensus has sent anything. */
+  silenceCheckMs: 500,
+  /** A consensus that has sent nothing for this long leaves its node without a leader. */
+  silentAfterMs: 2_000,
   /** A leader change that completes within this many ticks is reported to the service only once. */
   changeTicks: 2,
   /** Delay of the service's logs and reports while an election may be in progress. */
@@ -270,3 +274,7 @@ assert(LIMITS.appliedReportBytes < LIMITS.deliveredBytesMax / 4, 'reports keep e
 assert(LIMITS.appliedReportBytes < LIMITS.replayedBytesMax / 4, 'reports keep a replay going');
 assert(LIMITS.linkChecksSilentMax > 1, 'a connection survives one pause');
 assert(LIMITS.reconnectMsMin <= LIMITS.reconnectMsMax, 'back-off grows');
+assert(
+  LIMITS.silentAfterMs >= 2 * LIMITS.restingStatusMs,
+  'a resting consensus does not count as silent',
+);

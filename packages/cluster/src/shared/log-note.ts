@@ -44,6 +44,8 @@ export type LogNoteEvent =
   | 'betterLeader'
   | 'waitingForLock'
   | 'waitingForName'
+  | 'consensusSilent'
+  | 'consensusResumed'
   | 'continuedAlone'
   | 'witnessRefused'
   | 'witnessFailed'

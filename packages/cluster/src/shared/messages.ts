@@ -181,6 +181,8 @@ export type ToService =
   /** A responsiveness probe, answered once all earlier messages have been processed. */
   | { readonly type: 'askForAnswer' }
   | { readonly type: 'status'; readonly status: NodeStatus }
+  /** Added at the service's end by SilenceWatch. 0 ends the silence. */
+  | { readonly type: 'silence'; readonly silentMs: number }
   | { readonly type: 'failover'; readonly failover: Failover }
   | { readonly type: 'event'; readonly text: string; readonly note: LogNote }
   | { readonly type: 'fatal'; readonly error: Error; readonly traits: ErrorTraits }

@@ -309,6 +309,11 @@ export interface NodeStatus {
   /** Counters of the consensus since it started. */
   readonly work?: ConsensusWork;
   readonly loop?: ConsensusLoop;
+  /**
+   * Present while the consensus has stopped reporting: for how long, in ms. The node then has no
+   * leader and no connected peers, and the other fields are those of the last report.
+   */
+  readonly consensusSilentMs?: number;
 }
 
 /** Replicas that have different states, and all keep serving. */

@@ -6,6 +6,7 @@ import {
   checkRenewal,
   replicaTlsOf,
   diskOutageOf,
+  silenceOf,
   failuresTolerated,
   type GroupVoters,
   managedNodeOf,
@@ -176,6 +177,7 @@ export class EmbeddedBackend implements Backend {
     const isConnected = this.#client?.state === 'connected';
     const status = this.#server?.replica.status;
     return (
+      silenceOf(status) ??
       (status && !this.#isClosing ? diskOutageOf(status) : undefined) ??
       this.#node.problem ??
       (isConnected ? this.groups?.problem : 'this replica has no session')

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { startConsensusAhead } from '@bellwether/cluster/internal';
-import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { exitPromptly, startConsensusAhead } from '@bellwether/cluster/internal';
 import { createLogger } from '../../common/log/logger.ts';
 import { setCommandTarget } from '../../common/printed-commands.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
@@ -51,7 +50,7 @@ export async function follow(hosts: string, options: FollowOptions): Promise<num
   let server: RunningServer | undefined;
   const isServing = (): boolean => server?.defaultGroup.leadership.isServing ?? false;
   // The data on disk is crash-safe.
-  const leaveSignals = onStopSignals(() => process.exit(EXIT_DONE));
+  const leaveSignals = onStopSignals(() => void exitPromptly());
   const node = new FollowingNode({ link, servers, oldPaths, dialer, log, isServing, keyFault });
   startConsensusAhead();
   await withFileErrors(() => node.run()).finally(leaveSignals);

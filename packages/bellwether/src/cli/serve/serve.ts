@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { withDefaults } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
+import { exitPromptly } from '@bellwether/cluster/internal';
 import { describeFileError } from '../../common/file-errors.ts';
 import { onTerminalClosed } from '../../common/hangups.ts';
 import {
@@ -83,7 +84,7 @@ export async function runNode(
   const condition = new NodeCondition();
   const systemd = Systemd.connect(condition, log, process.env);
   const started = await Promise.race([stopReason, start(config, condition)]);
-  if (typeof started === 'string') process.exit(0);
+  if (typeof started === 'string') return await exitPromptly();
   options.onStarted?.(started);
 
   const { clientAddress, defaultGroup } = started;
@@ -150,8 +151,7 @@ function advise(error: Error, config: ServerConfig): string {
   const system = (error.cause ?? error) as NodeJS.ErrnoException;
   const { code, syscall } = system;
   // Behind NAT, as in a cloud, peers use an address that this machine does not have.
-  const isForeign = code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND';
-  if (isForeign && isClusterError(error, 'LISTEN_FAILED')) {
+  if (code === 'EADDRNOTAVAIL' && isClusterError(error, 'LISTEN_FAILED')) {
     const everywhere = 'peerListenAddress: 0.0.0.0 (zoo.cfg: quorumListenOnAllIPs=true)';
     return `${error.message}: if the other nodes reach it at that address, set ${everywhere}`;
   }

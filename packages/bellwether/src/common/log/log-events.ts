@@ -240,8 +240,14 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   repairBlocked: { level: 'error' },
   repairDone: STEP,
   repairProgress: NOTE,
+  consensusSilent: {
+    level: 'error',
+    advice: 'restart the node if this persists, and check its machine for a hung disk or swapping',
+    repeats: 'none',
+  },
+  consensusResumed: STEP,
   waitingForLock: NOTE,
-  waitingForName: NOTE,
+  waitingForName: { level: 'warn' },
   wrongAddress: { level: 'warn', repeats: 'peer' },
   zoneRecorded: STEP,
 };

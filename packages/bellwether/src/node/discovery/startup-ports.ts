@@ -1,8 +1,9 @@
 import { realTime } from '@bellwether/basics';
+import { listenOnName } from '@bellwether/cluster/internal';
 import type { Server } from '../../remote/ask-word.ts';
 import type { NodeView, Starting } from '../../remote/reports/node-view.ts';
 import { NODE_LIMITS } from '../limits.ts';
-import { listenWithRetry } from '../listen-retry.ts';
+import { listenWhenFree } from '../listen-retry.ts';
 import type { NodeCondition } from '../probes/node-condition.ts';
 
 /** The exchange of views over the client ports, by which discovery finds a cluster. */
@@ -36,6 +37,7 @@ export class StartupPorts {
   readonly #condition: NodeCondition;
   readonly #timer: NodeJS.Timeout;
   #opened: Promise<() => void> | undefined;
+  #isClosed = false;
 
   constructor(exchange: ViewExchange, condition: NodeCondition) {
     this.exchange = exchange;
@@ -45,13 +47,25 @@ export class StartupPorts {
     this.#timer = realTime.setTimeout(open, NODE_LIMITS.slowStartMs);
   }
 
-  /** Idempotent. @throws the system's error, such as EADDRINUSE */
+  /** Idempotent. Waits for unresolved names. @throws the system's error, such as EADDRINUSE */
   async open(): Promise<void> {
     const answer = (): NodeView | Starting => this.view ?? this.#condition.starting;
-    await (this.#opened ??= listenWithRetry(() => this.exchange.listen(answer)));
+    const listen = () => listenWhenFree(() => this.exchange.listen(answer));
+    this.#opened ??= listenOnName(listen, {
+      host: undefined,
+      ifUnresolved: 'wait',
+      // The start reports its own wait for these names.
+      onWaiting: () => undefined,
+      isCancelled: () => this.#isClosed,
+    });
+    await this.#opened.catch((error: unknown) => {
+      this.#opened = undefined;
+      throw error;
+    });
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     realTime.clearTimeout(this.#timer);
     const close = await this.#opened?.catch(() => undefined);
     close?.();

@@ -44,9 +44,14 @@ export class LeaderlessWatch {
       if (this.#nowMs() >= this.#progressAtMs) this.#emitProgress();
       return;
     }
+    const status = this.#status();
+    // The other nodes are not at fault while this node's consensus has not started, or is silent.
+    if (status === undefined || status.consensusSilentMs !== undefined) {
+      this.#sinceMs = this.#nowMs();
+      return;
+    }
     const lastedMs = this.#nowMs() - this.#sinceMs;
-    const status = lastedMs < this.#nextMs ? undefined : this.#status();
-    if (status === undefined) return;
+    if (lastedMs < this.#nextMs) return;
     this.#nextMs = Math.min(lastedMs * 4, lastedMs + PAUSE_MS_MAX);
     this.#emit(status, Math.round(lastedMs / 1000));
   }

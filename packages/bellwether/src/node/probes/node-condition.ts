@@ -1,4 +1,3 @@
-import type { NodeStatus } from '@bellwether/cluster';
 import { missingCopyOf, missingVoteOf, type OnEvent } from '@bellwether/cluster/internal';
 import { assert } from '../../common/assert.ts';
 import { withServerIds } from '../../common/server-id.ts';
@@ -22,12 +21,11 @@ export class NodeCondition implements Condition {
   /** The reason why the start is waiting: discovery, or a full disk. */
   waitsFor: string | undefined;
   #startingCode: StartingCode = 'starting';
+  /** Says which of the node's own names it waits for. */
+  #nameWait: string | undefined;
   #defaultGroup: ReplicaCondition | undefined;
   #groups: NodeGroups | undefined;
   #stage: 'starting' | 'running' | 'stopping' = 'starting';
-  #lastStatus: NodeStatus | undefined;
-  #missedChecks = 0;
-  #timer: NodeJS.Timeout | undefined;
 
   /** The default group; undefined until discovery has found the members. */
   get replica(): Replica | undefined {
@@ -43,7 +41,7 @@ export class NodeCondition implements Condition {
     this.#groups = groups;
   }
 
-  /** A start on a full disk has no status yet, only these events. */
+  /** A consensus that waits for space or for its name has no status yet, only these events. */
   readonly onEvent: OnEvent = (text, { event, finding }) => {
     if (event === 'diskFull' && this.#stage === 'starting') {
       this.waitsFor = text;
@@ -51,21 +49,30 @@ export class NodeCondition implements Condition {
     } else if (event === 'diskHasSpace') {
       this.waitsFor = undefined;
       this.#startingCode = 'starting';
-    }
+    } else if (event === 'waitingForName') this.onNameWait(text);
   };
+
+  /** @param text undefined ends the wait */
+  onNameWait(text: string | undefined): void {
+    this.#nameWait = text;
+  }
+
+  /** True while the start depends on something outside this node. */
+  get isWaiting(): boolean {
+    return (this.#nameWait ?? this.waitsFor) !== undefined;
+  }
 
   /** For peers and commands that ask before the node has a view. */
   get starting(): Starting {
-    return { code: this.#startingCode, text: this.text };
+    const code = this.#nameWait === undefined ? this.#startingCode : 'unresolvedName';
+    return { code, text: this.text };
   }
 
   onStarted(): void {
     this.#stage = 'running';
-    this.#timer = setInterval(() => this.checkConsensus(), HEALTH_LIMITS.checkMs).unref();
   }
 
   onStopping(): void {
-    clearInterval(this.#timer);
     this.#stage = 'stopping';
   }
 
@@ -83,7 +90,7 @@ export class NodeCondition implements Condition {
 
   /** False when only a restart can help, because the consensus has stopped reporting. */
   get isAlive(): boolean {
-    return this.#missedChecks < HEALTH_LIMITS.missedChecksMax;
+    return (this.replica?.status?.consensusSilentMs ?? 0) < HEALTH_LIMITS.silentMsMax;
   }
 
   serves(as: 'leader' | 'follower'): boolean {
@@ -91,19 +98,11 @@ export class NodeCondition implements Condition {
   }
 
   get text(): string {
-    if (!this.isAlive) return "the node's consensus is not responding";
+    if (this.#nameWait !== undefined) return `the node is ${this.#nameWait}`;
     if (this.waitsFor !== undefined) return `the node is waiting: ${this.waitsFor}`;
     const missing = this.#missingCopy;
     if (missing !== undefined) return `${PHASE_TEXTS.rebuilding}: ${missing}`;
     return this.#stage === 'running' ? this.#running.text : PHASE_TEXTS[this.#stage];
-  }
-
-  /** Counts missed checks rather than time, so that a pause of the whole node does not count. */
-  checkConsensus(): void {
-    if (this.#stage !== 'running') return;
-    const status = this.replica?.status;
-    this.#missedChecks = status === this.#lastStatus ? this.#missedChecks + 1 : 0;
-    this.#lastStatus = status;
   }
 
   get #missingCopy(): string | undefined {

@@ -1,4 +1,9 @@
-import { diskOutageOf, missingCopyOf, type NodeStatus } from '@bellwether/cluster/internal';
+import {
+  diskOutageOf,
+  missingCopyOf,
+  type NodeStatus,
+  silenceOf,
+} from '@bellwether/cluster/internal';
 import { NO_NODE } from '@bellwether/raft';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import type { Replica } from '../replica.ts';
@@ -82,7 +87,9 @@ export class ReplicaCondition<R extends ProbedReplica = Replica> {
   get text(): string {
     const { phase } = this;
     if (phase === 'noMember' && this.replica.settings.groupName !== undefined) return NOT_IN_GROUP;
-    if (phase !== 'serving') return this.#dataProblem(phase) ?? PHASE_TEXTS[phase];
+    if (phase !== 'serving') {
+      return silenceOf(this.replica.status) ?? this.#dataProblem(phase) ?? PHASE_TEXTS[phase];
+    }
     if (this.serves('leader')) return 'the node is the leader';
     return this.serves('follower') ? 'the node is a follower' : 'a failover is in progress';
   }
@@ -112,6 +119,7 @@ export class ReplicaCondition<R extends ProbedReplica = Replica> {
 }
 
 function outageOf({ isRestoring, isIsolated, status, service }: ProbedReplica): Phase | undefined {
+  if (status?.consensusSilentMs !== undefined) return 'leaderless';
   if (isRestoring) return 'restoring';
   if (status?.isMember === false) return 'noMember';
   if (status && diskOutageOf(status)) return 'leaderless';

@@ -85,9 +85,9 @@ export class Systemd {
 
   /** When nodes are started one by one, the first must not wait forever for the others. */
   #isStarted(nowMs: number): boolean {
-    const { phase, waitsFor, awaitsDonor } = this.#condition;
+    const { phase, isWaiting, awaitsDonor } = this.#condition;
     if (phase === 'serving') return true;
-    const isAlone = phase === 'leaderless' || phase === 'noMember' || waitsFor !== undefined;
+    const isAlone = phase === 'leaderless' || phase === 'noMember' || isWaiting;
     if (!isAlone && !awaitsDonor) return false;
     this.#aloneSinceMs ??= nowMs;
     return nowMs - this.#aloneSinceMs >= HEALTH_LIMITS.startAloneMs;

@@ -61,6 +61,7 @@ export function viewOf(report: NodeReport): NodeView {
     ...(groupsWaiting > 0 && { groupsWaiting }),
     ...(settings.groupName !== undefined && { group: settings.groupName }),
     ...(report.isCatchingUp && { isCatchingUp: true }),
+    ...(status?.consensusSilentMs !== undefined && { isConsensusSilent: true }),
     ...(backups && { backups }),
     ...(status?.witness && { witness: witnessReportOf(status.witness) }),
     ...dataFields(report),

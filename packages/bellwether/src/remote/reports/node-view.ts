@@ -87,12 +87,15 @@ export interface NodeView {
   readonly groupRepairs?: readonly (RepairView & { readonly group: string })[];
   /** The time since the node last had a serving leader. Absent while it has one. */
   readonly leaderlessMs?: number;
+  /** True while the node's consensus has stopped reporting. The node then has no leader. */
+  readonly isConsensusSilent?: boolean;
   /** Present only while the node waits in discovery, and so belongs to no cluster. */
   readonly waitsFor?: string;
 }
 
 /** Why a node has yet to start. */
-export type StartingCode = 'starting' | 'discovering' | 'diskFull' | 'noDescriptors';
+export type StartingCode =
+  'starting' | 'discovering' | 'diskFull' | 'noDescriptors' | 'unresolvedName';
 
 /** The answer of a node that has no view yet. */
 export interface Starting {

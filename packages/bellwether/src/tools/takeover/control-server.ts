@@ -45,9 +45,9 @@ export async function listenForCommands(
     });
   });
   const host = peerListen === undefined ? own.host : peerListen.address;
-  await awaitOwnName(host, log);
+  await awaitOwnName(host, { log });
   const listen = () => once(server.listen({ port, host }), 'listening');
-  await listenWithRetry(listen).catch(({ code, message }: NodeJS.ErrnoException) => {
+  await listenWithRetry(listen, { log }).catch(({ code, message }: NodeJS.ErrnoException) => {
     const isPort = code === 'EADDRINUSE' || code === 'EACCES';
     const advice = isPort ? 'choose another with --port-offset' : "check this node's address";
     throw new DataError(`cannot open the control port (${message}): ${advice}`);

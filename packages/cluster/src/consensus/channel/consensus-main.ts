@@ -19,6 +19,7 @@ import { ChannelSocket } from '../../shared/channel/channel-socket.ts';
 import { SERVICE_FD } from '../../shared/channel/service-fd.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import { fatalMessage, type ToConsensus } from '../../shared/messages.ts';
+import { exitPromptly } from '../../shared/channel/exit-promptly.ts';
 import { exitWithoutTerminal } from '../../shared/channel/lost-terminal.ts';
 import { openLog, type NodeLog } from './open-log.ts';
 import { RunningConsensus } from './running-consensus.ts';
@@ -103,7 +104,7 @@ class ConsensusProcess {
   /** Everything has been sent. The service exits next, and this process follows. */
   #onEnded(): void {
     this.#hasEnded = true;
-    if (this.#isServiceGone) process.exit(0);
+    if (this.#isServiceGone) void exitPromptly();
     setTimeout(() => process.exit(0), LIMITS.serviceExitMsMax);
   }
 

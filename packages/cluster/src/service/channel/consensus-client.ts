@@ -37,6 +37,7 @@ import { startError, withTraits } from '../../shared/traits.ts';
 import { checkRenewal } from '../../shared/transport/key-material.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
 import { DurableInbox } from './durable-inbox.ts';
+import { SILENCE_TEXT, silentStatus, withoutLeader } from './silence-watch.ts';
 import { SnapshotSteps } from './snapshot-steps.ts';
 import { isPooled } from '../../shared/channel/buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
@@ -84,6 +85,8 @@ export class ConsensusClient implements Consensus {
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
   readonly #rebuilds = new RebuildBudget();
   #status: NodeStatus | undefined;
+  /** 0 while the consensus reports. */
+  #silentMs = 0;
   #failovers = NO_FAILOVERS;
   /** Addresses that wait for `start`; undefined once it was called. */
   #earlyAddresses: readonly PeerAddress[] | undefined = [];
@@ -146,7 +149,14 @@ export class ConsensusClient implements Consensus {
 
   get status(): NodeStatus {
     assert(this.#status !== undefined, 'a started node has reported');
-    return this.#status;
+    if (!this.isSilent) return this.#status;
+    const { term } = this.reportedLeadership ?? this.#status.leadership;
+    return silentStatus(this.#status, term, this.#silentMs);
+  }
+
+  /** True while the consensus has stopped reporting, and so is presumed to have no leader. */
+  get isSilent(): boolean {
+    return this.#silentMs > 0;
   }
 
   /** True if this node is the only member, and stays so until this thread requests a change. */
@@ -381,7 +391,10 @@ export class ConsensusClient implements Consensus {
         return this.#onCommitted(service, message);
       case 'leadership':
         this.reportedLeadership = message.leadership;
+        if (this.isSilent) return this.#onSilence(service, 0);
         return service.onLeadership(message.leadership);
+      case 'silence':
+        return this.#onSilence(service, message.silentMs);
       case 'readIndex':
         return service.onReadIndex(message.requestId, message.index);
       case 'membersOutcome':
@@ -442,6 +455,23 @@ export class ConsensusClient implements Consensus {
     this.#missedVoters?.onStatus(status);
     service.onStatus?.();
     this.onStatus?.();
+  }
+
+  /** The peers replace a silent leader, and a silent follower learns of no writes. */
+  #onSilence(service: Service, silentMs: number): void {
+    // A group that is opening has yet to report, and a stopping consensus no longer does.
+    if (this.#status === undefined || (this.#isStopping && silentMs > 0)) return;
+    const wasSilent = this.isSilent;
+    this.#silentMs = silentMs;
+    if (this.isSilent === wasSilent) return;
+    this.logSilence();
+    const last = this.reportedLeadership ?? this.#status.leadership;
+    service.onLeadership(this.isSilent ? withoutLeader(last.term) : last);
+  }
+
+  protected logSilence(): void {
+    if (this.isSilent) this.#onEvent(SILENCE_TEXT, { event: 'consensusSilent' });
+    else this.#onEvent("the node's consensus responds again", { event: 'consensusResumed' });
   }
 
   #onMessageAtExit(message: ToService): void {

@@ -10,6 +10,7 @@ import { EventLoop } from './event-loop.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
 import type { EarlyState, ToConsensus, ToService } from '../../shared/messages.ts';
 import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
+import { SilenceWatch } from './silence-watch.ts';
 import { SnapshotPace } from './snapshot-pace.ts';
 import {
   expectGrowth,
@@ -37,7 +38,8 @@ export class ProcessChannel extends EventLoop implements ConsensusChannel {
     this.#options = options;
   }
 
-  open(handlers: ChannelHandlers): void {
+  open(given: ChannelHandlers): void {
+    const handlers = new SilenceWatch(given, this);
     this.#connect(handlers, shrinkWhenIdle());
     this.#restoreEarly(handlers);
     this.#write({ type: 'begin', options: this.#options });

@@ -8,6 +8,7 @@ import { assert } from '../../shared/assert.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import { requireNodeJs } from '../node-runtime.ts';
 import { EventLoop } from './event-loop.ts';
+import { SilenceWatch } from './silence-watch.ts';
 import { startThread } from './thread/index.ts';
 import { threadOptions } from '../../shared/channel/thread-options.ts';
 import type { ConsensusOptions } from '../../shared/consensus-options.ts';
@@ -28,7 +29,8 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
     this.#options = options;
   }
 
-  open(handlers: ChannelHandlers): void {
+  open(given: ChannelHandlers): void {
+    const handlers = new SilenceWatch(given, this);
     const worker = startWorker(this.#options);
     worker.on('message', (message: ToService) => handlers.onMessage(message));
     worker.on('error', (error) => handlers.onError(error));

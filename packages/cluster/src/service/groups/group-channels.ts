@@ -14,6 +14,8 @@ import {
 /** Rounds for which a group keeps doing its periodic work after its last message. */
 const LINGERING_ROUNDS = 4;
 
+const FOR_ALL_GROUPS = new Set<ToService['type']>(['fatal', 'stopped', 'silence']);
+
 interface End {
   readonly handlers: ChannelHandlers;
   readonly periodic: ReadonlySet<() => void>;
@@ -55,7 +57,7 @@ export class GroupChannels implements ConsensusChannel {
         if (message.type === 'groups') return forEachItem(message.bytes, this.#onItem);
         handlers.onMessage(message);
         if (message.type === 'status') this.#onRound();
-        if (message.type === 'fatal' || message.type === 'stopped') this.#deliverToAll(message);
+        if (FOR_ALL_GROUPS.has(message.type)) this.#deliverToAll(message);
       },
       onMessageAtExit: (message) => {
         if (message.type === 'groups') return forEachItem(message.bytes, this.#onItemAtExit);

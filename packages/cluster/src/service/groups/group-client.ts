@@ -33,9 +33,12 @@ export class GroupClient extends ConsensusClient {
       return { ...peer, silentMs: heard?.silentMs, link: heard?.link };
     });
     const vitals = { ...node.vitals, role, term, commit, loadBytes };
-    const leadership = this.reportedLeadership ?? own.leadership;
+    const leadership = this.isSilent ? own.leadership : (this.reportedLeadership ?? own.leadership);
     return { ...own, leadership, peers, vitals, timeMs: node.timeMs };
   }
+
+  /** The default group logs it for the whole node. */
+  protected override logSilence(): void {}
 
   override changeMembers(): never {
     const message =

@@ -1,10 +1,8 @@
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isUnknownName, type Lookup, mayResolveLater } from '@bellwether/basics';
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
 import { ClusterError } from '../errors.ts';
-import { LIMITS } from '../limits.ts';
 import type { OnEvent } from '../log-note.ts';
 import {
   readHello,
@@ -16,6 +14,7 @@ import {
 import { FrameSocket } from './frame-socket.ts';
 import type { OpenSockets } from './open-sockets.ts';
 import { OutwardPort } from './outward-port.ts';
+import { listenOnName } from './own-name.ts';
 import type { PeerSecurity } from './peer-security.ts';
 import { OFFER_DECLINED, takeSnapshot } from './snapshot-stream.ts';
 import { callerAddress, remotePeerOf, type Self, type RemotePeer } from './remote-peer.ts';
@@ -23,8 +22,6 @@ import { LoggedOnce } from './logged-once.ts';
 import type { ListenAddress, SnapshotSink } from './transport.ts';
 
 const IGNORE_INPUT = { onFrame: () => undefined, onClose: () => undefined };
-
-const LOOKUP_PAUSE_MS = 200;
 
 export interface Refusal {
   readonly reason: string;
@@ -73,38 +70,30 @@ export class PeerPort {
   }
 
   /**
-   * Waits out a short DNS outage, or a record that still has this node's previous address. Rejects
-   * with LISTEN_FAILED if the address is in use or not local.
+   * Waits for a host name as `listenOnName` does. Rejects with LISTEN_FAILED if the address is in
+   * use or not local.
    */
-  async listen({ host, port }: ListenAddress): Promise<void> {
-    const isName = host !== undefined && isIP(host) === 0;
-    const untilMs = performance.now() + LIMITS.ownLookupMsMax;
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        const address = isName ? await this.#addressOf(host) : host;
-        if (this.#isClosed) return;
-        // Exclusive: the workers of `node:cluster` would otherwise share one port.
-        await once(this.#server.listen({ port, host: address, exclusive: true }), 'listening');
-        const { lookup, onEvent } = this.#options;
-        this.#outward = new OutwardPort({
-          server: this.#server,
-          host,
-          use: 'peers',
-          lookup,
-          onEvent,
-        });
-        return;
-      } catch (cause) {
-        const { code, message } = cause as NodeJS.ErrnoException;
-        if (!isName || !mayResolveLater(cause) || performance.now() > untilMs || this.#isClosed) {
-          const text = `cannot listen for peers on ${host ?? '*'}:${port}: ${message}`;
-          throw new ClusterError('LISTEN_FAILED', text, { cause });
-        }
-        const text = `waiting for the name servers to resolve ${host} to this machine (${code})`;
-        if (attempt === 2) this.#options.onEvent(text, { event: 'waitingForName' });
-        await sleep(LOOKUP_PAUSE_MS);
-      }
+  async listen({ host, port, ifUnresolved = 'fail' }: ListenAddress): Promise<void> {
+    try {
+      await listenOnName(() => this.#bind(host, port), {
+        host,
+        ifUnresolved,
+        onWaiting: (text) => this.#options.onEvent(text, { event: 'waitingForName' }),
+        isCancelled: () => this.#isClosed,
+      });
+    } catch (cause) {
+      const text = `cannot listen for peers on ${host ?? '*'}:${port}: ${(cause as Error).message}`;
+      throw new ClusterError('LISTEN_FAILED', text, { cause });
     }
+  }
+
+  async #bind(host: string | undefined, port: number): Promise<void> {
+    const address = host !== undefined && isIP(host) === 0 ? await this.#addressOf(host) : host;
+    if (this.#isClosed) return;
+    // Exclusive: the workers of `node:cluster` would otherwise share one port.
+    await once(this.#server.listen({ port, host: address, exclusive: true }), 'listening');
+    const { lookup, onEvent } = this.#options;
+    this.#outward = new OutwardPort({ server: this.#server, host, use: 'peers', lookup, onEvent });
   }
 
   /** Resolves this node's name as its peers do. */

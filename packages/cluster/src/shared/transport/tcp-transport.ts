@@ -111,11 +111,7 @@ export class TcpTransport implements DirectTransport {
     this.#security.load();
     if (tls !== undefined) onEvent(describeTls(tls), { event: 'peerTls' });
     if (secrets !== undefined) onEvent('TLS between nodes: shared secret', { event: 'peerTls' });
-    if (listenOn !== undefined) {
-      await this.#port
-        .listen(listenOn)
-        .catch((error: ClusterError) => this.#doWithout(listenOn, error));
-    }
+    if (listenOn !== undefined) await this.#openPort(listenOn);
     this.#isListening = true;
     this.#openToPeers();
     this.#linkChecker = setInterval(() => this.#checkLinks(), LIMITS.linkCheckMs).unref();
@@ -273,10 +269,16 @@ export class TcpTransport implements DirectTransport {
   }
 
   /** A single node can run without its peer port. */
-  #doWithout({ need }: ListenAddress, error: ClusterError): void {
-    if (need !== 'ifFree' || this.#links.size > 0) throw error;
-    const text = `${error.message}. This node has no peers and continues, but no node can join it`;
-    this.#options.onEvent(text, { event: 'aloneWithoutPort' });
+  async #openPort(listenOn: ListenAddress): Promise<void> {
+    const isOptional = (): boolean => listenOn.need === 'ifFree' && this.#links.size === 0;
+    try {
+      await this.#port.listen(isOptional() ? { ...listenOn, ifUnresolved: 'fail' } : listenOn);
+    } catch (error) {
+      if (!isOptional()) throw error;
+      const { message } = error as ClusterError;
+      const text = `${message}. This node has no peers and continues, but no node can join it`;
+      this.#options.onEvent(text, { event: 'aloneWithoutPort' });
+    }
   }
 
   // --- links ---

@@ -13,6 +13,8 @@ export interface ListenAddress {
   readonly port: number;
   /** With 'ifFree', a node without peers runs even if it cannot bind. Default: 'always'. */
   readonly need?: 'always' | 'ifFree';
+  /** If `host` is a name without an address: see NameWait. Default: 'fail'. */
+  readonly ifUnresolved?: 'wait' | 'fail';
 }
 
 /** A node's view of its network path to a peer. */
