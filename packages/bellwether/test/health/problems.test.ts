@@ -88,6 +88,7 @@ describe('a cause suppresses its symptoms', () => {
     [['nodeLeaderless'], LEADERLESS],
     [['nodeCatchingUp'], { mode: null, isCatchingUp: true }],
     [['repairing'], { ...LEADERLESS, repair }],
+    [['nodeUnresponsive'], { ...LEADERLESS, peers, isConsensusSilent: true }],
     [['linkDown', 'linkDown'], { ...LEADERLESS, peers }],
     [['certificateExpired'], { ...LEADERLESS, peers, expiring: [expired] }],
   ] as const)('%s', async (codes, view) => {

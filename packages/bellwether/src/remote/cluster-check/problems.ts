@@ -120,11 +120,12 @@ export function silence(
   ];
 }
 
-/** A node that its peers hear votes, but it may serve no client. */
+/** One of a node's two parts may work without the other. */
 function unreachable(node: ExaminedNode): readonly Finding[] {
   const { health, answer, view, ignoresPeers } = node;
-  if (health.state !== 'heard') return [];
   const subject = subjectOf(node);
+  if (view?.isConsensusSilent) return [{ code: 'nodeUnresponsive', ...subject, part: 'consensus' }];
+  if (health.state !== 'heard') return [];
   if (ignoresPeers) return [{ code: 'nodeUnresponsive', ...subject, part: 'service' }];
   if (health.reasonCode === 'expired' && view === undefined) {
     return [{ code: 'certificateExpired', ...subject, daysLeft: -1 }];
@@ -154,7 +155,9 @@ function isolation(node: ExaminedNode, leader: number | null): readonly Finding[
 function nonMember(node: ExaminedNode): readonly Finding[] {
   const detail = node.view?.howToAdd;
   if (detail !== undefined) return [{ code: 'notAdded', ...subjectOf(node), detail }];
-  if (node.health.role !== null || node.health.state === 'silent') return [];
+  // A node that is starting does not report its id yet.
+  const isStarting = node.answer?.starting !== undefined && node.view === undefined;
+  if (node.health.role !== null || node.health.state === 'silent' || isStarting) return [];
   return [{ code: 'notMember', ...subjectOf(node) }];
 }
 

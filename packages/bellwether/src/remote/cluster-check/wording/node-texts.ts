@@ -141,6 +141,7 @@ function adviceOnSilence(it: NodeProblems['nodeSilent'], { isEmbedded }: Voice):
 function adviceOnStart({ reasonCode }: NodeProblems['nodeStarting'], voice: Voice): string {
   if (reasonCode === 'diskFull') return makeRoom(voice);
   if (reasonCode === 'noDescriptors') return 'raise its limit of open files';
+  if (reasonCode === 'unresolvedName') return 'it starts by itself once the name resolves';
   if (reasonCode !== 'discovering') return 'wait: a long log takes a while to read';
   return 'check the DNS records, and start every node that they name';
 }
