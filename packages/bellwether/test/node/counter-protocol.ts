@@ -11,7 +11,7 @@ import type { Protocol } from '../../src/node/protocol.ts';
 import type { Replica } from '../../src/node/replica.ts';
 import type { Server } from '../../src/remote/ask-word.ts';
 import { dialServer } from '../../src/remote/dial-server.ts';
-import type { NodeView } from '../../src/remote/reports/node-view.ts';
+import type { NodeView, Starting } from '../../src/remote/reports/node-view.ts';
 import type { TlsListener } from '../../src/tls/tls-listener.ts';
 import { renewalCheck } from '../../src/node/check-keys.ts';
 import { NodeSecurity } from '../../src/tls/node-security.ts';
@@ -42,8 +42,8 @@ export function counterProtocol(config: NodeConfig, log: Logger): Protocol<Count
     discovery: {
       ask: async (server) => {
         const answer = await ask(server, 'v').catch(() => 'null');
-        const view = JSON.parse(answer || 'null') as NodeView | string | null;
-        return { view: typeof view === 'string' ? undefined : (view ?? undefined) };
+        const view = JSON.parse(answer || 'null') as NodeView | Starting | null;
+        return { view: view !== null && 'node' in view ? view : undefined };
       },
       listen: async (view) => {
         const security = new NodeSecurity(config.security!, log, renewalCheck(config));
