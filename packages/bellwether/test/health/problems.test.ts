@@ -132,7 +132,7 @@ test('a problem is worded for its product', () => {
 test('the metrics count the problems that one node sees', async () => {
   const { view, groups } = answersOf({ groups: { ...GROUPS, solo: [3] }, down: [3] })[0]!;
   const health = await ownHealth({ ...view!, groups: groups! }, undefined, new ScrapeTurns());
-  expect(prometheusText(HEALTH_METRICS, health, '').match(/^bellwether.*/gm)).toEqual([
+  expect(prometheusText(HEALTH_METRICS, health, '').match(/^bellwether.* [1-9]$/gm)).toEqual([
     'bellwether_health_status 2',
     'bellwether_health_problems{code="nodeSilent"} 1',
     'bellwether_health_problems{code="groupNoQuorum"} 1',

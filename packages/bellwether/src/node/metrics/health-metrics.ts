@@ -5,6 +5,7 @@ import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster
 import { memberListOf } from '../../remote/cluster-check/configuration-text.ts';
 import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
 import type { Problem } from '../../remote/cluster-check/problem.ts';
+import { PROBLEM_CODES } from '../../remote/cluster-check/wording/worded.ts';
 import type { FullView } from '../../remote/reports/node-view.ts';
 import { answerFromView } from '../../remote/server-answer.ts';
 import { gauge, type Metric } from './metric.ts';
@@ -70,7 +71,7 @@ export const HEALTH_METRICS: readonly Metric<OwnHealth>[] = [
     type: 'gauge',
     help: 'the problems that this node sees, by their code; each affected group counts',
     samples: ({ problems }) => {
-      const counts = new Map<string, number>();
+      const counts = new Map<string, number>(PROBLEM_CODES.map((code) => [code, 0]));
       for (const it of problems) {
         counts.set(it.code, (counts.get(it.code) ?? 0) + ('groups' in it ? it.groupCount : 1));
       }
