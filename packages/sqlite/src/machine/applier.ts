@@ -225,11 +225,14 @@ export class Applier implements Commits {
     const committed = process.call('commit', run.at(-1)!.context.index);
     void Promise.allSettled([...outcomes, committed]);
     let running = run[0]!;
+    // The child starts at once, and its first replies may all arrive in one turn of the event loop.
+    let beganMs = realTime.nowMs();
     try {
       await synced;
       for (const [at, outcome] of outcomes.entries()) {
         running = run[at]!;
-        fillIn(running, await this.#watch(running, outcome, context));
+        fillIn(running, await this.#watch(running, outcome, beganMs, context));
+        beganMs = realTime.nowMs();
       }
       const { tables, changedRows, schema } = await committed;
       this.#writer.executor.changedRows += changedRows;
@@ -258,9 +261,9 @@ export class Applier implements Commits {
   async #watch(
     entry: Deferred,
     outcome: Promise<Outcome>,
+    beganMs: number,
     context: CommitContext | undefined,
   ): Promise<Outcome> {
-    const beganMs = realTime.nowMs();
     const report = (): void => {
       const seconds = Math.round((realTime.nowMs() - beganMs) / 1000);
       this.#reportStuck(entry, `has run for ${seconds} s, and later writes wait for it`, context);
