@@ -21,11 +21,13 @@ describe.runIf(SERVER === 'bellwether')(
         const [frozen] = await cluster.followers();
         process.kill(frozen!.pid!, 'SIGSTOP');
         try {
-          await expect
-            .poll(() => problemsAt(leader.address), PATIENTLY)
-            .toContainEqual(
-              expect.objectContaining({ code: 'nodeUnresponsive', node: frozen!.id }),
-            );
+          for (const server of [leader.address, cluster.connectString]) {
+            await expect
+              .poll(() => problemsAt(server), PATIENTLY)
+              .toContainEqual(
+                expect.objectContaining({ code: 'nodeUnresponsive', node: frozen!.id }),
+              );
+          }
         } finally {
           process.kill(frozen!.pid!, 'SIGCONT');
         }

@@ -40,6 +40,9 @@ const POLL_MS = 50;
 /** Answers grow with the number of groups, so they are requested less often. */
 const POLL_MS_PER_GROUP = 0.25;
 
+/** Longer than a node waits for the reports of its peers. */
+const RELAY_MS = 1_000;
+
 /** The share of the timeout for the first round of queries; the rest is for follow-ups. */
 const FIRST_SHARE = 0.75;
 
@@ -52,7 +55,7 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
   // Slow name servers say nothing about the cluster, so the time counts from the first address.
   await Promise.any(servers.map(({ host }) => names.find(host))).catch(() => undefined);
   const nowMs = performance.now();
-  const untilMs = nowMs + timeoutMs;
+  let untilMs = nowMs + timeoutMs;
   const survey = new Survey(nowMs + timeoutMs * FIRST_SHARE, servers[0]?.tls);
   for (const server of servers) survey.ask(server);
   let answers = await survey.answers();
@@ -63,7 +66,10 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
     survey.askMembers(list);
     answers = await survey.answers();
   }
-  let relayed = await relayedReports(answers, untilMs);
+  // A frozen node uses up the first round, and then keeps the relaying node waiting too.
+  const relayedAtMs = performance.now();
+  let relayed = await relayedReports(answers, Math.max(untilMs, relayedAtMs + RELAY_MS));
+  untilMs += Math.min(performance.now() - relayedAtMs, RELAY_MS);
   const groupTargets = appliedIndexes([...answers, ...relayed]);
   const settledMs = Math.min(untilMs, performance.now() + SETTLE_MS_MAX);
   [answers, relayed] = await Promise.all([
