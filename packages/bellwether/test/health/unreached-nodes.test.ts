@@ -113,5 +113,7 @@ describe('advice follows the known cause', () => {
   test("of the command's own credentials, which are no outage", async () => {
     const health = await healthOf([1, 2, 3].map((id) => silence(id, '', 'certificate')));
     expect([health.isRefused, healthText(health).split(':')[0]]).toEqual([true, 'unknown']);
+    const mostlyDown = await healthOf([silence(1), silence(2), silence(3, '', 'certificate')]);
+    expect([mostlyDown.isRefused, mostlyDown.status]).toEqual([undefined, 'down']);
   });
 });

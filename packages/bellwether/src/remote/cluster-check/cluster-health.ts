@@ -197,9 +197,11 @@ export async function healthIn(
 const idsOf = (nodes: readonly FoundNode[]): readonly number[] =>
   nodes.flatMap(({ member }) => member?.id ?? []);
 
-const isRefused = (nodes: readonly NodeHealth[]): boolean =>
-  nodes.every(({ state }) => state === 'silent') &&
-  nodes.some(({ reasonCode }) => reasonCode === 'certificate' || reasonCode === 'tls');
+/** If most servers are down, that is an outage, whatever the others make of the TLS settings. */
+function isRefused(nodes: readonly NodeHealth[]): boolean {
+  const refusing = nodes.filter((it) => it.reasonCode === 'certificate' || it.reasonCode === 'tls');
+  return nodes.every(({ state }) => state === 'silent') && 2 * refusing.length > nodes.length;
+}
 
 function leaderOf(nodes: readonly NodeHealth[], answers: readonly ServerAnswer[]): LeaderHealth {
   const answer = leaderAmong(answers);
