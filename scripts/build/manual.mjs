@@ -41,7 +41,7 @@ function withoutWidePadding(text) {
 }
 
 /**
- * Writes the manual in its published form. Symbolic links become files, because npm omits them.
+ * Writes the manual in its published form.
  *
  * @param directory the package's directory, which may be the repository itself
  */

@@ -30,6 +30,20 @@ it.skipIf(!isClone)(titled('core.autocrlf changes no file of a checkout', noClon
   expect(files.filter((line) => /^i\/lf\s+w\/(?!lf\s)/.test(line)).slice(0, 5)).toEqual([]);
 });
 
+it.skipIf(!isClone)(titled('the repository has no symbolic links', noClone), () => {
+  const options = { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 26 } as const;
+  // Without core.symlinks, each becomes a file that contains the path of its target.
+  const links = execFileSync('git', ['ls-files', '--stage'], options).match(/^120000 .*/gm);
+  expect(links).toBeNull();
+});
+
+// Helm reads no file outside a chart.
+it.for(['alerts.yaml', 'grafana-dashboard.json'])('the chart has a copy of %s', (name) => {
+  const paths = [`deploy/monitoring/${name}`, `deploy/helm/bellwether/files/${name}`];
+  const [original, copy] = paths.map((path) => readFileSync(join(ROOT, path), 'utf8'));
+  expect(copy === original, `run: cp ${paths.join(' ')}`).toBe(true);
+});
+
 describe('a quick test', () => {
   const sources = findSuites(ROOT)
     .get('quick')!
