@@ -93,10 +93,10 @@ function isEmpty(place: AsidePlace): boolean {
   }
 }
 
-export function whileLocked({ fileSystem, directory, folder }: AsidePlace, work: () => void): void {
+export function whileLocked<T>({ fileSystem, directory, folder }: AsidePlace, work: () => T): T {
   const unlock = fileSystem.lock(directory + folder);
   try {
-    work();
+    return work();
   } finally {
     unlock();
   }

@@ -62,6 +62,7 @@ export { replaceSmallFile, SMALL_FILE_BYTES_MAX } from './small-file.ts';
 export { DISK_FILE, PEER_DISKS_FILE } from './identity-file.ts';
 export { IDENTITY_FILE, identityIn, readIdentity, writeIdentity } from './identity-file.ts';
 export type { Identity, IdentityOrigin } from './identity-file.ts';
+export { abandonHistory } from './abandon-history.ts';
 export { asideDirectory, DAMAGED_FOLDER } from './set-aside.ts';
 export { DamagedFiles } from './upkeep/damaged-files.ts';
 export {

@@ -59,7 +59,7 @@ export interface RunningNode<S extends ProtocolService = ProtocolService> {
   readonly metricsAddress: AddressInfo | undefined;
   /**
    * Transfers leadership if this node has it, answers the requests in flight, disconnects the
-   * clients, and closes the data directory.
+   * clients, and closes the data directory. After `onFatal`, it only closes what is still open.
    */
   stop(): Promise<void>;
 }
@@ -75,6 +75,7 @@ export async function startNode<S extends ProtocolService>(
   const { config: given, protocol, log, condition = new NodeCondition() } = options;
   const [problem] = problemsInWitness(given.witness);
   if (problem !== undefined) throw new UserError(problem, EXIT_USAGE);
+  condition.onStarting();
   // The probes answer first, so that a long start is not mistaken for a dead node.
   const health = given.health && probeListener(given.health, given, condition, log);
   const ports = new StartupPorts(protocol.discovery, condition);
@@ -128,6 +129,7 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
   #metrics: MetricsServer | undefined;
   #schedule: ReturnType<typeof scheduleBackups>;
   #clientAddress: AddressInfo | undefined;
+  #hasFailed = false;
 
   constructor(
     options: NodeOptions<S> & { readonly condition: NodeCondition },
@@ -147,7 +149,10 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       resources,
       node: this.#facts(),
       createService: (replica) => protocol.createService(replica, security?.clients),
-      onFatal: options.onFatal,
+      onFatal: (error) => {
+        this.#hasFailed = true;
+        options.onFatal(error);
+      },
     });
     this.#node = node;
     this.#condition = condition;
@@ -187,13 +192,13 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
       this.groups.start(this.#clientAddress);
       const { backups } = this.#extension;
       this.#schedule = scheduleBackups(this.defaultGroup, backups);
-      this.#node.consensus.watchMissedVoters(() => backups?.contents === 'empty');
+      this.#node.consensus.watchOtherClusters(() => backups?.contents === 'empty');
       this.#condition.onStarted();
       this.#extension.onStarted?.('success');
     } catch (error) {
       this.#extension.onStarted?.('failure');
       this.#condition.onStopping();
-      await Promise.all([this.#node.halt(), this.#closeHelpers()]);
+      await this.#halt();
       throw error;
     }
   }
@@ -202,6 +207,12 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     // First, so that load balancers send no new clients while the connected ones leave.
     this.#condition.onStopping();
     const saved = this.#schedule?.stop();
+    await (this.#hasFailed ? this.#halt() : this.#leave());
+    await Promise.all([saved, this.#extension.close?.()]);
+    await this.#health?.close();
+  }
+
+  async #leave(): Promise<void> {
     this.#node.consensus.announceStop('shutdown');
     const outcome = await this.defaultGroup.handOver();
     if (outcome !== 'not leading') {
@@ -211,8 +222,10 @@ class Node<S extends ProtocolService> implements RunningNode<S> {
     await this.#closeHelpers();
     await this.defaultGroup.close();
     await this.#node.consensus.stop();
-    await Promise.all([saved, this.#extension.close?.()]);
-    await this.#health?.close();
+  }
+
+  async #halt(): Promise<void> {
+    await Promise.all([this.#node.halt(), this.#closeHelpers()]);
   }
 
   #facts(): NodeFacts {

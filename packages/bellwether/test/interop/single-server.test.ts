@@ -13,6 +13,26 @@ const canRun = process.platform === 'linux' && SERVER === 'bellwether';
 const healthAt = async (server: string): Promise<string> =>
   (await outcomeOf('health', '--server', server)).out;
 
+/** A cluster that has grown from `id` is down, and that node has started alone on an empty disk. */
+async function aloneAgain(id: number) {
+  const machines = await ThreeMachines.create('yaml');
+  const others = ALL.filter((other) => other !== id);
+  const first = await machines.startWithData(id, [id]);
+  for (const other of others) {
+    await machines.start(other, ALL);
+    await machines.expectWaiting(other, WAITS);
+    await followCommands(machines.node(other).output);
+  }
+  await expect.poll(() => healthAt(first.address), PATIENTLY).toContain('3 of 3 voters up');
+  expect(await healthAt(first.address)).toContain('could start a second cluster');
+  expect(first.output).toContain('event=mayStartAlone');
+
+  for (const other of others) await machines.node(other).kill();
+  await machines.erase(id);
+  await (await machines.start(id, [id])).waitUntilServing();
+  return { machines, first, others };
+}
+
 describe.runIf(canRun)(
   'a single server that is listed with two empty nodes',
   { timeout: 180_000 },
@@ -77,23 +97,21 @@ describe.runIf(canRun)(
       await machines.expectGrown(late);
     });
 
-    it('stops serving alone after it has grown and lost its disk, however late it is dialled', async () => {
-      const machines = await ThreeMachines.create('yaml');
-      const first = await machines.startWithData(1, [1]);
-      for (const id of [2, 3]) {
-        await machines.start(id, ALL);
-        await machines.expectWaiting(id, WAITS);
-        await followCommands(machines.node(id).output);
-      }
-      await expect.poll(() => healthAt(first.address), PATIENTLY).toContain('3 of 3 voters up');
-      expect(await healthAt(first.address)).toContain('could start a second cluster');
-      expect(first.output).toContain('event=mayStartAlone');
+    it.each([1, 3])('rejoins after it has grown and lost its disk, as node %i', async (id) => {
+      const { machines, first, others } = await aloneAgain(id);
+      const { pid } = first;
+      for (const other of others) await machines.start(other, ALL);
+      await expect.poll(() => first.output, PATIENTLY).toContain('event=rejoining');
+      await expect.poll(() => first.output, PATIENTLY).toContain('event=repairDone');
+      expect(first.pid).toBe(pid);
+      await machines.expectGrown(id);
+    });
 
-      for (const id of [2, 3]) await machines.node(id).kill();
-      await machines.erase(1);
-      await (await machines.start(1, [1])).waitUntilServing();
-      for (const id of [2, 3]) await machines.start(id, ALL);
-      await expect.poll(() => first.output, PATIENTLY).toContain('so it stops serving');
+    it('stops serving instead, and keeps its data, if a client has written to it', async () => {
+      const { machines, first, others } = await aloneAgain(1);
+      expect((await outcomeOf('create', '/alone', '--server', first.address)).code).toBe(0);
+      for (const other of others) await machines.start(other, ALL);
+      await expect.poll(() => first.output, PATIENTLY).toContain('stay in that directory');
       await expect.poll(() => first.mode(), PATIENTLY).toBeUndefined();
       await machines.node(2).waitUntilServing();
 

@@ -102,7 +102,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
       const parts = await startCatalogue(node);
       parts.node.consensus.useWitness(node.witness);
       const host = new ClusterHost(given, node, parts);
-      parts.node.consensus.watchMissedVoters(() => host.#backups.isBlank);
+      parts.node.consensus.watchOtherClusters(() => host.#backups.isBlank);
       return host;
     }
     return startDiscovered<HostOptions, ClusterHost>(given, {

@@ -137,7 +137,7 @@ export class Cluster<
       const cluster = await Cluster.startWithConsensus(options, ownConsensus);
       const { consensus, service } = cluster.#parts;
       consensus.useWitness(options.witness);
-      consensus.watchMissedVoters(() => service.isBlank);
+      consensus.watchOtherClusters(() => service.isBlank);
       return cluster;
     }
     return startDiscovered<Options, Cluster<Command, Result, Query, Answer>>(given, {

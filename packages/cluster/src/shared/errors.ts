@@ -36,7 +36,8 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - NO_MAJORITY: a cluster formed by discovery has lost a majority of its voters.
  * - CLUSTER_RESTARTED: it continues from its survivors, and may have lost the latest writes.
  * - SPLIT_CLUSTER: discovery has found a second cluster of the same application. The message says
- *   which one continues, and where the state of the other is.
+ *   which one continues, and where the state of the other is. Also the cause of the failure of a
+ *   node that had started alone on an empty disk, and rejoins its cluster at its next start.
  * - WITNESS_FAILED: the witness does not answer or refuses, or its record is lost or another's.
  * - UNREACHABLE: a script has found no replica that serves it; the message says what each answered.
  * - CLOCK_SKEW: the wall clocks of an application's replicas disagree, or one has jumped.

@@ -92,6 +92,8 @@ export interface DurableEvents {
   restoreChunk(chunk: Uint8Array): Promise<void>;
   /** Resolves with the reason why the restore must be repeated, if there is one. */
   endRestore(appliedIndex: LogIndex): Promise<string | undefined>;
+  /** Closes the state's files, after the event in progress. */
+  close(): Promise<void>;
 }
 
 /** The state of the log at startup. */

@@ -57,6 +57,7 @@ export const NOTES = 'CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT)';
 export const SHORT_LOG = { snapshotAfterBytes: 1, entriesKept: 0, segmentBytes: 64 * 1024 };
 
 type Extra<T extends Transactions> = SqliteOptions<T> & {
+  readonly start?: 'joins';
   readonly onEvent?: (text: string) => void;
   readonly requestTimeoutMs?: number;
   readonly onDivergence?: () => void;
@@ -72,7 +73,7 @@ export async function layOutThree() {
     open<T>({ id, peers, dataDir: dataDirOf(id), onEvent: () => undefined, ...extra });
   const startAll = <T extends Transactions>(extra: Extra<T> = {}) =>
     Promise.all([start(1, extra), start(2, extra), start(3, extra)]);
-  return { directory, dataDirOf, start, startAll };
+  return { directory, peers, dataDirOf, start, startAll };
 }
 
 /**

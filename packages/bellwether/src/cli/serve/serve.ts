@@ -22,7 +22,7 @@ import { LeadershipLog } from '../../node/log/leadership-log.ts';
 import { NodeCondition } from '../../node/probes/node-condition.ts';
 import { Systemd } from '../../node/probes/systemd.ts';
 import { leaderIdOf } from '../../node/reports/node-report.ts';
-import { type RunningServer, startServer } from '../../serve/start-server.ts';
+import { type RunningServer, type StartedServer, startServer } from '../../serve/start-server.ts';
 import { reportToParent } from '../../tools/dev/parent.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 
@@ -71,29 +71,46 @@ async function load(file: ConfigFile): Promise<LoadedConfig> {
   return file.readWith((await import('../../config/zoo-cfg/zoo-cfg.ts')).readZooConfig);
 }
 
+interface RunOptions extends Pick<ServeOptions, 'supervised'> {
+  readonly onStarted?: (server: RunningServer) => void;
+}
+
 /** Like `serve`, with settings that have already been read. */
-export async function runNode(
-  config: ServerConfig,
-  options: Pick<ServeOptions, 'supervised'> & {
-    readonly onStarted?: (server: RunningServer) => void;
-  },
-): Promise<number> {
+export async function runNode(config: ServerConfig, options: RunOptions): Promise<number> {
   const log = createLogger(config.log, 'serve');
   // Installed first, so that a signal during the start is handled.
   const stopReason = stopRequest(options.supervised, log);
   const condition = new NodeCondition();
   const systemd = Systemd.connect(condition, log, process.env);
-  const started = await Promise.race([stopReason, start(config, condition)]);
-  if (typeof started === 'string') return await exitPromptly();
-  options.onStarted?.(started);
+  let disks: DiskWatch | undefined;
+  for (;;) {
+    const started = await Promise.race([stopReason, start(config, condition)]);
+    if (typeof started === 'string') return await exitPromptly();
+    const { server, mustRestart } = started;
+    announce(server, options, log);
+    disks ??= watchDisks(config, log);
+    const because = await Promise.race([stopReason, mustRestart]);
+    if (because !== undefined) {
+      log.event('stopping', 'stopping', { because });
+      systemd?.stop();
+    }
+    await stopWithin(server, STOP_MS_MAX);
+    if (because !== undefined) break;
+  }
+  log.event('stopped', 'stopped');
+  // A worker or a socket that lingers must not keep a stopped node alive.
+  process.exit(0);
+}
 
-  const { clientAddress, defaultGroup } = started;
+/** Logs the ports and each change of the leader, and reports them to the parent process. */
+function announce(server: RunningServer, options: RunOptions, log: Logger): void {
+  options.onStarted?.(server);
+  const { clientAddress, defaultGroup } = server;
   const { address, port } = clientAddress;
   const tlsPort = defaultGroup.service.secureAddress?.port;
-  const node = serverIdOf(config.nodeId);
+  const node = serverIdOf(defaultGroup.settings.nodeId);
   log.event('listening', 'listening for clients', { node, address, port, tlsPort });
-  new DiskWatch(log).start([...new Set([config.dataDir, config.dataLogDir ?? config.dataDir])]);
-  const report = options.supervised ? reportToParent(started) : undefined;
+  const report = options.supervised ? reportToParent(server) : undefined;
   const leadership = new LeadershipLog(log);
   const tell = (): void => {
     leadership.note({ ...defaultGroup.leadership, leaderId: leaderIdOf(defaultGroup.report()) });
@@ -103,12 +120,12 @@ export async function runNode(
   defaultGroup.onLeadershipChange(logSoon);
   // A node may find its leader before its port is open.
   if (defaultGroup.leadership.isServing) logSoon();
-  log.event('stopping', 'stopping', { because: await stopReason });
-  systemd?.stop();
-  await stopWithin(started, STOP_MS_MAX);
-  log.event('stopped', 'stopped');
-  // A worker or a socket that lingers must not keep a stopped node alive.
-  process.exit(0);
+}
+
+function watchDisks({ dataDir, dataLogDir = dataDir }: ServerConfig, log: Logger): DiskWatch {
+  const watch = new DiskWatch(log);
+  watch.start([...new Set([dataDir, dataLogDir])]);
+  return watch;
 }
 
 /** Coalesces calls into one delayed call of `action`, so that logging does not slow a failover. */
@@ -134,7 +151,7 @@ export function logReopenings(log: Logger): void {
   });
 }
 
-async function start(config: ServerConfig, condition: NodeCondition): Promise<RunningServer> {
+async function start(config: ServerConfig, condition: NodeCondition): Promise<StartedServer> {
   try {
     return await startServer(config, condition);
   } catch (error) {

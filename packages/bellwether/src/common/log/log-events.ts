@@ -114,6 +114,7 @@ const OWN_EVENTS = {
   quotaExceeded: { level: 'warn', advice: 'delete unneeded znodes, or raise the quota' },
   reconfigRefused: { level: 'warn' },
   reportFailed: { level: 'error', advice: 'the node keeps running; check the logged error' },
+  rejoining: { level: 'warn', advice: 'list all members in the peers of this node' },
   replyTooLong: { level: 'warn', advice: 'request less data at once' },
   requestTooLong: {
     level: 'warn',

@@ -68,6 +68,13 @@ export class NodeCondition implements Condition {
     return { code, text: this.text };
   }
 
+  /** A server restarts its node within the process to rejoin a cluster. */
+  onStarting(): void {
+    this.#stage = 'starting';
+    this.#defaultGroup = undefined;
+    this.#groups = undefined;
+  }
+
   onStarted(): void {
     this.#stage = 'running';
   }

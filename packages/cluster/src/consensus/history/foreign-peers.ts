@@ -21,9 +21,10 @@ export class ForeignPeers {
     const description = describeClaim(theirs);
     const before = this.#refused.get(nodeId)?.peer;
     if (before === undefined && this.#refused.size >= LIMITS.unidentifiedConnectionsMax) return;
-    const id = theirs?.state === 'named' ? theirs.identity?.id : undefined;
-    const met = theirs?.hasMetCallee && { hasMetThisNode: true as const };
-    this.#refused.set(nodeId, { peer: { nodeId, id, description, ...met }, atMs: this.#nowMs() });
+    const identity = theirs?.state === 'named' ? theirs.identity : undefined;
+    const met = theirs?.hasMetCallee && { hasMetThisNode: true as const, identity };
+    const peer = { nodeId, id: identity?.id, description, ...met };
+    this.#refused.set(nodeId, { peer, atMs: this.#nowMs() });
     if (before?.description === description) return;
     const text = `node ${nodeId} has ${description}, and this node has ${describeClaim(own)}: they refuse each other`;
     this.#onEvent(text, { event: 'historyConflict', peer: nodeId });

@@ -322,10 +322,10 @@ export class Rejoin {
     if (this.#awaitsTakeover) return false;
     if (lost.length === 0) return this.#copy(boundsOf(rounds), [...rounds[1].keys()]);
     // A single round may have caught the end of a bootstrap, or of another node's repair.
-    return (
-      rounds.every((round) => lostIn(round).length > 0) &&
-      this.#block(lostQuorumText(lost, this.#options))
-    );
+    if (rounds.some((round) => lostIn(round).length === 0)) return false;
+    const options = this.#options;
+    const mayBeDialled = options.mayHaveGrown === true && rounds[1].size === 0;
+    return this.#block(mayBeDialled ? undialledText(options) : lostQuorumText(lost, options));
   }
 
   #block(obstacle: string): false {
@@ -393,6 +393,10 @@ const AWAITED_TAKEOVER =
   'docs/operating/witness.md#when-a-replica-waits';
 const TWO_HISTORIES =
   'the other nodes hold different histories. `bellwether health` explains how to keep one of them';
+
+const undialledText = (options: RejoinOptions): string =>
+  'it lists no other node, and none has dialled it. If its cluster has other members, start them. ' +
+  `Otherwise bring back its disk, or ${lastResort(options)}`;
 
 const lostQuorumText = (lost: readonly NodeId[], options: RejoinOptions): string =>
   `a majority of the voters (${lost.join(', ')}) has no intact data, so acknowledged writes may be lost. ` +

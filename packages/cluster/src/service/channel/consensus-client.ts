@@ -43,6 +43,7 @@ import { isPooled } from '../../shared/channel/buffer-pool.ts';
 import { WorkerChannel } from './worker-channel.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
 import type { ClaimRequest, WitnessView } from '../../shared/witness/witness.ts';
+import { FormerClusterWatch } from '../former-cluster.ts';
 import { MissedVoterWatch } from '../missed-voter.ts';
 import { keeperOfFixedMembers } from '../witness/fixed-members.ts';
 import type { RecordKeeper } from '../witness/record-keeper.ts';
@@ -98,6 +99,8 @@ export class ConsensusClient implements Consensus {
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
   #missedVoters: MissedVoterWatch | undefined;
+  #formerCluster: FormerClusterWatch | undefined;
+  #service: Service | undefined;
   readonly #flush = (): void => this.#flushCommands();
 
   /**
@@ -127,6 +130,7 @@ export class ConsensusClient implements Consensus {
    *   belongs to another node
    */
   start(service: Service): Promise<void> {
+    this.#service = service;
     return new Promise((resolve, reject) => {
       this.#settleStarted = { resolve, reject };
       const dispatch = (message: ToService): void => this.#onMessage(service, message);
@@ -291,9 +295,22 @@ export class ConsensusClient implements Consensus {
   }
 
   /** For a started node with `id` and `peers`. Under discovery, the formation resolves conflicts. */
-  watchMissedVoters(isBlank: () => boolean): void {
+  watchOtherClusters(isBlank: () => boolean): void {
+    const service = this.#service;
+    assert(service !== undefined, 'the node has started');
     const setSuspended = (isSuspended: boolean): void => this.setSuspended(isSuspended);
-    this.#missedVoters = new MissedVoterWatch({ isBlank, setSuspended, onEvent: this.#onEvent });
+    const node = { isBlank, setSuspended, onEvent: this.#onEvent };
+    this.#missedVoters = new MissedVoterWatch(node);
+    this.#formerCluster = new FormerClusterWatch({
+      ...node,
+      options: this.#options,
+      appliedIndex: () => this.#appliedIndex,
+      stop: async () => {
+        await service.durable?.close();
+        await this.#stopConsensus();
+      },
+      onFatal: (error) => service.onFatal(error),
+    });
   }
 
   setWitness(view: WitnessView): void {
@@ -336,6 +353,11 @@ export class ConsensusClient implements Consensus {
   }
 
   async stop(): Promise<void> {
+    await this.#stopConsensus();
+    await this.#formerCluster?.abandoned;
+  }
+
+  async #stopConsensus(): Promise<void> {
     this.#witness?.stop.abort();
     if (!this.#isStopping) this.#post({ type: 'stop' });
     this.#isStopping = true;
@@ -453,6 +475,7 @@ export class ConsensusClient implements Consensus {
     this.#status = status;
     this.#witness?.keeper.tick();
     this.#missedVoters?.onStatus(status);
+    if (!this.#isStopping) this.#formerCluster?.onStatus(status);
     service.onStatus?.();
     this.onStatus?.();
   }

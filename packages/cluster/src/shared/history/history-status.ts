@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from '@bellwether/raft';
-import type { IdentityOrigin } from '@bellwether/storage';
+import type { Identity, IdentityOrigin } from '@bellwether/storage';
 
 /** The history that a node holds. */
 export interface HistoryStatus {
@@ -40,6 +40,8 @@ export interface ForeignPeer {
   readonly missedBootstrap?: true;
   /** Set if that peer has dialled this node as a member that has taken part in its history. */
   readonly hasMetThisNode?: true;
+  /** @internal The committed identity of such a peer. */
+  readonly identity?: Identity | undefined;
 }
 
 /** An automatic repair in progress. */
