@@ -19,7 +19,7 @@ export interface LivenessContext {
 
 /**
  * Checks that within LIVENESS_MS all nodes are serving members, every client is answered, abandoned
- * sessions expire, and all trees are equal.
+ * sessions expire, all trees are equal, and rotated logs are reopened.
  *
  * @returns a description of what is stuck, or undefined
  */
@@ -42,7 +42,8 @@ export async function checkLiveness(context: LivenessContext): Promise<string | 
   await clients.end();
   const left =
     (await checker.settle(cluster.nodes, port, paths, untilMs)) ??
-    (await waitFor(untilMs, () => inEachGroup(cluster, differencesIn)));
+    (await waitFor(untilMs, () => inEachGroup(cluster, differencesIn))) ??
+    (await waitFor(untilMs, () => Promise.resolve(staleLogsIn(cluster))));
   return left === undefined ? undefined : `${left}\n${await describe(cluster)}`;
 }
 
@@ -85,6 +86,11 @@ export async function differencesIn(
   const texts = digests.map((digest) => `${digest?.digest} at ${digest?.zxid}`);
   if (new Set(texts).size === 1 && digests[0] !== undefined) return [];
   return [`the trees differ: ${texts.join(', ')}`];
+}
+
+function staleLogsIn({ nodes }: ChaosCluster): readonly string[] {
+  const stale = nodes.filter(({ hasReopenedLog }) => !hasReopenedLog);
+  return stale.map(({ id }) => `node ${id} has not reopened its log`);
 }
 
 /** Collects each node's health report. */

@@ -38,7 +38,7 @@ const LOST_MAJORITY = 'lostMajority';
 const CHOICES = [...FAULT_NAMES, LOST_MAJORITY] as const;
 
 const listOf = (names: readonly FaultName[]): string =>
-  names.map((name) => `  ${name.padEnd(12)} ${FAULTS[name].what}`).join('\n');
+  names.map((name) => `  ${name.padEnd(14)} ${FAULTS[name].what}`).join('\n');
 
 export const USAGE = `Runs real nodes and clients in separate networks, injects real faults, and checks the
 clients' history against the guarantees. Requires Linux and root.
@@ -65,7 +65,7 @@ are not deterministic.
 
 Faults:
 ${listOf(FAULT_NAMES)}
-  ${LOST_MAJORITY} after a cluster's last round, a majority is lost and "bellwether recover" is run
+  ${LOST_MAJORITY}   after a cluster's last round, a majority is lost and "bellwether recover" is run
 
 Traits of the environment:
 ${TRAIT_NAMES.map((name) => `  ${name.padEnd(12)} ${TRAITS[name]}`).join('\n')}`;

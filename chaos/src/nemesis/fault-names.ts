@@ -6,6 +6,7 @@ export const FAULTS = {
   stop: { weight: 1, what: 'a node is stopped (SIGTERM)' },
   rolling: { weight: 0.5, what: 'all nodes are restarted in turn' },
   pause: { weight: 3, what: 'a node is paused (SIGSTOP, SIGCONT)' },
+  pauseConsensus: { weight: 2, what: 'only the consensus process of a node is paused' },
   isolate: { weight: 3, what: 'a node is isolated, without a connection reset' },
   mute: { weight: 1, what: 'all packets from a node are dropped' },
   deaf: { weight: 1, what: 'all packets to a node are dropped' },
@@ -18,6 +19,7 @@ export const FAULTS = {
   slowLink: { weight: 2, what: 'packets to a node are delayed' },
   clients: { weight: 2, what: 'clients cannot reach a node, other nodes can' },
   nameServer: { weight: 1, what: 'the name server fails or is silent' },
+  nameLost: { weight: 1, what: 'a node is restarted while its own name is unknown' },
   diskFull: { weight: 1, what: 'the disk of a node is full' },
   diskWiped: { weight: 1.5, what: 'a node is killed, and starts with an empty disk' },
   bitFlip: { weight: 1.5, what: 'a bit flips in a segment or snapshot of a node' },
@@ -27,6 +29,7 @@ export const FAULTS = {
   serviceBusy: { weight: 1, what: 'the service thread of a node spins' },
   clock: { weight: 2, what: 'the wall clock of a node jumps' },
   transfer: { weight: 2, what: 'leadership is transferred' },
+  rotateLogs: { weight: 1, what: 'the logs of one or all nodes are rotated (SIGHUP)' },
   members: { weight: 1, what: 'a node is removed, wiped, and added' },
 } as const;
 

@@ -23,7 +23,14 @@ const BEGIN: Readonly<Record<FaultName, Begin>> = {
 const HARMFUL: ReadonlySet<FaultName> = new Set(['diskWiped', 'bitFlip', 'members']);
 
 /** These may end their victim's processes. */
-const FATAL: ReadonlySet<FaultName> = new Set([...HARMFUL, 'kill', 'killOne', 'stop', 'diskFails']);
+const FATAL: ReadonlySet<FaultName> = new Set([
+  ...HARMFUL,
+  'kill',
+  'killOne',
+  'stop',
+  'diskFails',
+  'nameLost',
+]);
 
 /** Returns the faults that are unavailable here, each with the reason. */
 export function missingFaults({
@@ -34,7 +41,10 @@ export function missingFaults({
   const missing = new Map<FaultName, string>();
   if (clocks === undefined) missing.set('clock', 'libfaketime is not installed');
   if (net.slowing === undefined) missing.set('slowLink', 'the kernel has neither netem nor tbf');
-  if (deployment.nameServer === undefined) missing.set('nameServer', 'peers are addresses');
+  if (deployment.nameServer === undefined) {
+    for (const fault of ['nameServer', 'nameLost'] as const)
+      missing.set(fault, 'peers are addresses');
+  }
   return missing;
 }
 

@@ -67,3 +67,12 @@ export const nameServer: Begin = ({ cluster, strike }) => {
   set(strike.amount < 0.5 ? 'fails' : 'silent');
   return Promise.resolve(() => Promise.resolve(set('answers')));
 };
+
+/** The node must wait for its record, and not exit. */
+export const nameLost: Begin = async ({ cluster: { deployment }, node }) => {
+  await node.kill();
+  deployment.nameServer?.addresses.delete(deployment.hostOf(node.id));
+  node.start();
+  // `hostOf` registers the name again.
+  return () => Promise.resolve(void deployment.hostOf(node.id));
+};

@@ -22,3 +22,9 @@ export const members: Begin = async ({ cluster, node, isOver }) => {
   endExpectation();
   return NOTHING_TO_HEAL;
 };
+
+export const rotateLogs: Begin = async ({ cluster, strike, node }) => {
+  const nodes = strike.amount < 0.5 ? [node] : cluster.nodes;
+  await Promise.all(nodes.map((each) => each.rotateLog()));
+  return NOTHING_TO_HEAL;
+};

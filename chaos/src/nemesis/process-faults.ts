@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { consensusProcess, signalProcess } from '@bellwether/testbed';
 import { POLL_MS } from '../limits.ts';
 import type { ChaosNode } from '../nodes/chaos-node.ts';
 import { NOTHING_TO_HEAL, type Begin } from './scene.ts';
@@ -42,6 +43,18 @@ export const rolling: Begin = async ({ cluster, strike, isOver }) => {
 export const pause: Begin = ({ node }) => {
   node.signal('SIGSTOP');
   return Promise.resolve(() => Promise.resolve(node.signal('SIGCONT')));
+};
+
+export const pauseConsensus: Begin = ({ node }) => {
+  // The node counts as paused, so that no other fault waits for its exit.
+  node.signal('SIGSTOP');
+  const consensus = consensusProcess(node.pid!);
+  signalProcess(node.pid!, 'SIGCONT');
+  return Promise.resolve(() => {
+    // A service that was already stopping may have left it behind.
+    if (consensus !== undefined) signalProcess(consensus, 'SIGCONT');
+    return Promise.resolve(node.signal('SIGCONT'));
+  });
 };
 
 async function waitUntilServing(node: ChaosNode, isOver: () => boolean): Promise<void> {

@@ -1,4 +1,5 @@
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
+import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   consensusProcess,
@@ -12,6 +13,7 @@ import { DISK_BYTES, DISK_FAILURE_MS_MAX, START_MS_MAX, STOP_MS_MAX } from '../l
 import { nodeConfig, PORTS } from './node-config.ts';
 
 const CONFIG_FILE = 'node.yaml';
+const LOG_FILE = 'log';
 /** The log message of a node that exits because of an injected disk failure. */
 const DISK_FAILURE = /EIO: i\/o error, injected/;
 /** The message explains an exit only if it is this close to the end of the log. */
@@ -38,6 +40,9 @@ export class ChaosNode extends TestServer {
   /** True if no fault may end its processes. */
   isLasting = false;
   readonly #options: ChaosNodeOptions;
+  readonly #logFile: string;
+  /** Oldest first. */
+  readonly #rotatedLogs: string[] = [];
   /** Number of active faults that may make the node exit. */
   #expectedExits = 0;
   /** Number of callers that keep it down. */
@@ -60,13 +65,14 @@ export class ChaosNode extends TestServer {
       name: `node ${id}`,
       host: deployment.addressOf(id),
       environment: deployment.variablesOf(id),
-      outputTo: { file: join(directory, 'log') },
+      outputTo: { file: join(directory, LOG_FILE) },
       isDetached: true,
       servingMsMax: START_MS_MAX,
       stopMsMax: STOP_MS_MAX,
       onProblem: (text) => this.unexpectedEnds.push(text),
     });
     this.#options = options;
+    this.#logFile = join(directory, LOG_FILE);
     this.id = id;
     const disk = join(directory, 'disk');
     mkdirSync(disk, { recursive: true });
@@ -77,6 +83,29 @@ export class ChaosNode extends TestServer {
   /** True if it has a process that is not paused. */
   get isActive(): boolean {
     return this.isRunning && !this.isPaused;
+  }
+
+  /** Includes the rotated logs. */
+  override get output(): string {
+    return this.#rotatedLogs.map((file) => readFileSync(file, 'utf8')).join('') + super.output;
+  }
+
+  /** False from a rotation until the node writes to the new file. */
+  get hasReopenedLog(): boolean {
+    return statSync(this.#logFile).size > 0;
+  }
+
+  /** Does what logrotate does, unless the node is so new that it may have no signal handler yet. */
+  async rotateLog(): Promise<void> {
+    const { pid } = this;
+    if ((await this.fourLetterWord('ruok')) === undefined || this.pid !== pid) return;
+    const rotated = `${this.#logFile}.${this.#rotatedLogs.length + 1}`;
+    renameSync(this.#logFile, rotated);
+    this.#rotatedLogs.push(rotated);
+    // The node's user may be unable to create the file.
+    appendFileSync(this.#logFile, '');
+    chmodSync(this.#logFile, 0o666);
+    this.signal('SIGHUP');
   }
 
   /** Rewrites its configuration. A newcomer's data is wiped. */

@@ -8,7 +8,7 @@ const LAST_LINES = 10;
 /** Blank lines and stack frames. */
 const NOISE = /^\s*$|^\s+at /;
 
-export type Signal = 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT';
+export type Signal = 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT' | 'SIGHUP';
 
 export interface ProcessOptions extends SpawnOptions {
   /** Its name in messages, such as "node 2". */
@@ -100,7 +100,7 @@ export class ManagedProcess {
   /** Signals all its processes, or only the one that was started. Does nothing if it is down. */
   signal(signal: Signal, processes: 'all' | 'main' = 'all'): void {
     if (signal === 'SIGKILL' || signal === 'SIGTERM') this.#shouldRun = false;
-    else this.#isPaused = signal === 'SIGSTOP';
+    else if (signal !== 'SIGHUP') this.#isPaused = signal === 'SIGSTOP';
     if (!this.isRunning || this.pid === undefined) return;
     if (processes === 'all') signalNode(this.pid, signal);
     else this.#process?.child.kill(signal);
