@@ -3,7 +3,7 @@ import type { Checker } from './checker.ts';
 import type { ClientPool } from './clients/client-pool.ts';
 import type { Paths } from './clients/paths.ts';
 import { LIVENESS_MS, POLL_MS } from './limits.ts';
-import type { ChaosCluster } from './nodes/chaos-cluster.ts';
+import type { ChaosCluster, Health } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
 import { restoreMembers } from './nodes/members.ts';
 
@@ -19,7 +19,7 @@ export interface LivenessContext {
 
 /**
  * Checks that within LIVENESS_MS all nodes are serving members, every client is answered, abandoned
- * sessions expire, all trees are equal, and rotated logs are reopened.
+ * sessions expire, all trees are equal, rotated logs are reopened, and `health` finds no problem.
  *
  * @returns a description of what is stuck, or undefined
  */
@@ -43,7 +43,8 @@ export async function checkLiveness(context: LivenessContext): Promise<string | 
   const left =
     (await checker.settle(cluster.nodes, port, paths, untilMs)) ??
     (await waitFor(untilMs, () => inEachGroup(cluster, differencesIn))) ??
-    (await waitFor(untilMs, () => Promise.resolve(staleLogsIn(cluster))));
+    (await waitFor(untilMs, () => Promise.resolve(staleLogsIn(cluster)))) ??
+    (await waitFor(untilMs, () => problemsIn(cluster)));
   return left === undefined ? undefined : `${left}\n${await describe(cluster)}`;
 }
 
@@ -87,6 +88,15 @@ export async function differencesIn(
   if (new Set(texts).size === 1 && digests[0] !== undefined) return [];
   return [`the trees differ: ${texts.join(', ')}`];
 }
+
+/** Empty if `bellwether health` calls the cluster healthy. */
+export async function problemsIn(cluster: ChaosCluster): Promise<readonly string[]> {
+  const health = await cluster.health();
+  return health.status === 'well' && health.problems.length === 0 ? [] : [describeHealth(health)];
+}
+
+export const describeHealth = ({ status, problems }: Health): string =>
+  `health says "${status}", with the problems ${JSON.stringify(problems)}`;
 
 function staleLogsIn({ nodes }: ChaosCluster): readonly string[] {
   const stale = nodes.filter(({ hasReopenedLog }) => !hasReopenedLog);

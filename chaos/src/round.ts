@@ -11,6 +11,7 @@ import { Nemesis } from './nemesis/nemesis.ts';
 import { scheduleOf, type Strike } from './nemesis/schedule.ts';
 import type { ChaosCluster } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
+import { checkReports } from './reports.ts';
 import { History, type OutcomeCounts } from './wire/history.ts';
 
 export interface RoundOptions {
@@ -29,7 +30,7 @@ export interface RoundOptions {
 
 /** A safety or liveness failure. */
 export interface Failure {
-  readonly kind: 'broken promise' | 'stuck' | 'node ended' | 'client' | 'harness';
+  readonly kind: 'broken promise' | 'stuck' | 'report' | 'node ended' | 'client' | 'harness';
   readonly what: string;
 }
 
@@ -45,7 +46,7 @@ export interface RoundResult {
   readonly failures: readonly Failure[];
 }
 
-/** Injects faults while clients run, then heals everything and checks the history. */
+/** Injects faults while clients run, then heals everything and checks the history and reports. */
 export async function runRound(options: RoundOptions): Promise<RoundResult> {
   const { round, cluster, checker, random, faults, roundMs } = options;
   const schedule = scheduleOf(random.fork('schedule'), faults, cluster.network.hosts, roundMs);
@@ -73,9 +74,14 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
   } finally {
     clients.drop();
   }
+  const misreported =
+    stuck === undefined
+      ? await checkReports(cluster, nemesis, faults, random.fork('reports'))
+      : undefined;
   const failures: Failure[] = [
     ...brokenPromises(history),
     ...(stuck === undefined ? [] : [{ kind: 'stuck', what: stuck } as const]),
+    ...(misreported === undefined ? [] : [{ kind: 'report', what: misreported } as const]),
     ...endsOf(cluster).map((what) => ({ kind: 'node ended', what }) as const),
     ...clients.problems().map((what) => ({ kind: 'client', what }) as const),
     ...nemesis.problems.map((what) => ({ kind: 'harness', what }) as const),

@@ -36,7 +36,9 @@ function findCli({ packages }: ChaosOptions): string | undefined {
 }
 
 function showStrike({ fault, durationMs }: Strike, { id }: ChaosNode): void {
-  say(`  ${fault} at node ${id} for ${(durationMs / 1000).toFixed(1)} s`);
+  const seconds = (durationMs / 1000).toFixed(1);
+  const length = durationMs === Infinity ? 'until it is reported' : `for ${seconds} s`;
+  say(`  ${fault} at node ${id} ${length}`);
 }
 
 function showRound({ round, counts, skipped, healedMs, failures }: RoundResult): void {

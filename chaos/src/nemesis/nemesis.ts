@@ -87,28 +87,39 @@ export class Nemesis {
     await Promise.all(this.#active);
   }
 
-  #launch(strike: Strike): void {
-    const active = this.#strike(strike).catch((error: unknown) => {
-      this.problems.push(`${strike.fault}: ${String(error)}`);
-    });
-    this.#active.add(active);
-    void active.then(() => this.#active.delete(active));
-  }
-
-  async #strike(strike: Strike): Promise<void> {
+  /** Injects a fault, and heals it once `during` has settled. Undefined if it was skipped. */
+  async inject<T>(
+    strike: Strike,
+    during: (node: ChaosNode, startedMs: number) => Promise<T>,
+  ): Promise<T | undefined> {
     const node = await this.#victimOf(strike);
     if (node === undefined || (HARMFUL.has(strike.fault) && !this.#cluster.harmed.mayHarm(node))) {
       this.skipped += 1;
-      return;
+      return undefined;
     }
     this.struck.set(strike.fault, (this.struck.get(strike.fault) ?? 0) + 1);
     this.#onStrike(strike, node);
     const startedMs = performance.now();
     const isOver = (): boolean => this.#wakeUp.signal.aborted;
     const heal: Heal = await BEGIN[strike.fault]({ cluster: this.#cluster, strike, node, isOver });
-    const restMs = Math.max(0, startedMs + strike.durationMs - performance.now());
-    await sleep(restMs, undefined, { signal: this.#wakeUp.signal }).catch(() => undefined);
-    await heal();
+    try {
+      return await during(node, startedMs);
+    } finally {
+      await heal();
+    }
+  }
+
+  #launch(strike: Strike): void {
+    const { signal } = this.#wakeUp;
+    const untilItEnds = (_node: ChaosNode, startedMs: number): Promise<void> => {
+      const restMs = Math.max(0, startedMs + strike.durationMs - performance.now());
+      return sleep(restMs, undefined, { signal }).catch(() => undefined);
+    };
+    const active = this.inject(strike, untilItEnds).catch((error: unknown) => {
+      this.problems.push(`${strike.fault}: ${String(error)}`);
+    });
+    this.#active.add(active);
+    void active.then(() => this.#active.delete(active));
   }
 
   /** Picks a running node: the intended target, or else the first other one. */

@@ -7,6 +7,7 @@ export interface Strike {
   readonly fault: FaultName;
   /** From the beginning of the round. */
   readonly atMs: number;
+  /** Infinite for a fault that lasts until it is reported. */
   readonly durationMs: number;
   /** The leader at that time, or a node id. */
   readonly target: number | 'leader';
@@ -28,17 +29,26 @@ export function scheduleOf(
 ): readonly Strike[] {
   const strikes: Strike[] = [];
   for (let atMs = random.exponential(STRIKE_INTERVAL_MS); atMs < roundMs && faults.length > 0;) {
-    strikes.push({
-      fault: pickWeighted(random, faults),
-      atMs: Math.round(atMs),
-      durationMs: Math.round(random.range(FAULT_MS_MIN, FAULT_MS_MAX)),
-      target: random.chance(AT_LEADER) ? 'leader' : random.pick(ids),
-      order: random.shuffled(ids),
-      amount: random.next(),
-    });
+    strikes.push(drawStrike(random, faults, ids, Math.round(atMs)));
     atMs += random.exponential(STRIKE_INTERVAL_MS);
   }
   return strikes;
+}
+
+export function drawStrike(
+  random: RandomSource,
+  faults: readonly FaultName[],
+  ids: readonly number[],
+  atMs: number,
+): Strike {
+  return {
+    fault: pickWeighted(random, faults),
+    atMs,
+    durationMs: Math.round(random.range(FAULT_MS_MIN, FAULT_MS_MAX)),
+    target: random.chance(AT_LEADER) ? 'leader' : random.pick(ids),
+    order: random.shuffled(ids),
+    amount: random.next(),
+  };
 }
 
 function pickWeighted(random: RandomSource, faults: readonly FaultName[]): FaultName {

@@ -26,6 +26,12 @@ export interface ChaosClusterOptions {
   readonly earlier?: Command | undefined;
 }
 
+/** The fields of `bellwether health --json` that are judged. */
+export interface Health {
+  readonly status: 'well' | 'impaired' | 'down';
+  readonly problems: readonly { readonly code: string; readonly node?: number | null }[];
+}
+
 const COMMAND_MS_MAX = 20_000;
 
 /** Real nodes, each with its own network, disk and clock. */
@@ -117,6 +123,17 @@ export class ChaosCluster extends ServerSet<ChaosNode> {
   /** Runs `bellwether ...` on a node's machine. */
   commandOn({ id }: ChaosNode, ...args: readonly string[]): Promise<CommandResult> {
     return runToEnd(this.deployment.commandOn(id, [...this.#bellwether, ...args]), COMMAND_MS_MAX);
+  }
+
+  /** Runs `bellwether health` with the addresses of all nodes. */
+  async health(): Promise<Health> {
+    const servers = this.serversAt(PORTS.client);
+    const { code, output } = await this.command('health', '--json', '--server', servers);
+    try {
+      return JSON.parse(output) as Health;
+    } catch (cause) {
+      throw new Error(`health ended with ${code}, and without a report: ${output}`, { cause });
+    }
   }
 
   /** host:port,... of all nodes. */
