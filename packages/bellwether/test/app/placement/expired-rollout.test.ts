@@ -6,38 +6,45 @@ import {
   type Certified,
   findFreePortBlock,
   ManagedProcess,
-  Replica,
   runToEnd,
   titled,
+  WallClocks,
   whyNoCertificates,
+  whyNoWallClocks,
 } from '@bellwether/testbed';
-import { describe, type ExpectStatic, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { scratchDirectory } from '../../support/scratch.ts';
-import { type Program, PROGRAM } from './program.ts';
+import { type Program, PROGRAM, startProgram } from './program.ts';
 
 const HOST = '127.0.0.1';
-/** Long enough for a cluster to form on a busy machine. */
-const LIFETIME_MS = 20_000;
+const LIFETIME_S = 3_600;
 const POLL = { timeout: 60_000, interval: 100 };
 
 /** Only the intermediate CA is trusted. */
 function newIssuer() {
   const issuer = new CertificateAuthority('issuing', new CertificateAuthority('root'));
-  const old = issuer.issue([HOST], { to: new Date(Date.now() + LIFETIME_MS) });
+  const old = issuer.issue([HOST], { to: new Date(Date.now() + 1_000 * LIFETIME_S) });
   return { issuer, old, ca: issuer.certificate };
 }
 
-async function untilExpired(expect: ExpectStatic, { cert }: Certified): Promise<void> {
-  const endMs = Date.parse(new X509Certificate(cert).validTo);
-  // OpenSSL compares whole seconds.
-  await expect.poll(() => Date.now(), POLL).toBeGreaterThan(endMs + 1_000);
+/** The wall clock of all processes that are started with its `environment`. */
+function newClock() {
+  const clocks = new WallClocks(scratchDirectory());
+  return {
+    environment: clocks.environmentOf(0),
+    passExpiry: () => clocks.set(0, 2 * LIFETIME_S),
+  };
+}
+
+function cleanUpAfter({ process: started }: ManagedProcess): void {
+  void started!.waitForEnd().then(() => WallClocks.cleanUpAfter(started!.pid!));
 }
 
 const listing = ({ cert }: Certified) => ({
   BELLWETHER_EXPIRED_PEERS: new X509Certificate(cert).fingerprint256,
 });
 
-const missing = whyNoCertificates();
+const missing = whyNoCertificates() ?? whyNoWallClocks();
 
 describe.skipIf(missing)(
   titled('a rollout after the expiry', missing),
@@ -47,17 +54,17 @@ describe.skipIf(missing)(
       { kind: 'without disks, keeping the key', hasDisks: false, keepsKey: true },
       { kind: 'without disks, with a new key', hasDisks: false, keepsKey: false },
       { kind: 'with disks, with a new key', hasDisks: true, keepsKey: false },
-    ])('replaces replicas $kind', async ({ hasDisks, keepsKey }, { expect, onTestFinished }) => {
+    ])('replaces replicas $kind', async ({ hasDisks, keepsKey }) => {
       const { issuer, old, ca } = newIssuer();
+      const clock = newClock();
       const first = await findFreePortBlock(12);
       const directory = scratchDirectory({ 'main.mjs': PROGRAM });
       const places = Array.from({ length: hasDisks ? 3 : 6 }, (_, at) => first + 2 * at);
       const discovery = places.map((port) => `${HOST}:${port}`).join(',');
       const launch = (at: number, own: Certified, environment = {}) => {
         const command = [process.execPath, `${directory}/main.mjs`] as const;
-        const program: Program = new Replica(command, { name: `replica ${at}`, environment });
-        program.start();
-        onTestFinished(() => program.kill());
+        const program = startProgram(command, { ...clock.environment, ...environment });
+        cleanUpAfter(program);
         const joined = program.ask('join', {
           discovery,
           port: places[at]!,
@@ -74,7 +81,7 @@ describe.skipIf(missing)(
       };
       const replicas = await Promise.all([0, 1, 2].map((at) => start(at, old)));
       let count = await replicas[0]!.ask('count');
-      await untilExpired(expect, old);
+      clock.passExpiry();
 
       const renewed = issuer.issue([HOST], keepsKey ? { key: old.key } : {});
       const environment = keepsKey ? {} : listing(old);
@@ -97,12 +104,13 @@ describe.skipIf(missing)(
       }
     });
 
-    it('replaces servers', async ({ expect, onTestFinished }) => {
+    it('replaces servers', async () => {
       const { issuer, old, ca } = newIssuer();
+      const clock = newClock();
       const first = await findFreePortBlock(9);
       const directory = scratchDirectory();
       const peers = [1, 2, 3].map((id) => ({ id, host: HOST, port: first + id - 1 }));
-      const start = async (nodeId: number, { key, cert }: Certified, environment = {}) => {
+      const start = async (nodeId: number, { key, cert }: Certified, variables = {}) => {
         const [client, health] = [2, 5].map((it) => ({ address: HOST, port: first + it + nodeId }));
         const tls = { key: 'node.pem', ca: 'ca.pem' };
         const config = { nodeId, dataDir: `${directory}/${nodeId}`, peers, client, health, tls };
@@ -110,15 +118,17 @@ describe.skipIf(missing)(
         const files = { 'node.yaml': JSON.stringify(config), 'node.pem': key + cert, 'ca.pem': ca };
         const file = `${scratchDirectory(files)}/node.yaml`;
         const command = [process.execPath, BUILT_COMMAND, 'serve', file] as const;
+        const environment = { ...clock.environment, ...variables };
         const server = new ManagedProcess(command, { name: `node ${nodeId}`, environment });
         server.start();
+        cleanUpAfter(server);
         onTestFinished(() => server.kill());
         const status = async () => (await fetch(`http://${HOST}:${health!.port}/ready`)).status;
         await expect.poll(status, POLL).toBe(200);
         return server;
       };
       const servers = await Promise.all([1, 2, 3].map((id) => start(id, old)));
-      await untilExpired(expect, old);
+      clock.passExpiry();
 
       for (const id of [3, 2, 1]) {
         await servers[id - 1]!.stop();

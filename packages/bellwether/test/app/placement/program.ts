@@ -29,10 +29,10 @@ export const PROGRAM = `
     warnings: () => lines.join('\\n'),
   });`;
 
-export function startProgram(command: Command): Program {
+export function startProgram(command: Command, environment: NodeJS.ProcessEnv = {}): Program {
   const program = new Replica<Tasks>(command, {
     name: 'replica',
-    environment: { BELLWETHER_DNS: undefined },
+    environment: { BELLWETHER_DNS: undefined, ...environment },
   });
   program.start();
   onTestFinished(() => program.kill());
