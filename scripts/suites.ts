@@ -137,8 +137,8 @@ export const ISOLATED = [
   ...tests(
     'cluster',
     `embedding/divergence embedding/failures embedding/holds embedding/leading
-     embedding/restart-by-name embedding/snapshot-check embedding/waiting io-thread news
-     peer-tls snapshot-pace tcp-transport`,
+     embedding/restart-by-name embedding/snapshot-check embedding/waiting io-thread
+     moved-peers news peer-tls snapshot-pace tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost znodes-limit'),
   ...tests('sqlite', 'node/checks'),

@@ -9,16 +9,16 @@ describe("the check of a peer's address", () => {
     ['in plaintext', {}],
     ['over TLS', { secrets: ['the secret of this test'] }],
   ])('reaches a caller %s, and keeps its connection', async (_, options) => {
-    const { start, connected, events } = await transports(2);
+    const { start, connected } = await transports(2);
     const [one, two] = [await start(1, options), await start(2, options)];
     await connected(one, two);
     expect(two.transport.checkAddress(1)).toBe('reached');
     expect(one.transport.checkAddress(2)).toBe('pending');
     await expect.poll(() => one.transport.checkAddress(2), PATIENTLY).toBe('reached');
-    expect(events.filter((it) => it.includes('lost'))).toEqual([]);
+    expect([one.recorder.connections, two.recorder.connections]).toEqual([['+2'], ['+1']]);
   });
 
-  it('is not satisfied by a fallback address, and ends with the right one', PATIENTLY, async () => {
+  it('is not satisfied by a fallback address, and ends with the right one', async () => {
     const { start, connected, events, members } = await transports(2);
     const [port] = await findFreePorts(1);
     const one = await start(1);

@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)(titled('the Compose commands', missing), 
   it.for(SCRIPTS)('of $place work as typed, with a lasting secret of their own', (script) => {
     const copy = copyOfFiles();
     const secrets = secretsOf(script, copy);
-    expect(secrets.length).toBeLessThanOrEqual(1);
+    expect(secrets).toHaveLength(script.code.includes('_SECRET=') ? 1 : 0);
     expect(secretsOf(script, copy)).toEqual(secrets);
     for (const other of secretsOf(script, copyOfFiles())) expect(secrets).not.toContain(other);
   });

@@ -2,16 +2,18 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUILT_COMMAND, findFreePorts, isAlive } from '@bellwether/testbed';
+import { BUILT_COMMAND, findFreePorts, isAlive, titled, whyNoLinux } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ROOT } from '../docs/blocks.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const LONG = { timeout: 120_000 };
 const POLL = { timeout: 50_000, interval: 20 };
-const missing = ['bash', 'nohup', 'script'].find(
+const absent = ['bash', 'nohup', 'script'].find(
   (program) => spawnSync(program, ['--version']).status !== 0,
 );
+const missing = absent && `there is no ${absent}`;
+const noLinux = whyNoLinux('/proc');
 
 const asModule = (code: string): string =>
   `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
@@ -69,9 +71,7 @@ class OnTerminal {
   }
 }
 
-const title = missing === undefined ? '' : ` (skipped: there is no ${missing})`;
-
-describe.skipIf(missing !== undefined)(`a server whose terminal goes${title}`, LONG, () => {
+describe.skipIf(missing)(titled('a server whose terminal goes', missing), LONG, () => {
   test('stops as it does on any other signal', async () => {
     const server = new OnTerminal('');
     await server.hangUp();
@@ -158,7 +158,7 @@ const nodeYaml = (more: object = {}) => ({
   }),
 });
 
-describe.runIf(process.platform === 'linux')('SIGHUP without a terminal', LONG, () => {
+describe.skipIf(noLinux)(titled('SIGHUP without a terminal', noLinux), LONG, () => {
   test('makes a server reopen its log and its audit log, each time', async () => {
     const server = startDaemon(
       'bellwether serve node.yaml',

@@ -54,7 +54,7 @@ test(
     dns.addresses.set('db1.test', [HOST]);
     dns.state = 'answers';
     await node.waitForOutput(/event=listening/);
-    expect(await probe('/ready')).toBe('no: the node has no leader\n');
+    await expect.poll(() => probe('/ready'), WAIT).toBe('no: the node has no leader\n');
   },
 );
 

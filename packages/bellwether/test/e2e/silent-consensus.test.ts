@@ -56,9 +56,8 @@ test.skipIf(missing)(
     expect(await outcomeOf('create', '/a', '--server', `${HOST}:${port}`)).toMatchObject({
       code: 0,
     });
-    expect(node.output.match(/event=consensus\w+/g)).toEqual([
-      'event=consensusSilent',
-      'event=consensusResumed',
-    ]);
+    await expect
+      .poll(() => node.output.match(/event=consensus\w+/g), WAIT)
+      .toEqual(['event=consensusSilent', 'event=consensusResumed']);
   },
 );

@@ -18,7 +18,7 @@ describe.runIf(SERVER === 'bellwether')(
     it('is found in a node whose service is frozen, although it still votes', () =>
       withCluster(async (cluster) => {
         const leader = await cluster.waitForLeader();
-        const [frozen] = await cluster.followers();
+        const frozen = cluster.nodes.find((node) => node !== leader);
         process.kill(frozen!.pid!, 'SIGSTOP');
         try {
           for (const server of [leader.address, cluster.connectString]) {
@@ -37,17 +37,21 @@ describe.runIf(SERVER === 'bellwether')(
     it('prevents a stop, also if the whitelist lacks view', () =>
       withCluster(
         async (cluster) => {
-          await cluster.waitForLeader();
           const [own, dead] = await cluster.followers();
           await dead!.kill();
           // The members share a machine, and the list has no client ports.
           const server = own!.address.replace(/.*:/, 'localhost:');
+          const codes = new Set<number>();
           for (const command of ['upgrade-check', 'prepare-stop']) {
-            expect(await outcomeOf(command, '--server', server, '--wait', '0')).toMatchObject({
-              code: 1,
-              out: expect.stringMatching(/the state of .* is unknown/),
-            });
+            // During an election it refuses for another reason.
+            const ask = async (): Promise<string> => {
+              const { code, out } = await outcomeOf(command, '--server', server, '--wait', '0');
+              codes.add(code);
+              return out;
+            };
+            await expect.poll(ask, PATIENTLY).toMatch(/the state of .* is unknown/);
           }
+          expect([...codes]).toEqual([1]);
         },
         { config: ['4lw.commands.whitelist=ruok,mntr'], without: ['group'] },
       ));

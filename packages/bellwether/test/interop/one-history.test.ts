@@ -145,12 +145,11 @@ describe.skipIf(SERVER === 'zookeeper')('a cluster whose disks fail', { timeout:
     const first = async () => (await health()).problems[0]?.what;
     const held = /nodes 1, 2 have history \w+ \(bootstrap\); node 3 has history \w+/;
     await expect.poll(first, PATIENTLY).toMatch(held);
-    const { code, problems } = await health();
-    expect(code).not.toBe(0);
-    await expect
-      .poll(async () => (await health()).problems, PATIENTLY)
-      .toMatchObject([{ code: 'twoHistories' }]);
-    expect(problems[0]?.advice).toMatch(/nodes 1, 2, stop node 3.*node 3, stop all .*recover/);
+    const advice = /nodes 1, 2, stop node 3.*node 3, stop all .*recover/;
+    await expect.poll(health, PATIENTLY).toMatchObject({
+      code: 1,
+      problems: [{ code: 'twoHistories', advice: expect.stringMatching(advice) }],
+    });
     for (const node of nodes) {
       await expect.poll(() => node.output, PATIENTLY).toContain('they refuse each other');
     }

@@ -60,6 +60,8 @@ it.skipIf(missing)(
 
     writeFileSync(keys!, pem(ca.issue([HOST])));
     await logged(/for=peers.*event=certificatesRenewed/);
-    expect(await check()).not.toContain('its TLS files would not work');
+    const renewed = await check();
+    expect(renewed).toContain('node 1 is not following');
+    expect(renewed).not.toContain('its TLS files would not work');
   },
 );

@@ -200,9 +200,11 @@ describe('the command line', SLOW, () => {
 
   it('shows the status and the failovers of each replica', async () => {
     const patient = ['--timeout', '20000'];
-    const status = await bellwether(['status', ...patient]);
-    expect(status.code).toBe(0);
-    expect(status.out.match(/^Mode: leader\n[^]*?database "shop": serving/gm)).toHaveLength(1);
+    const status = async () => {
+      const { code, out } = await bellwether(['status', ...patient]);
+      return [code, out.match(/^Mode: leader\n(.+\n)*.*database "shop": serving/gm)?.length];
+    };
+    await expect.poll(status).toEqual([0, 1]);
     expect(JSON.parse((await bellwether(['status', '--json', ...patient])).out)).toMatchObject(
       Array.from({ length: 3 }, () => ({
         replica: expect.any(String),
