@@ -70,8 +70,7 @@ export function GroupsTab({ api, state }: Parts) {
 
 function GroupList({ page, moveTo }: GroupListProps) {
   const { counts, matching, offset, pageSize, groups } = page;
-  const naming = useNaming();
-  const columns = columnsOf(naming).filter(({ title }) => !naming.product || title !== 'Sessions');
+  const columns = columnsOf(useNaming());
   const end = offset + groups.length;
   const summary = (
     <span class="row" aria-label="Groups by state">
@@ -127,6 +126,7 @@ const columnsOf = (naming: Naming): readonly Column<GroupRow>[] => [
   },
   {
     title: 'Sessions',
+    isHidden: naming.product !== undefined,
     kind: 'number',
     width: 10,
     cell: ({ sessions }) => (sessions === null ? '–' : count(sessions)),

@@ -9,6 +9,8 @@ export interface Column<Row> {
   readonly width?: number;
   /** It gets a line of its own on a narrow screen. */
   readonly isWide?: true;
+  /** True if it does not apply to this product. */
+  readonly isHidden?: boolean;
 }
 
 interface TableProps<Row> {
@@ -20,7 +22,8 @@ interface TableProps<Row> {
 }
 
 /** A table. On a narrow screen, each row becomes a list labelled with the column titles. */
-export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
+export function Table<Row>({ label, columns: all, rows, keyOf }: TableProps<Row>) {
+  const columns = all.filter(({ isHidden }) => !isHidden);
   return (
     <table class="table" aria-label={label} data-fixed={columns.some(({ width }) => width)}>
       <thead>

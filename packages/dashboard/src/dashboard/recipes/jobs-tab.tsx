@@ -2,7 +2,7 @@ import { Panel, Tag, type Tone } from '../../ui/index.ts';
 import { count, duration } from '../format.ts';
 import type { JobRow, JobsReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
-import { useNaming } from '../naming.ts';
+import { type Naming, useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { When } from '../parts/when.tsx';
 import { hrefOf } from '../route.ts';
@@ -14,7 +14,7 @@ export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
   const report = useReport<JobsReport>('jobs', parts, path);
   const actions = useActions(parts.api, 'cron', report.reload);
   const { jobs = [], atMs = 0 } = report.answer ?? {};
-  const { hasClientAddresses } = useNaming();
+  const naming = useNaming();
   const empty = (
     <>
       <h2>No job is declared</h2>
@@ -40,11 +40,7 @@ export function JobsTab({ path, ...parts }: Parts & { readonly path: string }) {
       {...{ path, report, empty }}
       isEmpty={jobs.length === 0}
     >
-      {table(
-        'Singletons',
-        'singleton',
-        singletonColumns(atMs).filter(({ title }) => hasClientAddresses || title !== 'Address'),
-      )}
+      {table('Singletons', 'singleton', singletonColumns(atMs, naming))}
       {table('Cron jobs', 'cron', [...cronColumns(atMs), ...actionColumns(actions)])}
       {actions.view}
     </ReportPage>
@@ -93,7 +89,7 @@ const COMMON: readonly Column<JobRow>[] = [
   },
 ];
 
-function singletonColumns(nowMs: number): readonly Column<JobRow>[] {
+function singletonColumns(nowMs: number, naming: Naming): readonly Column<JobRow>[] {
   return [
     ...COMMON,
     {
@@ -104,6 +100,7 @@ function singletonColumns(nowMs: number): readonly Column<JobRow>[] {
     },
     {
       title: 'Address',
+      isHidden: !naming.hasClientAddresses,
       width: 18,
       isWide: true,
       cell: ({ holder }) => (holder ? <Address row={holder} /> : '–'),

@@ -3,7 +3,7 @@ import { Button, Panel, Tag } from '../../ui/index.ts';
 import { count, realAddress } from '../format.ts';
 import type { ContenderRow, LockRow, LocksReport } from '../link/messages.ts';
 import type { Parts } from '../link/parts.ts';
-import { useNaming } from '../naming.ts';
+import { type Naming, useNaming } from '../naming.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { hrefOf } from '../route.ts';
 import { type SessionCloser, useSessionCloser } from '../sessions/close-session.tsx';
@@ -70,9 +70,9 @@ interface Row extends ContenderRow {
 
 function LockPanel(props: LockProps) {
   const { path, kind, holders, waiters, unlisted, object } = props.lock;
-  const { product, hasClientAddresses } = useNaming();
+  const naming = useNaming();
   const name = object?.name ?? path;
-  const columns = columnsOf(props).filter(({ title }) => hasClientAddresses || title !== 'Address');
+  const columns = columnsOf(props, naming);
   const [isOpen, setIsOpen] = useState(false);
   const shown = isOpen ? waiters : waiters.slice(0, WAITERS_SHOWN);
   const rows = [
@@ -82,7 +82,7 @@ function LockPanel(props: LockProps) {
   const hidden = waiters.length - shown.length;
   const actions = (
     <span class="row">
-      {object !== undefined && product !== 'app' && (
+      {object !== undefined && naming.product !== 'app' && (
         <span class="muted user-text">{object.app}</span>
       )}
       <Tag>{KINDS[object?.kind ?? kind]}</Tag>
@@ -102,7 +102,10 @@ function LockPanel(props: LockProps) {
   );
 }
 
-function columnsOf({ lock: { kind }, nowMs, close }: LockProps): readonly Column<Row>[] {
+function columnsOf(
+  { lock: { kind }, nowMs, close }: LockProps,
+  naming: Naming,
+): readonly Column<Row>[] {
   const mode = (row: Row): string => (kind === 'readWriteLock' ? `, ${row.mode}` : '');
   const holder = kind === 'election' ? 'leader' : 'holder';
   return [
@@ -128,7 +131,13 @@ function columnsOf({ lock: { kind }, nowMs, close }: LockProps): readonly Column
       isWide: true,
       cell: ({ session }) => <span class="mono">{session?.name ?? '–'}</span>,
     },
-    { title: 'Address', width: 18, isWide: true, cell: (row) => <Address row={row} /> },
+    {
+      title: 'Address',
+      isHidden: !naming.hasClientAddresses,
+      width: 18,
+      isWide: true,
+      cell: (row) => <Address row={row} />,
+    },
     {
       title: 'Close',
       kind: 'action',

@@ -11,10 +11,7 @@ import { type SessionToClose, useSessionCloser } from './close-session.tsx';
 const REFRESH_MS = 2_000;
 
 export function SessionsTab({ api, state }: Parts) {
-  const naming = useNaming();
-  const shown = columnsOf(naming).filter(
-    ({ title }) => naming.hasClientAddresses || title !== 'Client',
-  );
+  const shown = columnsOf(useNaming());
   const [after, setAfter] = useState(0);
   const { answer, error, reload } = useQuery(
     () => api.get<SessionsPage>('sessions', { after }),
@@ -50,10 +47,15 @@ export function SessionsTab({ api, state }: Parts) {
 
 const nameOf = (id: number): string => `0x${id.toString(16)}`;
 
-const columnsOf = ({ heading, short }: Naming): readonly Column<SessionRow>[] => [
+const columnsOf = ({
+  heading,
+  short,
+  hasClientAddresses,
+}: Naming): readonly Column<SessionRow>[] => [
   { title: 'Session', cell: ({ id }) => <span class="mono">{nameOf(id)}</span> },
   {
     title: 'Client',
+    isHidden: !hasClientAddresses,
     isWide: true,
     cell: ({ client }) => (
       <span class="mono">{client ? (realAddress(client.address) ?? '–') : 'unknown'}</span>
