@@ -12,7 +12,7 @@ import { Workbench } from '../../packages/simulator/test/mutants/workbench.ts';
 const RUN = fileURLToPath(new URL('../dist/run.js', import.meta.url));
 /** Selects mutants by name, e.g. CHAOS_MUTANTS=watch-not-fired,sync-at-once */
 const NAMES = (process.env['CHAOS_MUTANTS'] ?? '').split(',').filter(Boolean);
-const MINUTES = process.env['CHAOS_MINUTES'] ?? '1';
+const MINUTES = process.env['CHAOS_MINUTES'] ?? '2';
 const SEED = process.env['CHAOS_SEED'] ?? '1';
 /** Length of a round of faults. The run ends as soon as it finds a bug. */
 const ROUND_SECONDS = '5';
