@@ -8,7 +8,7 @@ import { describeHealth, inEachGroup, problemsIn, waitFor } from './liveness.ts'
 import type { FaultName } from './nemesis/fault-names.ts';
 import type { Nemesis } from './nemesis/nemesis.ts';
 import { drawStrike } from './nemesis/schedule.ts';
-import type { ChaosCluster } from './nodes/chaos-cluster.ts';
+import type { ChaosCluster, Problem } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
 
 /** The faults that certainly stop a node from serving, each with the code of its problem. */
@@ -56,12 +56,21 @@ async function awaitReport(
   for (;;) {
     const health = await cluster.health();
     const isWell = health.status === 'well';
-    const isNamed = health.problems.some((it) => it.code === CODES[fault] && it.node === node.id);
+    const isNamed = health.problems.some((it) => names(it, node, CODES[fault]));
     if (isNamed && !isWell) return undefined;
     if (isWell || performance.now() > untilMs) {
       return `expected ${CODES[fault]} of node ${node.id}, but ${describeHealth(health)}`;
     }
   }
+}
+
+/**
+ * A flipped bit of the round may be found only now, and its repair may cost the quorum. The problem
+ * of that outage then takes the place of `nodeSilent`.
+ */
+function names(problem: Problem, { id }: ChaosNode, code: string | undefined): boolean {
+  if (problem.code === code) return problem.node === id;
+  return code === 'nodeSilent' && problem.silent?.some(({ node }) => node === id) === true;
 }
 
 async function rolesOf(node: ChaosNode, port: number, fault: FaultName): Promise<string[]> {

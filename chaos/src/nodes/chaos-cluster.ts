@@ -29,7 +29,14 @@ export interface ChaosClusterOptions {
 /** The fields of `bellwether health --json` that are judged. */
 export interface Health {
   readonly status: 'well' | 'impaired' | 'down';
-  readonly problems: readonly { readonly code: string; readonly node?: number | null }[];
+  readonly problems: readonly Problem[];
+}
+
+export interface Problem {
+  readonly code: string;
+  readonly node?: number | null;
+  /** The voters that an outage is waiting for. */
+  readonly silent?: readonly { readonly node: number | null }[];
 }
 
 const COMMAND_MS_MAX = 20_000;
