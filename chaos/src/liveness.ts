@@ -89,10 +89,17 @@ export async function differencesIn(
   return [`the trees differ: ${texts.join(', ')}`];
 }
 
-/** Empty if `bellwether health` calls the cluster healthy. */
+/**
+ * Empty if `bellwether health` calls the cluster healthy, or names only relayed links. A healed link
+ * stays relayed for up to 80 s, and each lag of a busy machine restarts that wait.
+ */
 export async function problemsIn(cluster: ChaosCluster): Promise<readonly string[]> {
   const health = await cluster.health();
-  return health.status === 'well' && health.problems.length === 0 ? [] : [describeHealth(health)];
+  const { status, problems } = health;
+  const isHealed =
+    problems.every(({ code }) => code === 'linkRelayed') &&
+    status === (problems.length === 0 ? 'well' : 'impaired');
+  return isHealed ? [] : [describeHealth(health)];
 }
 
 export const describeHealth = ({ status, problems }: Health): string =>
