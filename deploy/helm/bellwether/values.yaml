@@ -107,6 +107,7 @@ upgradeCheck:
 # true: the pods run without their nodes, so that their volumes can be repaired. See docs/operating/recovery.md.
 maintenance: false
 
+# If you add rollingUpdate, every pod that is lost during a stalled rollout returns upgraded.
 updateStrategy: { type: RollingUpdate }
 # Some Kubernetes releases ignore it for this StatefulSet: upgradeCheck is what protects the quorum.
 minReadySeconds: 5

@@ -2,7 +2,7 @@ import { Client, type ClientOptions } from '@bellwether/client';
 import { CertificateAuthority } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { IN_NAMESPACE } from './control-plane.ts';
-import { HEADLESS, health, plane, release, runner } from './kubernetes.ts';
+import { addSecret, HEADLESS, health, plane, release, runner } from './kubernetes.ts';
 import { until, untilVoters, useKubernetes } from './kubernetes.ts';
 import { outputOf } from './tools.ts';
 
@@ -57,8 +57,7 @@ describe('a release with a named group', { timeout: 900_000 }, () => {
     const authority = new CertificateAuthority();
     const ca = authority.certificate;
     const { key, cert } = authority.issue([`*.${HEADLESS}`, HEADLESS]);
-    const stringData = { 'tls.key': key, 'tls.crt': cert, 'ca.crt': ca };
-    await plane.ask('POST', `${IN_NAMESPACE}/secrets`, { metadata: { name: 'keys' }, stringData });
+    await addSecret('keys', { 'tls.key': key, 'tls.crt': cert, 'ca.crt': ca });
     const tls = { ca, ...authority.issue(['app']) };
     for (const clients of ['accepted', 'required']) {
       const keys = 'tls.enabled=true,tls.existingSecret=keys,tls.peers=accepted';

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { CertificateAuthority } from '@bellwether/testbed';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { IN_NAMESPACE, NAMESPACE } from './control-plane.ts';
-import { HEADLESS, health, plane, release, runner } from './kubernetes.ts';
+import { NAMESPACE } from './control-plane.ts';
+import { addSecret, HEADLESS, health, plane, release, runner } from './kubernetes.ts';
 import { until, untilVoters, useKubernetes } from './kubernetes.ts';
 import { objectIn, render } from './rendered.ts';
 import { outputOf } from './tools.ts';
@@ -16,9 +16,6 @@ const VALUES = [
   'auth.existingSecret=login,auth.existingSecretKey=word',
   'persistence.dataLogDir.enabled=true,heapSize=512',
 ];
-
-const addSecret = (name: string, stringData: object): Promise<string> =>
-  plane.ask('POST', `${IN_NAMESPACE}/secrets`, { metadata: { name }, stringData });
 
 describe('a TLS-only release', () => {
   let witness: Witness;

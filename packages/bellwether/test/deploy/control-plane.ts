@@ -19,6 +19,7 @@ export class ControlPlane {
   readonly #directory: string;
   readonly #processes: ServerProcess[] = [];
   readonly #server: ApiServer;
+  readonly #kubeconfig: string;
   readonly #login: string;
 
   private constructor(server: ApiServer, network: Network, directory: string) {
@@ -33,7 +34,8 @@ export class ControlPlane {
       contexts: [{ name, context: { cluster: name, user: name, namespace: NAMESPACE } }],
       'current-context': name,
     };
-    this.#login = `--kubeconfig=${this.#file('kubeconfig', JSON.stringify(config))}`;
+    this.#kubeconfig = this.#file('kubeconfig', JSON.stringify(config));
+    this.#login = `--kubeconfig=${this.#kubeconfig}`;
   }
 
   static async create(network: Network, directory: string): Promise<ControlPlane> {
@@ -60,6 +62,16 @@ export class ControlPlane {
 
   helm(...args: readonly string[]): Promise<Ended> {
     return runTool(['helm', this.#login, ...args]);
+  }
+
+  kubectl(...args: readonly string[]): Promise<Ended> {
+    return runTool(['kubectl', this.#login, ...args]);
+  }
+
+  /** Runs commands of the manual in a directory, and stops at the first that fails. */
+  shell(script: string, directory: string): Promise<Ended> {
+    const place = [`--chdir=${directory}`, `KUBECONFIG=${this.#kubeconfig}`];
+    return runTool(['env', ...place, 'bash', '-e', '-o', 'pipefail', '-c', script]);
   }
 
   async list<T>(kind: 'pods' | 'services' | 'secrets'): Promise<readonly T[]> {

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, vi } from 'vitest';
 import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import { IMAGE_ROOT } from '../interop/image.ts';
 import { poll } from '../interop/poll.ts';
-import { ControlPlane, NAMESPACE } from './control-plane.ts';
+import { ControlPlane, IN_NAMESPACE, NAMESPACE } from './control-plane.ts';
 import { PodRunner } from './pod-runner.ts';
 import { CHART, type Ended } from './tools.ts';
 
@@ -57,6 +57,9 @@ export function release(...values: readonly string[]): Promise<Ended> {
   const how = ['--install', '--reuse-values', '--wait', '--timeout=4m'];
   return plane.helm('upgrade', 'zk', CHART, ...how, set);
 }
+
+export const addSecret = (name: string, stringData: object): Promise<string> =>
+  plane.ask('POST', `${IN_NAMESPACE}/secrets`, { metadata: { name }, stringData });
 
 export function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<true> {
   return poll(what, 120_000, async () => (await isSo()) || (await sleep(500, undefined)));

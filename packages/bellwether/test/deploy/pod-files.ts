@@ -1,4 +1,5 @@
-import { chownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { chownSync, mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Secret, Volume } from './objects.ts';
 
@@ -20,6 +21,15 @@ export function layVolumes(
   }
 }
 
+/** Gives the mounts of a running pod the present content of their Secrets. */
+export function updateSecrets({ spec }: Pod, secrets: readonly Secret[], volumes: string): void {
+  for (const { name, mountPath } of spec.containers[0].volumeMounts) {
+    const { secret } = spec.volumes.find((one) => one.name === name)!;
+    if (secret !== undefined) laySecret(secret, secrets, join(volumes, mountPath));
+  }
+}
+
+/** As in a kubelet, each file is a link through `..data`, which one rename replaces. */
 function laySecret(
   { secretName, optional, items }: NonNullable<Volume['secret']>,
   secrets: readonly Secret[],
@@ -28,9 +38,15 @@ function laySecret(
   const data = secrets.find(({ metadata }) => metadata.name === secretName)?.data;
   if (data === undefined && optional === true) return;
   if (data === undefined) throw new Error(`there is no Secret ${secretName}`);
+  const version = `..${randomUUID()}`;
+  const isFirst = readdirSync(directory).length === 0;
+  mkdirSync(join(directory, version));
   for (const { key, path } of items ?? Object.keys(data).map((one) => ({ key: one, path: one }))) {
-    writeFileSync(join(directory, path), Buffer.from(data[key]!, 'base64'));
+    writeFileSync(join(directory, version, path), Buffer.from(data[key]!, 'base64'));
+    if (isFirst) symlinkSync(join('..data', path), join(directory, path));
   }
+  symlinkSync(version, join(directory, '..data_tmp'));
+  renameSync(join(directory, '..data_tmp'), join(directory, '..data'));
 }
 
 /** NAME=VALUE, with the fields of the pod and earlier variables filled in. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NameServer, Network } from '@bellwether/testbed';
 import { type ControlPlane, IN_NAMESPACE, NAMESPACE } from './control-plane.ts';
 import type { Pod, Secret, Service } from './objects.ts';
-import { layVolumes } from './pod-files.ts';
+import { layVolumes, updateSecrets } from './pod-files.ts';
 import { RunningPod } from './running-pod.ts';
 
 const LOOK_MS = 300;
@@ -50,6 +50,15 @@ export class PodRunner {
   /** The newest pod whose name has this prefix. */
   pod(name: string): RunningPod {
     return this.history.findLast((one) => one.name.startsWith(name))!;
+  }
+
+  /** Kubelets do this a minute or two after a Secret has changed, except in pods that are stopping. */
+  async deliverSecrets(): Promise<void> {
+    const { plane, directory } = this.#parts;
+    const secrets = await plane.list<Secret>('secrets');
+    for (const { pod, isStopping } of this.#present.keys()) {
+      if (!isStopping) updateSecrets(pod, secrets, join(directory, pod.metadata.uid));
+    }
   }
 
   async stop(): Promise<void> {
