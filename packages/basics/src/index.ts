@@ -17,9 +17,11 @@ export {
   isUnknownName,
   lookUpAddresses,
   lookUpNames,
+  lookUpHere,
   lookUpService,
   mayBePartialAnswer,
   mayResolveLater,
+  useSystemLookup,
 } from './name-servers.ts';
 export { closest, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';

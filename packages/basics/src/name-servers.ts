@@ -53,12 +53,21 @@ export function mayResolveLater(error: unknown): boolean {
   return code === 'EADDRNOTAVAIL' || OUTAGES.includes(code) || mayBePartialAnswer(error);
 }
 
+/** Asks the system resolver in this process. */
+export const lookUpHere = async (host: string): Promise<readonly string[]> =>
+  (await dns.lookup(host, { all: true })).map(({ address }) => address);
+
+let systemLookup = lookUpHere;
+
+/** Replaces the way to the system resolver, for the whole process. */
+export function useSystemLookup(lookup: typeof lookUpHere): void {
+  systemLookup = lookup;
+}
+
 /** The addresses of a name, in any order. */
 export async function lookUpAddresses(host: string): Promise<readonly string[]> {
   const resolver = host === 'localhost' || isIP(host) !== 0 ? undefined : chosenResolver();
-  if (resolver === undefined) {
-    return (await retried(() => dns.lookup(host, { all: true }))).map(({ address }) => address);
-  }
+  if (resolver === undefined) return await retried(() => systemLookup(host));
   const [v4, v6] = await Promise.allSettled([
     retried(() => resolver.resolve4(host)),
     retried(() => resolver.resolve6(host)),

@@ -91,9 +91,6 @@ export function noAnswerWithin(timeoutMs: number, port: PortKind = 'its client p
   return new NoAnswer('timeout', `no answer in ${time}`, advice);
 }
 
-export const lookupTooSlow = (): NoAnswer =>
-  new NoAnswer('lookupFailed', REASONS.lookupFailed, adviceOn('lookupFailed', 'its client port'));
-
 /** The error for a server that closed the connection without a response. */
 export function closedWithoutAnswer(): NoAnswer {
   return new NoAnswer('closed', REASONS.closed, adviceOn('closed', 'its client port'));

@@ -1,6 +1,6 @@
-import { prepareNames } from '@bellwether/basics';
+import { names } from '@bellwether/basics';
 import { askWord, type Server } from './ask-word.ts';
-import { NoAnswer } from './no-answer.ts';
+import { NoAnswer, noAnswerBecause } from './no-answer.ts';
 import { startingCodeOf, viewWithCodes } from './older-reports.ts';
 import type { GroupReport } from './reports/group-report.ts';
 import type { FullView, NodeView, StartingCode } from './reports/node-view.ts';
@@ -49,7 +49,8 @@ export interface ServerAnswer {
  */
 export async function askServer(server: Server, timeUntilMs: number): Promise<ServerAnswer> {
   const beginMs = performance.now();
-  await prepareNames([server.host]);
+  const unresolved = await names.find(server.host).then(() => undefined, noAnswerBecause);
+  if (unresolved) return { ...silentAnswer(server), failure: unresolved };
   const untilMs = timeUntilMs + performance.now() - beginMs;
   try {
     const askedMs = performance.now();

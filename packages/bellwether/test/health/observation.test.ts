@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { names } from '@bellwether/basics';
 import { describe, expect, test, vi } from 'vitest';
+import { clusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import type { Server } from '../../src/remote/ask-word.ts';
-import { leaderAmong, observe } from '../../src/remote/cluster-check/observation.ts';
+import { coversMembers, leaderAmong, observe } from '../../src/remote/cluster-check/observation.ts';
 import { serverThat, summaryOf } from '../support/word-server.ts';
 import { viewOf } from './support.ts';
 
@@ -45,6 +47,13 @@ async function handingOver(outdated: readonly number[]): Promise<Server[]> {
   };
   const servers = await Promise.all(outdated.map(start));
   return servers;
+}
+
+function lookingUp(name: string, lookUp: () => Promise<readonly string[]>) {
+  const find = names.find.bind(names);
+  return vi
+    .spyOn(names, 'find')
+    .mockImplementation((host) => (host === name ? lookUp() : find(host)));
 }
 
 describe('observing a cluster', () => {
@@ -92,14 +101,25 @@ describe('observing a cluster', () => {
     expect(answers.map(({ state }) => state).sort()).toEqual(['serving', 'serving', 'silent']);
   });
 
-  test('is not delayed by a name that gets no answer', async () => {
-    const server = await serverThat(() => summaryOf('standalone', 1));
-    const find = names.find.bind(names);
-    using _ = vi.spyOn(names, 'find').mockImplementation((host) => {
-      return host === 'mute.test' ? new Promise(() => undefined) : find(host);
-    });
-    const { answers } = await observe([server, { host: 'mute.test', port: 1 }], 400);
-    expect(answers[1]?.failure?.code).toBe('lookupFailed');
+  test('is not delayed by a name that gets no answer, which is no problem of the cluster', async () => {
+    const servers = await handingOver([0, 0, 0]);
+    using _ = lookingUp('mute.test', () => new Promise(() => undefined));
+    const health = await clusterHealth([...servers, { host: 'mute.test', port: 1 }], 2_000);
+    expect(health).toMatchObject({ problems: [], notes: [expect.stringContaining('mute.test:1')] });
+  });
+
+  test('waits beyond its timeout for a name, if no other server reports on the members', async () => {
+    const [first, second] = await Promise.all(
+      ['leader', 'follower'].map((mode) =>
+        serverThat((word) => (word === 'srvr' ? summaryOf(mode, 1) : '')),
+      ),
+    );
+    // The slow lookup is the subject of the test.
+    const late = sleep(1_200, [HOST]);
+    using _ = lookingUp('late.test', () => late);
+    const servers = [first!, { ...second!, host: 'late.test' }];
+    const { answers } = await observe(servers, 1_000, coversMembers);
+    expect(answers.map(({ mode }) => mode)).toEqual(['leader', 'follower']);
   });
 
   test('does not mistake entries in flight for lag', async () => {

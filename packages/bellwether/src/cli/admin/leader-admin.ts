@@ -6,6 +6,7 @@ import {
   describeOutage,
 } from '../../remote/cluster-check/cluster-health.ts';
 import { leaderAmong, observe } from '../../remote/cluster-check/observation.ts';
+import type { ServerAnswer } from '../../remote/server-answer.ts';
 import type { AdminOptions } from './admin-options.ts';
 
 /** The leader's admin server, and the health of its cluster. */
@@ -16,7 +17,8 @@ export interface LeaderAdmin {
 
 /** @throws UserError when there is no leader, or its admin server is unreachable */
 export async function findLeaderAdmin(options: AdminOptions): Promise<LeaderAdmin> {
-  const observation = await observe(options.server, options.timeout);
+  const hasLeader = (answers: readonly ServerAnswer[]) => leaderAmong(answers) !== undefined;
+  const observation = await observe(options.server, options.timeout, hasLeader);
   const health = await healthIn(observation);
   if (health.leader === null) throw new UserError(describeOutage(health));
   const leader = leaderAmong(observation.answers);

@@ -7,6 +7,7 @@ import { Replicas, type ReplicasOptions } from '../../app/scripts/script/replica
 import { settlesWithin } from '../../objects/within.ts';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
+import { prepareLookups } from '../../remote/lookup-process.ts';
 import { tlsFrom } from '../../remote/tls-flags.ts';
 import { nameForTerminal } from '../keys/text.ts';
 import type { AppOptions } from './app-options.ts';
@@ -40,7 +41,9 @@ export async function replicasOf(options: TimedAppOptions): Promise<Replicas> {
           'BELLWETHER_SECRET, or give --ca and --cert',
       );
     }
-    return new Replicas({ ...chosen, name: name ?? (await onlyName(new Replicas(chosen))) });
+    const unnamed = new Replicas(chosen);
+    await prepareLookups(unnamed.discovery.entries.map(({ host }) => host));
+    return new Replicas({ ...chosen, name: name ?? (await onlyName(unnamed)) });
   } catch (error) {
     throw new UserError(nameForTerminal((error as Error).message), EXIT_USAGE);
   }

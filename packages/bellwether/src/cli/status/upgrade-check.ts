@@ -5,7 +5,11 @@ import { nameOf, type Server } from '../../remote/ask-word.ts';
 import { type ClusterHealth, healthIn } from '../../remote/cluster-check/cluster-health.ts';
 import { restartProblem } from '../../remote/cluster-check/expiries.ts';
 import { HEARD_MS_MAX, type NodeHealth } from '../../remote/cluster-check/node-health.ts';
-import { type Observation, observe } from '../../remote/cluster-check/observation.ts';
+import {
+  coversMembers,
+  type Observation,
+  observe,
+} from '../../remote/cluster-check/observation.ts';
 import {
   type AllowedOutages,
   obstacleFrom,
@@ -89,7 +93,7 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
       EXIT_USAGE,
     );
   }
-  const observation = await observe(server, timeout);
+  const observation = await observe(server, timeout, coversMembers);
   const health = await healthIn(observation);
   const found =
     node === undefined

@@ -11,6 +11,7 @@ import { lacksCopies } from './group-problems.ts';
 import { type Link, plaintextLinks } from './plaintext-links.ts';
 import { type ExaminedNode, isServingNode, nodeHealth, type NodeHealth } from './node-health.ts';
 import {
+  coversMembers,
   layoutAmong,
   leaderAmong,
   type Observation,
@@ -80,9 +81,9 @@ export async function clusterHealth(
   fallbacks: readonly Server[] = [],
 ): Promise<ClusterHealth> {
   const untilMs = performance.now() + timeoutMs;
-  const first = await observe(servers, timeoutMs);
+  const first = await observe(servers, timeoutMs, coversMembers);
   if (first.list !== undefined || fallbacks.length === 0) return await healthIn(first);
-  const second = await observe(fallbacks, leftMs(untilMs));
+  const second = await observe(fallbacks, leftMs(untilMs), coversMembers);
   const asked = new Set(second.answers.map(({ server }) => nameOf(server)));
   const others = first.answers.filter(({ server }) => !asked.has(nameOf(server)));
   return await healthIn({ ...second, answers: [...others, ...second.answers] });
@@ -91,6 +92,12 @@ export async function clusterHealth(
 const HIDDEN_VIEWS =
   'disks, certificates, backups and named groups were not checked on all nodes: add view to their ' +
   'fourLetterWords (zoo.cfg: 4lw.commands.whitelist)';
+
+function lookupNotes({ unresolved = [] }: Observation): readonly string[] {
+  if (unresolved.length === 0) return [];
+  const servers = unresolved.map(nameOf).join(', ');
+  return [`DNS was too slow to ask ${servers} directly: check the names and the DNS servers`];
+}
 
 /** The commands name the member, because the given servers may be the nodes that wait. */
 function unaddedNotes(answers: readonly ServerAnswer[]): readonly string[] {
@@ -172,6 +179,7 @@ export async function healthIn(
     ...addressNotes(nodes, voice),
     ...unaddedNotes(answers.filter(({ id }) => !foreign.includes(id!))),
     ...(answers.some(({ hidesView }) => hidesView) ? [HIDDEN_VIEWS] : []),
+    ...lookupNotes(observation),
   ];
   const tls = {
     plaintextLinks: plaintext,

@@ -1,26 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { names } from '@bellwether/basics';
 import { nameOf, type Server } from '../ask-word.ts';
-import { lookupTooSlow, noAnswerBecause } from '../no-answer.ts';
 import type { RelayedReport } from '../reports/node-view.ts';
-import {
-  askServer,
-  entriesBehind,
-  leftMs,
-  type ServerAnswer,
-  silentAnswer,
-} from '../server-answer.ts';
-import type { ServerTls } from '../server-tls.ts';
-import {
-  type MemberList,
-  memberListOf,
-  readMemberList,
-  withTlsPort,
-  withUsualPort,
-} from './configuration-text.ts';
+import { askServer, entriesBehind, leftMs, type ServerAnswer } from '../server-answer.ts';
+import { type MemberList, readMemberList, withUsualPort } from './configuration-text.ts';
 import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
 import { relayedReports } from './relayed-reports.ts';
 import { sameHostAmong, withIds } from './same-host.ts';
+import { type IsEnough, listIn, Survey } from './survey.ts';
 import type { ZoneLayout } from './zone-layout.ts';
 
 /** The answers of a cluster's servers, as seen from this machine. */
@@ -32,6 +18,8 @@ export interface Observation {
   readonly relayed?: readonly RelayedReport[];
   /** How far each named group was in the first answers. A replica below that index lags. */
   readonly groupTargets?: AppliedIndexes;
+  /** The servers that were not asked, because their names were still being looked up. */
+  readonly unresolved?: readonly Server[];
 }
 
 /** How long to wait for transient states, such as an election or entries in flight. */
@@ -49,23 +37,26 @@ const FIRST_SHARE = 0.75;
 /**
  * Queries the servers, and the members that they list, in parallel.
  *
- * @param timeoutMs overall timeout
+ * @param timeoutMs overall timeout; name lookups do not count
+ * @param isEnough whether the caller can do without the servers whose lookups outlast the timeout
  */
-export async function observe(servers: readonly Server[], timeoutMs: number): Promise<Observation> {
-  // Slow name servers say nothing about the cluster, so the time counts from the first address.
-  await Promise.any(servers.map(({ host }) => names.find(host))).catch(() => undefined);
-  const nowMs = performance.now();
-  let untilMs = nowMs + timeoutMs;
-  const survey = new Survey(nowMs + timeoutMs * FIRST_SHARE, servers[0]?.tls);
+export async function observe(
+  servers: readonly Server[],
+  timeoutMs: number,
+  isEnough: IsEnough = () => false,
+): Promise<Observation> {
+  const survey = new Survey(timeoutMs * FIRST_SHARE, servers[0]?.tls, isEnough);
+  const endMs = (): number => survey.untilMs + timeoutMs * (1 - FIRST_SHARE);
   for (const server of servers) survey.ask(server);
   let answers = await survey.answers();
   let list = newestList(answers);
   if (list === undefined) {
     // Apache ZooKeeper lists its members only to clients.
-    list = await listForClients(answers, untilMs);
+    list = await listForClients(answers, endMs());
     survey.askMembers(list);
     answers = await survey.answers();
   }
+  let untilMs = endMs();
   // A frozen node uses up the first round, and then keeps the relaying node waiting too.
   const relayedAtMs = performance.now();
   let relayed = await relayedReports(answers, Math.max(untilMs, relayedAtMs + RELAY_MS));
@@ -82,8 +73,12 @@ export async function observe(servers: readonly Server[], timeoutMs: number): Pr
   answers = (await withIds(answers, list)).map((answer) => {
     return given.has(nameOf(answer.server)) ? { ...answer, isGiven: true } : answer;
   });
-  return { list, answers, relayed, groupTargets };
+  return { list, answers, relayed, groupTargets, unresolved: survey.unresolved };
 }
+
+/** A serving member reports on all the others, and relays their own reports. */
+export const coversMembers: IsEnough = (answers) =>
+  Boolean(informantAmong(answers)?.view?.configuration);
 
 type Ask = (server: Server, untilMs: number) => Promise<ServerAnswer>;
 
@@ -112,75 +107,6 @@ async function withFreshInformant(
   if (informant === undefined || answers.every(({ state }) => state !== 'silent')) return answers;
   const { view } = await askAgain(informant, untilMs);
   return answers.map((answer) => (answer === informant ? { ...informant, view } : answer));
-}
-
-/** One name that gets no answer from the name servers must not hold up the others' reports. */
-async function askByDeadline(server: Server, untilMs: number): Promise<ServerAnswer> {
-  const over = new AbortController();
-  const failure = await Promise.race([
-    names.find(server.host).then(() => undefined, noAnswerBecause),
-    sleep(leftMs(untilMs), undefined, over).then(lookupTooSlow),
-  ]);
-  over.abort();
-  return failure ? { ...silentAnswer(server), failure } : await askServer(server, untilMs);
-}
-
-/** Queries each server once, and each listed member as soon as an answer names it. */
-class Survey {
-  readonly #untilMs: number;
-  /** Discovered members are queried with the same TLS settings. */
-  readonly #tls: ServerTls | undefined;
-  readonly #asked = new Map<string, Promise<ServerAnswer>>();
-  /** The member that is expected at each address that was guessed. */
-  readonly #guessed = new Map<string, number>();
-
-  constructor(untilMs: number, tls: ServerTls | undefined) {
-    this.#untilMs = untilMs;
-    this.#tls = tls;
-  }
-
-  ask(server: Server): void {
-    const name = nameOf(server);
-    if (this.#asked.has(name)) return;
-    const answer = askByDeadline(server, this.#untilMs);
-    this.#asked.set(
-      name,
-      answer.then((given) => {
-        this.askMembers(listIn(given));
-        return given;
-      }),
-    );
-  }
-
-  askMembers(list: MemberList | undefined): void {
-    const tls = this.#tls;
-    for (const { id, clients } of list?.members ?? []) {
-      if (clients === undefined || this.#asked.has(nameOf(clients))) continue;
-      // The list has no TLS ports: see `withTlsPort`.
-      if (tls !== undefined) this.#guessed.set(nameOf(clients), id);
-      this.ask(tls === undefined ? clients : { ...clients, tls });
-    }
-  }
-
-  async answers(): Promise<readonly ServerAnswer[]> {
-    for (;;) {
-      const { size } = this.#asked;
-      const answers = await Promise.all(this.#asked.values());
-      if (this.#asked.size === size) return answers.filter((one) => !this.#isMiss(one, answers));
-    }
-  }
-
-  /** A wrongly guessed address is not a problem if its member answered at another one. */
-  #isMiss({ server, state }: ServerAnswer, answers: readonly ServerAnswer[]): boolean {
-    const id = this.#guessed.get(nameOf(server));
-    return state === 'silent' && id !== undefined && answers.some(({ view }) => view?.node === id);
-  }
-}
-
-/** This server's member list, with the addresses to query. */
-function listIn({ view, server }: ServerAnswer): MemberList | undefined {
-  const list = view && memberListOf(view);
-  return list && (server.tls === undefined ? list : withTlsPort(list, server, view.node));
 }
 
 function newestList(answers: readonly ServerAnswer[]): MemberList | undefined {

@@ -1,6 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lookUpAddresses, names as knownNames } from '@bellwether/basics';
+import { names as knownNames } from '@bellwether/basics';
+import { prepareLookups } from '../lookup-process.ts';
 import type { ServerAnswer } from '../server-answer.ts';
 import type { MemberList } from './configuration-text.ts';
 
@@ -23,7 +24,8 @@ export async function sameHostAmong(hosts: readonly string[]): Promise<IsSameHos
 }
 
 async function addressesOf(name: string): Promise<readonly string[]> {
-  const found = lookUpAddresses(name).catch(() => []);
+  await prepareLookups([name]);
+  const found = knownNames.find(name).catch(() => []);
   return await Promise.race([found, sleep(LOOKUP_MS_MAX, [], { ref: false })]);
 }
 

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { observe } from '../../remote/cluster-check/observation.ts';
+import { coversMembers, observe } from '../../remote/cluster-check/observation.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Hosting } from './dashboard.ts';
@@ -14,7 +14,7 @@ export function serverHosting(groups?: NodeGroups<ZookeeperServer>): Hosting {
     pagesDirectory: PAGES_DIRECTORY,
     observe: async ({ clientAddress }, timeoutMs) => {
       // The copy reads the TLS keys once.
-      return clientAddress && (await observe([{ ...clientAddress }], timeoutMs));
+      return clientAddress && (await observe([{ ...clientAddress }], timeoutMs, coversMembers));
     },
   };
 }

@@ -5,7 +5,7 @@
  * a refusal frame. Without that answer a caller could not know that its certificate was rejected.
  */
 import type { Socket } from 'node:net';
-import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import { lookupIn, names, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import { FrameSplitter } from '../wire/frame.ts';
@@ -70,7 +70,7 @@ export class SecureSockets {
   connect(host: string, port: number, options: HandshakeOptions = {}): Promise<Socket> {
     return handshake(options, (then) =>
       this.#security.connect(
-        { host, port, noDelay: true },
+        { host, port, noDelay: true, lookup: lookupIn(names) },
         { onReady: (socket) => askForAnswer(socket, then), onFailed: then.onFailed },
       ),
     );
