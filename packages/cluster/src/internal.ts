@@ -90,6 +90,7 @@ export { problemsInSecrets } from './shared/transport/shared-secret.ts';
 export { DirectOutput, readDirectly, readIntoSharedBuffer } from './shared/transport/shortcuts.ts';
 export { silenceOf } from './service/channel/silence-watch.ts';
 export { exitPromptly } from './shared/channel/exit-promptly.ts';
+export { otherNodeIn } from './shared/transport/other-node.ts';
 export { listenOnName } from './shared/transport/own-name.ts';
 export { OutwardPort } from './shared/transport/outward-port.ts';
 export type { ListenAddress } from './shared/transport/transport.ts';

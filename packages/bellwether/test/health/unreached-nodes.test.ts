@@ -110,6 +110,23 @@ describe('advice follows the known cause', () => {
     expect(problems[0]?.advice).not.toContain('firewall');
   });
 
+  test('of a client address at which another member answers', async () => {
+    const peers = viewOf(1).peers.map((it) => ({ ...it, connected: it.node !== 3 }));
+    const misplaced = { ...answerOf(2, { mode: null, leader: null }), server: answerOf(3).server };
+    const health = await healthOf([misplaced, answerOf(1, { peers }), answerOf(2)]);
+    expect(health.problems).toMatchObject([{ code: 'wrongNode', node: 3, answeredBy: 2 }]);
+    expect(stopVerdict(health, health.nodes[0])).toMatchObject({ code: 'wrongNode' });
+  });
+
+  test("of a running member's name that leads to another", async () => {
+    const address = '10.0.0.3:2888';
+    const fault = { answeredBy: 2, addressFault: { address, listensAt: address, reason: '' } };
+    const peers = viewOf(1).peers.map((it) => (it.node === 3 ? { ...it, ...fault } : it));
+    const { problems } = await healthOf([answerOf(1, { peers }), answerOf(2), answerOf(3)]);
+    expect(problems).toMatchObject([{ code: 'wrongAddress', node: 3, answeredBy: 2 }]);
+    expect(problems[0]?.advice).toContain('DNS record');
+  });
+
   test("of the command's own credentials, which are no outage", async () => {
     const health = await healthOf([1, 2, 3].map((id) => silence(id, '', 'certificate')));
     expect([health.isRefused, healthText(health).split(':')[0]]).toEqual([true, 'unknown']);

@@ -1,3 +1,5 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import { outcomeOf } from '../support/outcome.ts';
@@ -33,6 +35,36 @@ describe.runIf(SERVER === 'bellwether')(
         }
         await expect.poll(() => problemsAt(leader.address), PATIENTLY).toEqual([]);
       }));
+
+    it('is found in a server that was started with a wrong id or cluster', () =>
+      withCluster(async (cluster) => {
+        const leader = await cluster.waitForLeader();
+        const [wrong, other] = await cluster.followers();
+        const { id, configFile, dataDirectory } = wrong!;
+        const config = readFileSync(configFile, 'utf8');
+        const restartAs = async (newId: number, more = ''): Promise<void> => {
+          await wrong!.kill();
+          rmSync(dataDirectory, { recursive: true });
+          writeFileSync(join(dataDirectory, '..', 'myid'), `${newId}`);
+          const swapped = config.replaceAll(/^server\.(\d)/gm, (key, own: string) =>
+            Number(own) === id ? `server.${newId}` : Number(own) === newId ? `server.${id}` : key,
+          );
+          writeFileSync(configFile, `${swapped}${more}\n`);
+          wrong!.start();
+        };
+        for (const answeredBy of [7, other!.id]) {
+          await restartAs(answeredBy);
+          for (const server of [leader.address, cluster.connectString]) {
+            await expect
+              .poll(() => problemsAt(`${leader.address},${other!.address},${server}`), PATIENTLY)
+              .toMatchObject([{ code: 'wrongNode', node: id, answeredBy }]);
+          }
+        }
+        await restartAs(id, 'bellwether.clusterId=another');
+        await expect
+          .poll(() => problemsAt(leader.address), PATIENTLY)
+          .toMatchObject([{ code: 'handshakeFails', node: id }]);
+      }, { without: ['group', 'tls', 'names', 'mountPoint'] }));
 
     it('prevents a stop, also if the whitelist lacks view', () =>
       withCluster(

@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { type DatedCertificate, daysLeft, overdueMs, realTime } from '@bellwether/basics';
 import type { HistoryStatus, WitnessStatus } from '@bellwether/cluster';
 import type { LinkStatus, PeerStatus, RepairStatus } from '@bellwether/cluster';
-import { hasStuckDisk, residentBytes, stallOf } from '@bellwether/cluster/internal';
+import { hasStuckDisk, otherNodeIn, residentBytes, stallOf } from '@bellwether/cluster/internal';
 import { type Membership, NO_NODE } from '@bellwether/raft';
 import { disksOf } from '../../common/disk-space.ts';
 import { memoryLimits } from '../../common/memory-limits.ts';
@@ -179,12 +179,14 @@ export function peerViewOf(peer: PeerStatus): PeerView {
   const ageMs = silentMs ?? vitals?.ageMs;
   const rounded = ageMs === undefined ? null : Math.round(ageMs);
   const committed = vitals?.vitals.commit ?? null;
+  const other = otherNodeIn(addressFault?.reason ?? link?.refusal);
   const view = {
     node: serverIdOf(nodeId),
     connected,
     silentMs: rounded,
     committed,
     ...(connected && hasStuckDisk(peer) && { hasStuckDisk: true }),
+    ...(other !== undefined && { answeredBy: serverIdOf(other) }),
     ...(addressFault && {
       addressFault: { ...addressFault, reason: withServerIds(addressFault.reason) },
     }),

@@ -160,6 +160,7 @@ export async function healthIn(
   const links = badLinks(nodes);
   const problems = problemsOf({
     nodes,
+    answers,
     strays,
     quorum,
     links,

@@ -1,5 +1,5 @@
 import { readZooServer, type ZooServer } from '../../common/server-line.ts';
-import type { Server } from '../ask-word.ts';
+import { nameOf, type Server } from '../ask-word.ts';
 import type { NodeView } from '../reports/node-view.ts';
 
 /** A line of /zookeeper/config. */
@@ -14,6 +14,9 @@ export interface ListedMember extends ZooServer {
   /** joins: it will vote once it has caught up. leaves: it takes part until its removal commits. */
   readonly phase: 'member' | 'joins' | 'leaves';
 }
+
+export const isListedAt = (member: ListedMember | undefined, server: Server): boolean =>
+  member?.clients !== undefined && nameOf(member.clients) === nameOf(server);
 
 /** The parsed contents of /zookeeper/config. */
 export interface MemberList {

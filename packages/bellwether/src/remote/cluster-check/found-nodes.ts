@@ -1,7 +1,6 @@
-import { nameOf } from '../ask-word.ts';
 import type { NodeView } from '../reports/node-view.ts';
 import type { ServerAnswer } from '../server-answer.ts';
-import type { ListedMember } from './configuration-text.ts';
+import { isListedAt, type ListedMember } from './configuration-text.ts';
 import type { Observation } from './observation.ts';
 import { sameHostAmong } from './same-host.ts';
 
@@ -61,7 +60,11 @@ export async function foundNodes({
   const found = list.members.flatMap((member): FoundNode[] => {
     const own = [...left].filter((answer) => isOf(member, answer));
     for (const answer of own) left.delete(answer);
-    const answer = own.find(({ state }) => state !== 'silent') ?? own[0];
+    const running = own.filter(({ state }) => state !== 'silent');
+    // A second server with the member's id answers at the address of another member.
+    const isMisplaced = ({ server }: ServerAnswer): boolean =>
+      !isListedAt(member, server) && list.members.some((other) => isListedAt(other, server));
+    const answer = running.find((it) => !isMisplaced(it)) ?? running[0] ?? own[0];
     return answer === undefined && alike.includes(member)
       ? []
       : [{ member, answer, role: kindOf(member) }];
@@ -81,7 +84,7 @@ const kindOf = ({ votes }: ListedMember): 'voter' | 'learner' => (votes ? 'voter
 function isOf(member: ListedMember, { server, id, view }: ServerAnswer): boolean {
   const isAlone = view?.configuration === '' && view.waitsFor === undefined;
   if (id !== undefined && !isAlone) return id === member.id;
-  return member.clients !== undefined && nameOf(member.clients) === nameOf(server);
+  return isListedAt(member, server);
 }
 
 /** Drops duplicate answers from members that were given under an alias, such as localhost. */

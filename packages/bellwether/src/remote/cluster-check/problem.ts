@@ -82,6 +82,10 @@ export interface ClusterProblems {
 export interface NodeProblems {
   /** `hint` is the advice of the failed connection, where that is the best one. */
   nodeSilent: Subject & Reason & { readonly isJoining?: true; readonly hint?: string };
+  /** It is silent, and another node answers at its peer or client `address`. */
+  wrongNode: Subject & { readonly address: string; readonly answeredBy: number };
+  /** It is silent, and whatever listens at its peer `address` fails the handshake. */
+  handshakeFails: Subject & Detail & { readonly address: string };
   /** Its peers hear from it, but an address that the caller has named does not answer. */
   nodeUnreachable: Subject & Reason & { readonly hint: string };
   nodeUnresponsive: Subject & { readonly part: 'service' | 'consensus' };
@@ -101,6 +105,7 @@ export interface NodeProblems {
       readonly listensAt: string | null;
       readonly role: 'voter' | 'learner' | 'joining';
       readonly hasFallback?: true;
+      readonly answeredBy?: number;
     };
   unimportedData: Subject & { readonly directory: string };
   groupsWaiting: Subject & { readonly groupCount: number };

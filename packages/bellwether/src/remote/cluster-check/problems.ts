@@ -1,3 +1,4 @@
+import type { ServerAnswer } from '../server-answer.ts';
 import { backupProblems } from './backup-problems.ts';
 import { type BadLink, linkProblem } from './bad-links.ts';
 import { divergence, lastingOutage, repairs, twoHistories } from './data-problems.ts';
@@ -12,11 +13,13 @@ import { isAbsent, reasonOf } from './reasons.ts';
 import { resourceProblems } from './resource-problems.ts';
 import { withoutSymptoms } from './symptoms.ts';
 import { witnessProblems } from './witness-health.ts';
-import { isHarmless, wrongAddresses } from './wrong-addresses.ts';
+import { isHarmless, occupiedAddresses, wrongAddresses } from './wrong-addresses.ts';
 
 /** What a check has learned. The quorum is the default group's. */
 interface Examination {
   readonly nodes: readonly ExaminedNode[];
+  /** Also those that belong to none of the nodes. */
+  readonly answers: readonly ServerAnswer[];
   /** The members that run as clusters of their own. */
   readonly strays: readonly number[];
   readonly quorum: Quorum;
@@ -32,7 +35,8 @@ export function problemsOf(examination: Examination): readonly Finding[] {
   return mergeGroups(withoutSymptoms(findingsOf(examination)));
 }
 
-function findingsOf({ nodes, strays, quorum, links, groups }: Examination): readonly Finding[] {
+function findingsOf(examination: Examination): readonly Finding[] {
+  const { nodes, answers, strays, quorum, links, groups } = examination;
   const leaders = nodes.filter(({ health }) => isLeading(health)).map(subjectOf);
   const isServing = nodes.some(({ health }) => isServingNode(health));
   const isStarting = nodes.every(
@@ -50,6 +54,7 @@ function findingsOf({ nodes, strays, quorum, links, groups }: Examination): read
       const hasOnlyCopy = nodes.some(({ health }) => health.node === node && isServingNode(health));
       return { code: 'runsAlone', node, hasOnlyCopy };
     }),
+    ...occupiedAddresses(nodes, answers),
     ...witnessProblems(nodes, quorum),
     ...(isServing || isStarting ? [] : [leaderless(nodes, quorum)]),
     ...(isServing ? [] : lastingOutage(views)),

@@ -287,7 +287,7 @@ const unknownState = (name: string): Obstacle => ({
 function isLastingFault(problem: Problem): boolean {
   if (problem.code === 'certificateExpired') return problem.use !== 'trusted';
   if (problem.code === 'diskFull' || problem.code === 'noDescriptors') return !problem.group;
-  return problem.code === 'runsAlone' || problem.code === 'nodeUnresponsive';
+  return ['runsAlone', 'nodeUnresponsive', 'wrongNode', 'handshakeFails'].includes(problem.code);
 }
 
 /** Returns why a voter cannot be relied on while another is down; undefined if it is healthy. */

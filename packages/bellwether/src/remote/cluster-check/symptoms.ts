@@ -43,6 +43,11 @@ const RULES: readonly Rule[] = [
       groupOf(cause) === undefined && !(symptom.code === 'noQuorum' && symptom.silent.length > 0),
   },
   {
+    causes: ['twoHistories'],
+    symptoms: ['handshakeFails'],
+    explains: inSamePlace,
+  },
+  {
     causes: ['noQuorum', 'noLeader'],
     symptoms: ['nodeSilent', 'backupOverdue'],
     // Starting a node does not help if its name or its certificate is at fault.
@@ -117,6 +122,16 @@ const RULES: readonly Rule[] = [
       'detail' in cause &&
       'detail' in symptom &&
       cause.detail === symptom.detail,
+  },
+  {
+    causes: ['wrongNode', 'handshakeFails'],
+    symptoms: ['nodeSilent'],
+    explains: inSamePlace,
+  },
+  {
+    causes: ['wrongNode'],
+    symptoms: ['notAdded', 'notMember'],
+    explains: (cause, symptom) => 'answeredBy' in cause && nodesOf(symptom).includes(cause.answeredBy),
   },
 ];
 

@@ -158,6 +158,8 @@ export interface PeerView {
   readonly hasStuckDisk?: boolean;
   /** Present on the leader if the peer runs, but does not answer at its address in the list. */
   readonly addressFault?: AddressFault;
+  /** The other node that has answered at its peer address, if any. */
+  readonly answeredBy?: number;
   /** Absent if either node's release does not report on its links. */
   readonly link?: LinkView;
 }

@@ -12,6 +12,7 @@ import { Dialler } from './dialler.ts';
 import type { FrameSocket } from './frame-socket.ts';
 import { describeTls } from './key-material.ts';
 import { nonMemberRefusal } from './non-member.ts';
+import { otherNodeRefusal } from './other-node.ts';
 import { OpenSockets } from './open-sockets.ts';
 import type { KnownHosts } from './peer-identity.ts';
 import { areSeparated, type PartitionTable } from './partition-table.ts';
@@ -374,7 +375,7 @@ export class TcpTransport implements DirectTransport {
     if (hello.clusterId !== clusterId) {
       return `cluster '${hello.clusterId}', but this node belongs to '${clusterId}'`;
     }
-    if (hello.to !== id) return `node ${hello.to} was meant, but this is node ${id}`;
+    if (hello.to !== id) return otherNodeRefusal(hello.to, id);
     if (this.#isSeparatedFrom(hello.from)) return PARTITIONED;
     return this.#security.refusalOfCaller(remote, this.#hostsFor(this.#links.get(hello.from)));
   }

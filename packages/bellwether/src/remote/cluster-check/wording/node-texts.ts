@@ -19,6 +19,16 @@ export const NODE_TEXTS: Texts<NodeProblems> = {
       advice: adviceOnSilence(it, voice),
     };
   },
+  wrongNode: (it, voice) => ({
+    what: `${voice.name(it)} is not at its address ${it.address}: ${voice.nodes([it.answeredBy])} answers there`,
+    advice: voice.isEmbedded
+      ? `if it has been replaced, it only has to be removed; otherwise start it, and give each ${voice.noun} its own address`
+      : `${correctIdentity(it.node, it.address)}; if node ${it.node} has been replaced, remove it with "bellwether members remove ${it.node}"`,
+  }),
+  handshakeFails: (it, voice) => ({
+    what: `${voice.name(it)} cannot be reached: the handshake at ${it.address} fails (${voice.quote(it.detail)})`,
+    advice: 'check what listens there, its settings and certificates, and its log',
+  }),
   nodeUnreachable: (it, voice) => ({
     what: `${voice.name(it)} runs, but does not answer at ${it.clients}: ${it.reason}`,
     advice: isAbsent(it)
@@ -207,9 +217,15 @@ function quotaWords(it: NodeProblems['quotaReached'], voice: Voice): Words {
   };
 }
 
+const correctIdentity = (node: number | null, address: string): string =>
+  `if the server there should be node ${node}, correct its id (nodeId, or the file myid); otherwise make ${address} lead to node ${node}`;
+
 function adviceOnAddress(it: NodeProblems['wrongAddress'], voice: Voice): string {
   const { node, clients, address, listensAt, role } = it;
   const allow = `allow connections from the other ${voice.noun}s to ${address}`;
+  if (it.answeredBy !== undefined && (listensAt ?? address) === address) {
+    return `${voice.nodes([it.answeredBy])} answers there: correct the DNS record or hosts file for ${address}`;
+  }
   if (listensAt === address) return allow;
   if (listensAt === null) return `correct that address if it is wrong; otherwise ${allow}`;
   const learner = role === 'learner' ? ' --learner' : '';
