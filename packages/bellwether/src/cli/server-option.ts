@@ -100,7 +100,7 @@ async function useConfig(_: Command, command: Command): Promise<void> {
   if (config === undefined) return useUnitConfig(command);
   if (config === '') return;
   const { loadConfig } = await import('../config/load-config.ts');
-  const { configuredAddress, configuredPeers } = await import('../node/own-address.ts');
+  const { configuredAddress } = await import('../node/own-address.ts');
   const source = command.getOptionValueSource('server');
   const isOverridden = source === 'cli' && command.name() !== 'status';
   const isOwn =
@@ -114,9 +114,9 @@ async function useConfig(_: Command, command: Command): Promise<void> {
       port,
       ...(tls && { tls }),
     }));
-    command.setOptionValueWithSource('server', servers, isOwn ? 'config' : source);
+    command.setOptionValueWithSource('server', servers, source);
     if (tls && !server[0]?.tls) command.setOptionValue('keysFrom', settings);
-    if (isOwn) command.setOptionValue('configuredPeers', configuredPeers(settings, servers[0]!));
+    if (isOwn) await useOwnNode(command, servers[0]!, settings);
   } catch (error) {
     // Monitoring must not take a wrong path for an outage.
     if (command.name() !== 'health') throw error;
@@ -129,17 +129,27 @@ async function useUnitConfig(command: Command): Promise<void> {
   const isBare = command.getOptionValueSource('server') === 'default';
   if (!isBare || command.opts<ServerOptions>().server[0]?.tls || !existsSync(UNIT_CONFIG)) return;
   const { loadConfig } = await import('../config/load-config.ts');
-  const { configuredAddress, configuredPeers } = await import('../node/own-address.ts');
+  const { configuredAddress } = await import('../node/own-address.ts');
   try {
     const settings = loadConfig(UNIT_CONFIG).config;
     const own = configuredAddress(settings);
     if (!own.tls) return;
-    command.setOptionValueWithSource('server', [own], 'config');
     command.setOptionValue('keysFrom', settings);
-    command.setOptionValue('configuredPeers', configuredPeers(settings, own));
+    await useOwnNode(command, own, settings);
   } catch {
     // This user may not read the file or its keys. The failed connection then suggests --config.
   }
+}
+
+/** Directs the command at the node that these settings belong to. */
+async function useOwnNode(command: Command, own: Server, settings: NodeConfig): Promise<void> {
+  const { configuredPeers } = await import('../node/own-address.ts');
+  const askPrivately: Server['askPrivately'] = async (...question) => {
+    const { askConfiguredAdmin } = await import('./admin/configured-admin.ts');
+    return await askConfiguredAdmin(settings, command.opts<ServerOptions>(), ...question);
+  };
+  command.setOptionValueWithSource('server', [{ ...own, askPrivately }], 'config');
+  command.setOptionValue('configuredPeers', configuredPeers(settings, own));
 }
 
 /** Variables count too, because they may have been set for this one command. */

@@ -60,10 +60,10 @@ export function configuredPeer(config: NodeConfig, peer: number): Server | undef
 }
 
 /**
- * Uses the client port's keys. Their certificate need not list the name under which the node
+ * Uses the keys of one of the node's ports. Their certificate need not list the name under which the node
  * reaches itself.
  */
-function ownTls(files: KeyFiles, host: string): ServerTls {
+export function ownTls(files: KeyFiles, host: string): ServerTls {
   return new ServerTls({
     ...contextOptions(loadKeys(files).material),
     checkServerIdentity: (name, certificate) =>

@@ -193,7 +193,9 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   async listen(): Promise<AddressInfo> {
     this.onConsensusStarted();
     const address = await this.service.listen();
-    this.#clientAddress = ownAddress(address, this.settings);
+    const askPrivately: Server['askPrivately'] = async (word) =>
+      JSON.stringify(word === 'view' ? this.fullView() : await this.peerReports());
+    this.#clientAddress = Object.assign(ownAddress(address, this.settings), { askPrivately });
     return address;
   }
 
@@ -298,6 +300,14 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   fullView(): FullView {
     const groups = this.options.node?.groupReports?.();
     return { ...this.view(), ...(groups && { groups }) };
+  }
+
+  /** Asks the peers for their views and groups. */
+  async peerReports(): Promise<{ peers: RelayedReport[]; unanswered: number[] }> {
+    const reports = (await this.options.node?.peerGroups?.()) ?? [];
+    const peers = reports.filter(({ groups }) => groups);
+    const unanswered = reports.filter(({ groups }) => !groups).map(({ node }) => node);
+    return { peers, unanswered };
   }
 
   onCommitted(batch: CommittedBatch): void {

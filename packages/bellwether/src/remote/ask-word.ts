@@ -16,6 +16,8 @@ export interface Server {
   readonly port: number;
   /** undefined: plain TCP. */
   readonly tls?: ServerTls;
+  /** Another way to the answers of `view` and `grps`, which the server's whitelist may lack. */
+  readonly askPrivately?: (word: 'view' | 'grps', timeoutMs: number) => Promise<string>;
 }
 
 /** Limits the memory that a misbehaving server can use up. */

@@ -25,7 +25,7 @@ export interface ServerAnswer {
   readonly id: number | undefined;
   /** When it became leader, in ms since the epoch. */
   readonly leadingSinceMs: number | undefined;
-  /** Available only from Bellwether nodes that whitelist `view`. */
+  /** Available from Bellwether nodes that whitelist `view`, or that can be asked privately. */
   readonly view: NodeView | undefined;
   /** The named groups. Only the default group's port reports them, and not in older releases. */
   readonly groups?: readonly GroupReport[] | undefined;
@@ -137,27 +137,38 @@ async function zooKeeperFacts(
   return { id, leadingSinceMs: leadingMs === undefined ? undefined : Date.now() - leadingMs };
 }
 
+type Details = Pick<ServerAnswer, 'view' | 'groups' | 'starting' | 'startingCode' | 'hidesView'>;
+
 /** There is no view if the word is disabled or unknown, or while the node opens its data. */
-async function viewOf(
-  server: Server,
-  untilMs: number,
-): Promise<Pick<ServerAnswer, 'view' | 'groups' | 'starting' | 'startingCode' | 'hidesView'>> {
+async function viewOf(server: Server, untilMs: number): Promise<Details> {
   try {
     const text = await askWord(server, 'view', leftMs(untilMs));
-    if (NOT_WHITELISTED.test(text)) return { view: undefined, hidesView: true };
+    if (NOT_WHITELISTED.test(text))
+      return { ...(await hiddenView(server, untilMs)), hidesView: true };
     if (!text.startsWith('{')) {
       const [, starting, code] = /^Starting: (.*)(?:\nCode: (\w+))?/.exec(text) ?? [];
       if (starting === undefined) return { view: undefined };
       const startingCode = (code as StartingCode | undefined) ?? startingCodeOf(starting);
       return { view: undefined, starting, startingCode };
     }
-    const { groups, ...view } = JSON.parse(text) as FullView;
-    if (view.waitsFor === undefined) return { view, groups };
-    const starting = `the node is waiting: ${view.waitsFor}`;
-    return { view, groups, starting, startingCode: 'discovering' };
+    return detailsIn(text);
   } catch {
     return { view: undefined };
   }
+}
+
+async function hiddenView({ askPrivately }: Server, untilMs: number): Promise<Details> {
+  const details = await askPrivately?.('view', leftMs(untilMs))
+    .then(detailsIn)
+    .catch(() => undefined);
+  return details ?? { view: undefined };
+}
+
+function detailsIn(text: string): Details {
+  const { groups, ...view } = JSON.parse(text) as FullView;
+  if (view.waitsFor === undefined) return { view, groups };
+  const starting = `the node is waiting: ${view.waitsFor}`;
+  return { view, groups, starting, startingCode: 'discovering' };
 }
 
 /** The first release has no `view`, but reports its id with its failovers. */

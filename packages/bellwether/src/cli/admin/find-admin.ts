@@ -54,6 +54,6 @@ function whyNone(serving: readonly ServerAnswer[], otherWay: string): string {
     return `the admin servers accept only local connections: run this on ${closed.server.host}, or see docs/operating/backup.md`;
   }
   return serving.some(({ view }) => view === undefined)
-    ? 'the servers do not report their admin addresses: add view to their fourLetterWords, or specify one with --admin HOST:PORT'
+    ? 'the servers do not report their admin addresses: add view to their fourLetterWords, use --config on a node with an admin server, or specify one with --admin HOST:PORT'
     : `no node has an admin server: configure "admin: { port: 8080 }" (zoo.cfg: admin.serverPort)${otherWay}`;
 }

@@ -22,6 +22,7 @@ export const NODE_COMMANDS: readonly AdminCommand[] = [
       status === undefined ? { error: 'server is not initialized' } : { ...healthJson(status) },
   },
   { names: ['view'], access: 'public', run: ({ replica }) => ({ ...replica.fullView() }) },
+  { names: ['peer_views', 'grps'], access: 'public', run: ({ replica }) => replica.peerReports() },
   { names: ['transfer'], access: 'change', run: runTransfer },
 ];
 

@@ -91,7 +91,7 @@ export async function clusterHealth(
 
 const HIDDEN_VIEWS =
   'disks, certificates, backups and named groups were not checked on all nodes: add view to their ' +
-  'fourLetterWords (zoo.cfg: 4lw.commands.whitelist)';
+  'fourLetterWords (zoo.cfg: 4lw.commands.whitelist), or use --config on a node with an admin server';
 
 function lookupNotes({ unresolved = [] }: Observation): readonly string[] {
   if (unresolved.length === 0) return [];
@@ -179,7 +179,7 @@ export async function healthIn(
     ...diskNotes(views, Date.now(), voice),
     ...addressNotes(nodes, voice),
     ...unaddedNotes(answers.filter(({ id }) => !foreign.includes(id!))),
-    ...(answers.some(({ hidesView }) => hidesView) ? [HIDDEN_VIEWS] : []),
+    ...(nodes.some(({ answer, view }) => answer?.hidesView && !view) ? [HIDDEN_VIEWS] : []),
     ...lookupNotes(observation),
   ];
   const tls = {

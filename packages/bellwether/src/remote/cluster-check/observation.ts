@@ -4,7 +4,7 @@ import type { RelayedReport } from '../reports/node-view.ts';
 import { askServer, entriesBehind, leftMs, type ServerAnswer } from '../server-answer.ts';
 import { type MemberList, readMemberList, withUsualPort } from './configuration-text.ts';
 import { type AppliedIndexes, appliedIndexes, hasUnsettledGroup } from './group-progress.ts';
-import { relayedReports } from './relayed-reports.ts';
+import { relayedReports, withHiddenViews } from './relayed-reports.ts';
 import { sameHostAmong, withIds } from './same-host.ts';
 import { type IsEnough, listIn, Survey } from './survey.ts';
 import type { ZoneLayout } from './zone-layout.ts';
@@ -70,7 +70,7 @@ export async function observe(
   answers = await withFreshInformant(answers, untilMs);
   list = newestList(answers) ?? list;
   const given = new Set(servers.map(nameOf));
-  answers = (await withIds(answers, list)).map((answer) => {
+  answers = withHiddenViews(await withIds(answers, list), relayed).map((answer) => {
     return given.has(nameOf(answer.server)) ? { ...answer, isGiven: true } : answer;
   });
   return { list, answers, relayed, groupTargets, unresolved: survey.unresolved };

@@ -19,7 +19,10 @@ export async function relayedReports(
   });
   if (relay === undefined) return [];
   try {
-    const text = await askWord(relay.server, PEER_GROUPS_WORD, leftMs(untilMs));
+    const { server, hidesView } = relay;
+    const text = await (hidesView && server.askPrivately
+      ? server.askPrivately(PEER_GROUPS_WORD, leftMs(untilMs))
+      : askWord(server, PEER_GROUPS_WORD, leftMs(untilMs)));
     const { peers, unanswered = [] } = JSON.parse(text) as {
       peers: RelayedReport[];
       unanswered?: number[];
@@ -31,4 +34,19 @@ export async function relayedReports(
   } catch {
     return [];
   }
+}
+
+/** Completes the answers of servers that hide their views, if these have arrived another way. */
+export function withHiddenViews(
+  answers: readonly ServerAnswer[],
+  relayed: readonly RelayedReport[],
+): readonly ServerAnswer[] {
+  return answers.map((answer) => {
+    if (answer.hidesView !== true || answer.view !== undefined) return answer;
+    const { view, groups } =
+      [...answers, ...relayed].find((it) => it.view && it.view.node === answer.id) ?? {};
+    return view === undefined
+      ? answer
+      : { ...answer, view, groups, leadingSinceMs: view.leadingSinceMs ?? undefined };
+  });
 }

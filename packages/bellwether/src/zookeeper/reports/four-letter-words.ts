@@ -90,10 +90,7 @@ export function isEnabled(word: string, whitelist: readonly string[]): boolean {
 
 /** The answer to `grps`, the only word that waits for other nodes. */
 export async function peerGroupsLine({ replica }: Inspection): Promise<string> {
-  const reports = (await replica.options.node?.peerGroups?.()) ?? [];
-  const peers = reports.filter(({ groups }) => groups);
-  const unanswered = reports.filter(({ groups }) => !groups).map(({ node }) => node);
-  return `${JSON.stringify({ peers, unanswered })}\n`;
+  return `${JSON.stringify(await replica.peerReports())}\n`;
 }
 
 /** The answer to a word that is not whitelisted. */
