@@ -1,5 +1,5 @@
 import {
-  type AddressBook,
+  AddressBook,
   clearTimer,
   limitTime,
   lookupIn,
@@ -14,6 +14,8 @@ import type { ServerTls } from './server-tls.ts';
 export interface Server {
   readonly host: string;
   readonly port: number;
+  /** Dials only this address of the host. */
+  readonly address?: string;
   /** undefined: plain TCP. */
   readonly tls?: ServerTls;
   /** Another way to the answers of `view` and `grps`, which the server's whitelist may lack. */
@@ -45,7 +47,9 @@ export function askWord(
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
-    const socket = dialServer(server, lookupIn(book), () => socket.write(word));
+    const { address } = server;
+    const lookup = lookupIn(address ? new AddressBook(() => Promise.resolve([address])) : book);
+    const socket = dialServer(server, lookup, () => socket.write(word));
     let endDiagnosis = (): void => undefined;
     const diagnose = (reason: Error, onKnown: (why: Error) => void): void => {
       endDiagnosis();

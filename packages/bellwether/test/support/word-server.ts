@@ -4,7 +4,10 @@ import { onTestFinished } from 'vitest';
 import type { Server } from '../../src/remote/ask-word.ts';
 
 /** A local server that answers four-letter words with `say`; undefined means no answer. */
-export async function serverThat(say: (word: string) => string | undefined): Promise<Server> {
+export async function serverThat(
+  say: (word: string) => string | undefined,
+  { host, port }: Server = { host: '127.0.0.1', port: 0 },
+): Promise<Server> {
   const server = createServer((socket: Socket) => {
     socket.on('error', () => undefined);
     socket.once('data', (word) => {
@@ -14,9 +17,9 @@ export async function serverThat(say: (word: string) => string | undefined): Pro
     onTestFinished(() => void socket.destroy());
   });
   onTestFinished(() => void server.close());
-  server.listen(0, '127.0.0.1');
+  server.listen(port, host);
   await once(server, 'listening');
-  return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+  return { host, port: (server.address() as AddressInfo).port };
 }
 
 /** The output of `srvr`. */

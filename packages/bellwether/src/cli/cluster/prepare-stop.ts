@@ -4,9 +4,11 @@ import { EXIT_DONE, EXIT_FAILED, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { memberListOf } from '../../remote/cluster-check/configuration-text.ts';
 import { type StopVerdict, VOTERS_FOR_RESTARTS } from '../../remote/cluster-check/stop-verdict.ts';
+import { listIn } from '../../remote/cluster-check/survey.ts';
 import type { NodeView } from '../../remote/reports/node-view.ts';
 import { askServer, type ServerAnswer } from '../../remote/server-answer.ts';
 import type { AdminOptions } from '../admin/admin-options.ts';
+import { checkIsOneNode } from '../status/one-node.ts';
 import { awaitVerdict, type UpgradeCheckOptions } from '../status/upgrade-check.ts';
 import { transferByLeader } from './transfer.ts';
 
@@ -44,6 +46,9 @@ export async function prepareStop(options: PrepareStopOptions): Promise<number> 
   const fetchView = async (): Promise<NodeView | undefined> =>
     (await askServer(server, performance.now() + options.timeout)).view;
   const own = await askServer(server, performance.now() + options.timeout);
+  // A node that is not worth waiting for gets no verdict, which would check the name.
+  if (!isWorthWaiting(own))
+    await checkIsOneNode(server, { answers: [own], list: listIn(own) }, options.timeout);
   const verdict = isWorthWaiting(own) ? await awaitVerdict(options, isFinal) : undefined;
   const reason = verdict === undefined || isAlwaysNeeded(verdict) ? null : verdict.reason;
   const handedTo = await handOver(await fetchView(), options);

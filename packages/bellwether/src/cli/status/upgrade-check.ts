@@ -19,6 +19,7 @@ import {
 import { nodeName } from '../../remote/cluster-check/wording/voice.ts';
 import { worded } from '../../remote/cluster-check/wording/worded.ts';
 import type { ServerOptions } from '../server-option.ts';
+import { checkAreOne, checkIsOneNode } from './one-node.ts';
 import { ownKeysObstacle } from './own-keys.ts';
 
 export interface UpgradeCheckOptions extends ServerOptions {
@@ -81,7 +82,10 @@ async function judgeTwice(options: UpgradeCheckOptions, isFinal: IsFinal): Promi
   const first = await judge(options);
   if (!isFinal(first)) return first;
   await sleep(HEARD_MS_MAX);
-  return await judge(options);
+  const second = await judge(options);
+  // A load balancer, or DNS with one record at a time, may lead to another node each time.
+  checkAreOne(options.server[0]!, [first.node, second.node]);
+  return second;
 }
 
 async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
@@ -94,6 +98,7 @@ async function judge(options: UpgradeCheckOptions): Promise<StopVerdict> {
     );
   }
   const observation = await observe(server, timeout, coversMembers);
+  if (node === undefined) await checkIsOneNode(first, observation, timeout);
   const health = await healthIn(observation);
   const found =
     node === undefined

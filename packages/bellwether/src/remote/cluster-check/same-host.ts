@@ -23,7 +23,8 @@ export async function sameHostAmong(hosts: readonly string[]): Promise<IsSameHos
   };
 }
 
-async function addressesOf(name: string): Promise<readonly string[]> {
+/** Empty if the lookup fails or is slow. */
+export async function addressesOf(name: string): Promise<readonly string[]> {
   await prepareLookups([name]);
   const found = knownNames.find(name).catch(() => []);
   return await Promise.race([found, sleep(LOOKUP_MS_MAX, [], { ref: false })]);
