@@ -5,9 +5,12 @@ export type FailureCode = 1 | 2 | 3;
 export class UserError extends Error {
   override readonly name = 'UserError';
   readonly exitCode: FailureCode;
+  /** Fields that `--json` prints beside the message. */
+  readonly report: object;
 
-  constructor(message: string, exitCode: FailureCode = 1) {
+  constructor(message: string, exitCode: FailureCode = 1, report: object = {}) {
     super(message);
+    this.report = report;
     this.exitCode = exitCode;
   }
 }

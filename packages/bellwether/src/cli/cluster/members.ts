@@ -1,3 +1,4 @@
+import { EXIT_FAILED } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { type ClusterHealth, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { type MemberList, readMemberList } from '../../remote/cluster-check/configuration-text.ts';
@@ -26,7 +27,11 @@ export interface AddOptions extends MembersOptions, Joining {}
 export async function listMembers(options: MembersOptions): Promise<number> {
   const found = await findMembers(options.server, options.timeout);
   const { health, report = found.alone } = found;
-  if (report === undefined) throw new UserError(whyUnknown(health));
+  if (report === undefined) {
+    // Exit code 1 also comes with a report, so its readers expect these fields.
+    const { tolerance, problems } = health;
+    throw new UserError(whyUnknown(health), EXIT_FAILED, { members: [], tolerance, problems });
+  }
   const text = options.json
     ? `${JSON.stringify(report, undefined, 2)}\n`
     : membersText(report, health);
