@@ -38,9 +38,12 @@ describe('--json', () => {
     expect([code, JSON.parse(out)]).toMatchObject([1, expected]);
   });
 
-  test.each(['backup -', 'watch /a'])('adds nothing to the output of %s', async (line) => {
-    expect(await outcomeOf(...line.split(' '), ...DOWN)).toMatchObject({ code: 1, out: '' });
-  });
+  test.each(['backup -', 'restore missing.backup --save -'])(
+    'adds nothing to the output of %s',
+    async (line) => {
+      expect(await outcomeOf(...line.split(' '), ...DOWN)).toMatchObject({ code: 1, out: '' });
+    },
+  );
 
   test('adds nothing to a report that precedes the failure', async () => {
     const { code, out } = await outcomeOf('plan', '--json', '--check-zones');

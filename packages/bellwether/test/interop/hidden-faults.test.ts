@@ -39,37 +39,37 @@ describe.runIf(SERVER === 'bellwether')(
         await expect.poll(() => problemsAt(leader.address), PATIENTLY).toEqual([]);
       }));
 
-    it('is found in a server that was started with a wrong id or cluster', () =>
+    it('is found in a server that was started with a wrong id, or without TLS', () =>
       withCluster(
         async (cluster) => {
           const leader = await cluster.waitForLeader();
           const [wrong, other] = await cluster.followers();
           const { id, configFile, dataDirectory } = wrong!;
           const config = readFileSync(configFile, 'utf8');
-          const restartAs = async (newId: number, more = ''): Promise<void> => {
+          const restartAs = async (newId: number, text = config): Promise<void> => {
             await wrong!.kill();
             rmSync(dataDirectory, { recursive: true });
             writeFileSync(join(dataDirectory, '..', 'myid'), `${newId}`);
-            const swapped = config.replaceAll(/^server\.(\d)/gm, (key, own: string) =>
+            const swapped = text.replaceAll(/^server\.(\d)/gm, (key, own: string) =>
               Number(own) === id ? `server.${newId}` : Number(own) === newId ? `server.${id}` : key,
             );
-            writeFileSync(configFile, `${swapped}${more}\n`);
+            writeFileSync(configFile, swapped);
             wrong!.start();
           };
           for (const answeredBy of [7, other!.id]) {
             await restartAs(answeredBy);
             for (const server of [leader.address, cluster.connectString]) {
               await expect
-                .poll(() => problemsAt(`${leader.address},${other!.address},${server}`), PATIENTLY)
+                .poll(() => problemsAt(server), PATIENTLY)
                 .toMatchObject([{ code: 'wrongNode', node: id, answeredBy }]);
             }
           }
-          await restartAs(id, 'bellwether.clusterId=another');
+          await restartAs(id, config.replaceAll(/^ssl.*/gm, ''));
           await expect
             .poll(() => problemsAt(leader.address), PATIENTLY)
             .toMatchObject([{ code: 'handshakeFails', node: id }]);
         },
-        { without: ['group', 'tls', 'names', 'mountPoint'] },
+        { without: ['group', 'names', 'mountPoint'] },
       ));
 
     it('is found through the admin server of a configuration whose whitelist lacks view', async () => {

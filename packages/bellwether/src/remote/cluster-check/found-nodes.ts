@@ -60,11 +60,7 @@ export async function foundNodes({
   const found = list.members.flatMap((member): FoundNode[] => {
     const own = [...left].filter((answer) => isOf(member, answer));
     for (const answer of own) left.delete(answer);
-    const running = own.filter(({ state }) => state !== 'silent');
-    // A second server with the member's id answers at the address of another member.
-    const isMisplaced = ({ server }: ServerAnswer): boolean =>
-      !isListedAt(member, server) && list.members.some((other) => isListedAt(other, server));
-    const answer = running.find((it) => !isMisplaced(it)) ?? running[0] ?? own[0];
+    const answer = bestAnswer(member, own, list.members);
     return answer === undefined && alike.includes(member)
       ? []
       : [{ member, answer, role: kindOf(member) }];
@@ -74,6 +70,19 @@ export async function foundNodes({
   const unplaced = alike.filter((member) => !placed.has(member));
   const idOf = ({ member }: FoundNode): number => member?.id ?? Number.MAX_SAFE_INTEGER;
   return [...found, ...unidentified(others, unplaced)].sort((a, b) => idOf(a) - idOf(b));
+}
+
+/** A second server with the member's id answers at another member's address, or does not serve. */
+function bestAnswer(
+  member: ListedMember,
+  answers: readonly ServerAnswer[],
+  members: readonly ListedMember[],
+): ServerAnswer | undefined {
+  const running = answers.filter(({ state }) => state !== 'silent');
+  const placed = running.filter(
+    ({ server }) => isListedAt(member, server) || !members.some((it) => isListedAt(it, server)),
+  );
+  return placed.find(({ state }) => state === 'serving') ?? placed[0] ?? running[0] ?? answers[0];
 }
 
 const isUnadded = ({ view }: ServerAnswer): boolean => view?.howToAdd !== undefined;
@@ -113,11 +122,15 @@ function unidentified(
 ): readonly FoundNode[] {
   const [member, ...more] = unplaced;
   const [answer] = answers;
-  if (answer === undefined) {
-    return unplaced.map((one) => ({ member: one, answer, role: kindOf(one) }));
+  // A server with a view has an id, and so is none of these members.
+  if (answer === undefined || answers.every(({ view }) => view !== undefined)) {
+    return [
+      ...unplaced.map((one) => ({ member: one, answer: undefined, role: kindOf(one) })),
+      ...answers.map((one) => ({ member: undefined, answer: one, role: null })),
+    ];
   }
   const isSure = member !== undefined && more.length === 0 && answers.length === 1;
-  if (isSure && answer.view === undefined) return [{ member, answer, role: kindOf(member) }];
+  if (isSure) return [{ member, answer, role: kindOf(member) }];
   const kinds = unplaced.map(kindOf);
   const named = answers.map((answer): FoundNode => {
     const role = answer.mode === 'observer' ? 'learner' : 'voter';
