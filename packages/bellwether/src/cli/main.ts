@@ -8,13 +8,20 @@ const runsUntilStopped = ['serve', 'follow', 'dev', 'watch'].includes(args[0] ??
 if (runsUntilStopped) (await import('../common/hangups.ts')).handleHangups();
 
 const { run } = startsNode ? await import('./start-node.ts') : await import('./run.ts');
-// A command that runs until it is stopped keeps no second process for its lookups.
-const lookups =
-  runsUntilStopped && !startsNothing ? undefined : await import('../remote/lookup-process.ts');
-const exitCode = await (lookups?.withLookupProcess(() => run(args)) ?? run(args));
-if (lookups !== undefined) await Promise.all([process.stdout, process.stderr].map(flushed));
+// A node resolves names itself, and does not wait for the reader of its log.
+const runsNodes = runsUntilStopped && args[0] !== 'watch' && !startsNothing;
+const exitCode = await (runsNodes ? run(args) : runCommand());
 // An open IPC channel, worker or socket must not keep the process alive after a failed start.
 process.exit(exitCode);
+
+async function runCommand(): Promise<number> {
+  const { withLookupProcess } = await import('../remote/lookup-process.ts');
+  return await withLookupProcess(async () => {
+    const code = await run(args);
+    await Promise.all([process.stdout, process.stderr].map(flushed));
+    return code;
+  });
+}
 
 /** A pipe takes only 64 kB at once, and an exit drops the rest. Its reader may have left. */
 function flushed(stream: NodeJS.WriteStream): Promise<unknown> {

@@ -122,6 +122,7 @@ describe('the admin server', () => {
       'monitor',
       'observer_connection_stat_reset',
       'observers',
+      'peer_views',
       'queues',
       'restore',
       'ruok',
