@@ -131,7 +131,8 @@ const RULES: readonly Rule[] = [
   {
     causes: ['wrongNode'],
     symptoms: ['notAdded', 'notMember'],
-    explains: (cause, symptom) => 'answeredBy' in cause && nodesOf(symptom).includes(cause.answeredBy),
+    explains: (cause, symptom) =>
+      'answeredBy' in cause && nodesOf(symptom).includes(cause.answeredBy),
   },
 ];
 

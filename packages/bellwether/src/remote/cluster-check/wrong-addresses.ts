@@ -44,7 +44,9 @@ export function occupiedAddresses(
     if (answeredBy !== undefined) return { code: 'wrongNode', ...place, answeredBy } as const;
     // Members may share a client address, such as localhost or that of a load balancer.
     const { id, server } =
-      answers.find((it) => isListedAt(member, it.server) && !isListedAt(memberOf(it.id), it.server)) ?? {};
+      answers.find(
+        (it) => isListedAt(member, it.server) && !isListedAt(memberOf(it.id), it.server),
+      ) ?? {};
     if (id !== undefined && server !== undefined) {
       return { code: 'wrongNode', ...place, address: nameOf(server), answeredBy: id } as const;
     }
