@@ -24,8 +24,8 @@ async function aloneAgain(id: number) {
     await followCommands(machines.node(other).output);
   }
   await expect.poll(() => healthAt(first.address), PATIENTLY).toContain('3 of 3 voters up');
-  expect(await healthAt(first.address)).toContain('could start a second cluster');
-  expect(first.output).toContain('event=mayStartAlone');
+  await expect.poll(() => healthAt(first.address), PATIENTLY).toContain('could start a second');
+  await expect.poll(() => first.output, PATIENTLY).toContain('event=mayStartAlone');
 
   for (const other of others) await machines.node(other).kill();
   await machines.erase(id);

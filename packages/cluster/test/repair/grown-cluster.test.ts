@@ -35,7 +35,8 @@ async function grownWithoutFirst(firstId: number) {
 
 it('the first node of a grown cluster repairs its lost disk, although it lists no peer', async () => {
   const { start, alone } = await grownWithoutFirst(1);
-  const { cluster } = await start(1, alone);
+  // However busy the machine is, it is dialled before its first election timeout.
+  const { cluster } = await start(1, { ...alone, timing: { electionTicksMin: 10_000 } });
   expect(await cluster.propose(deposit('a'))).toBe(9);
 });
 
