@@ -12,9 +12,7 @@ import { healthWithCodes, startingCodeOf } from '../../src/remote/older-reports.
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { answerFromView, type ServerAnswer } from '../../src/remote/server-answer.ts';
 import { answersOf, healthOf } from './group-support.ts';
-import { answerOf, silence, viewOf } from './support.ts';
-
-const codesIn = ({ problems }: ClusterHealth): readonly string[] => problems.map((it) => it.code);
+import { codesIn, answerOf, silence, viewOf } from './support.ts';
 
 const LEADERLESS = { mode: null, leader: null } as const;
 const GROUPS = { a: 'all', b: 'all' } as const;

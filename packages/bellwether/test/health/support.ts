@@ -1,3 +1,4 @@
+import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
 import { NoAnswer, type NoAnswerCode } from '../../src/remote/no-answer.ts';
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../src/remote/server-answer.ts';
@@ -68,3 +69,6 @@ export function silence(
     leadingSinceMs: undefined,
   };
 }
+
+export const codesIn = ({ problems }: ClusterHealth): readonly string[] =>
+  problems.map((it) => it.code);

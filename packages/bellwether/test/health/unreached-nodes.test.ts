@@ -1,19 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { type ClusterHealth, healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
+import { healthIn } from '../../src/remote/cluster-check/cluster-health.ts';
 import { memberListOf } from '../../src/remote/cluster-check/configuration-text.ts';
 import { healthText } from '../../src/remote/cluster-check/health-text.ts';
 import { withIds } from '../../src/remote/cluster-check/same-host.ts';
 import { stopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
 import type { RelayedReport } from '../../src/remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../src/remote/server-answer.ts';
-import { answerOf, silence, viewOf } from './support.ts';
+import { codesIn, answerOf, silence, viewOf } from './support.ts';
 
 const LIST = memberListOf(viewOf(1));
 
 const healthOf = (answers: readonly ServerAnswer[], ...relayed: RelayedReport[]) =>
   healthIn({ list: LIST, answers, relayed });
-
-const codesIn = ({ problems }: ClusterHealth): readonly string[] => problems.map((it) => it.code);
 
 describe('a node that only its peers reach', () => {
   const answers = [answerOf(1), answerOf(2), silence(3)];
