@@ -4,8 +4,8 @@
  * Once a connection is secured, the caller sends OPENING, and the acceptor answers with ACCEPTED or
  * a refusal frame. Without that answer a caller could not know that its certificate was rejected.
  */
-import type { Socket } from 'node:net';
-import { lookupIn, names, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import type { LookupFunction, Socket } from 'node:net';
+import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import { FrameSplitter } from '../wire/frame.ts';
@@ -67,10 +67,15 @@ export class SecureSockets {
     this.#security.use(material);
   }
 
-  connect(host: string, port: number, options: HandshakeOptions = {}): Promise<Socket> {
+  /** @param options.lookup default: the system resolver, without a cache */
+  connect(
+    host: string,
+    port: number,
+    { lookup, ...options }: HandshakeOptions & { readonly lookup?: LookupFunction } = {},
+  ): Promise<Socket> {
     return handshake(options, (then) =>
       this.#security.connect(
-        { host, port, noDelay: true, lookup: lookupIn(names) },
+        { host, port, noDelay: true, ...(lookup && { lookup }) },
         { onReady: (socket) => askForAnswer(socket, then), onFailed: then.onFailed },
       ),
     );

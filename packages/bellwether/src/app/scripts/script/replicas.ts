@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type Given, type KeyMaterial, onceAborted } from '@bellwether/basics';
+import { type Given, type KeyMaterial, lookupIn, names, onceAborted } from '@bellwether/basics';
 import {
   type Address,
   addressText,
@@ -109,7 +109,8 @@ export class Replicas {
     const stopListening = onceAborted(signal, () => own.abort());
     if (signal.aborted) own.abort();
     try {
-      socket = await this.#security.connect(address.host, address.port, { signal: own.signal });
+      const how = { signal: own.signal, lookup: lookupIn(names) };
+      socket = await this.#security.connect(address.host, address.port, how);
     } catch (error) {
       stopListening();
       return { address, ...refusalOf(error as SecureSocketError) };
