@@ -36,23 +36,13 @@ export async function runProgram(
   } catch (error) {
     // Commander has already printed the error. It uses code 0 for help and version.
     if (error instanceof CommanderError) {
-      if (error.exitCode !== EXIT_DONE)
-        await printAsJson(args, error.message.replace(/^error: /, ''));
       return error.exitCode === COMMANDER_FAILED ? EXIT_USAGE : error.exitCode;
     }
     process.stderr.write(`bellwether: ${describe(error, args.includes('--debug'))}\n`);
-    await printAsJson(args, describe(error, false), error instanceof UserError ? error.report : {});
     return exitCodeOf(error);
   } finally {
     setCommandTarget({});
   }
-}
-
-async function printAsJson(args: readonly string[], error: string, report = {}): Promise<void> {
-  const flags = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  if (!flags.includes('--json')) return;
-  const { jsonFailure } = await import('./json-failure.ts');
-  process.stdout.write(jsonFailure(args, { ...report, error }));
 }
 
 /** Drops --help after an unknown command; commander would print the program's help and succeed. */

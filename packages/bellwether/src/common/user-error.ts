@@ -5,12 +5,9 @@ export type FailureCode = 1 | 2 | 3;
 export class UserError extends Error {
   override readonly name = 'UserError';
   readonly exitCode: FailureCode;
-  /** Fields that `--json` prints beside the message. */
-  readonly report: object;
 
-  constructor(message: string, exitCode: FailureCode = 1, report: object = {}) {
+  constructor(message: string, exitCode: FailureCode = 1) {
     super(message);
-    this.report = report;
     this.exitCode = exitCode;
   }
 }

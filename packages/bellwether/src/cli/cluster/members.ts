@@ -1,4 +1,3 @@
-import { EXIT_FAILED } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { type ClusterHealth, describeOutage } from '../../remote/cluster-check/cluster-health.ts';
 import { type MemberList, readMemberList } from '../../remote/cluster-check/configuration-text.ts';
@@ -28,9 +27,11 @@ export async function listMembers(options: MembersOptions): Promise<number> {
   const found = await findMembers(options.server, options.timeout);
   const { health, report = found.alone } = found;
   if (report === undefined) {
+    const error = whyUnknown(health);
     // Exit code 1 also comes with a report, so its readers expect these fields.
-    const { tolerance, problems } = health;
-    throw new UserError(whyUnknown(health), EXIT_FAILED, { members: [], tolerance, problems });
+    const outage = { members: [], tolerance: health.tolerance, problems: health.problems, error };
+    if (options.json) process.stdout.write(`${JSON.stringify(outage, undefined, 2)}\n`);
+    throw new UserError(error);
   }
   const text = options.json
     ? `${JSON.stringify(report, undefined, 2)}\n`

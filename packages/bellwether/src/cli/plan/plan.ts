@@ -60,31 +60,29 @@ export async function plan(options: PlanOptions): Promise<number> {
   }
   const report = planReport(await scenarioOf(options));
   const isHtmlPiped = options.html !== undefined && isStandardOutput(options.html);
-  // The files come first, so that a failure does not follow the JSON as a second value.
-  if (options.html !== undefined && !isHtmlPiped) writeReport(options.html, planHtml(report));
-  if (options.plots !== undefined) {
-    const plots = planPlots(report.scenario);
-    for (const { name, svg } of plots) writeReport(join(options.plots, `${name}.svg`), `${svg}\n`);
-  }
   (isHtmlPiped ? process.stderr : process.stdout).write(
     options.json ? planJson(report) : planText(report),
   );
   if (isHtmlPiped) process.stdout.write(planHtml(report));
-  else if (options.html !== undefined && !options.json) {
-    process.stdout.write(`\nthe report with plots is in ${options.html}\n`);
+  else if (options.html !== undefined) {
+    writeReport(options.html, planHtml(report));
+    if (!options.json) process.stdout.write(`\nthe report with plots is in ${options.html}\n`);
   }
-  const fault = options.checkZones === true ? zoneFault(report) : undefined;
-  if (fault !== undefined) process.stderr.write(`bellwether: ${fault}\n`);
-  return fault === undefined ? 0 : 1;
+  if (options.plots !== undefined) {
+    const plots = planPlots(report.scenario);
+    for (const { name, svg } of plots) writeReport(join(options.plots, `${name}.svg`), `${svg}\n`);
+  }
+  if (options.checkZones === true) checkZones(report);
+  return 0;
 }
 
-function zoneFault({ placement }: PlanReport): string | undefined {
+function checkZones({ placement }: PlanReport): void {
   if (placement === null) {
-    return 'no zones are known: name them in the configuration, or with --placement';
+    throw new UserError('no zones are known: name them in the configuration, or with --placement');
   }
   const needed = placement.zones.filter(({ mayFail }) => !mayFail).map(({ zone }) => zone);
-  if (needed.length === 0) return undefined;
-  return `the cluster does not survive the loss of zone ${needed.join(' or ')}`;
+  if (needed.length === 0) return;
+  throw new UserError(`the cluster does not survive the loss of zone ${needed.join(' or ')}`);
 }
 
 async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
