@@ -289,6 +289,10 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     const howToAdd = peer === undefined ? undefined : additionAdvice(this.settings, peer);
     return {
       ...viewOf(this.report()),
+      clientPorts: {
+        plain: this.settings.client.port ?? null,
+        tls: this.settings.security?.clients?.listen?.port ?? null,
+      },
       ...(this.#portMismatch && { portMismatch: this.#portMismatch }),
       ...(this.#unaddedPeers && { unaddedPeers: this.#unaddedPeers }),
       ...(howToAdd && { howToAdd }),

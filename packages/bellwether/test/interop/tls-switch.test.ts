@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { CertificateAuthority } from '@bellwether/testbed';
+import { CertificateAuthority, findPortsInARow } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
+import type { ClusterHealth } from '../../src/remote/cluster-check/cluster-health.ts';
+import { outcomeOf } from '../support/outcome.ts';
 import { withCluster, type TestCluster } from './cluster-fixture.ts';
 import { poll } from './poll.ts';
 import { SERVER } from './server-command.ts';
@@ -15,13 +17,21 @@ const STEPS = [
   { lines: ['sslQuorum=true'], plaintext: /plaintext peers: none/ },
 ];
 
-function storesIn(directory: string): string[] {
+/** The same steps backwards, down to a node without TLS, whose `hlth` does not mention it. */
+const STEPS_BACK = [STEPS[1]!, STEPS[0]!, { lines: [], plaintext: /^(?!.*plaintext).+/s }];
+
+const RECONFIG = [
+  'reconfigEnabled=true',
+  'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=',
+];
+
+function storesIn(directory: string, prefix: string): string[] {
   const authority = new CertificateAuthority();
   const { key, cert } = authority.issue(['127.0.0.1']);
   const [own, ca] = [join(directory, 'node.pem'), join(directory, 'ca.pem')];
   writeFileSync(own, key + cert);
   writeFileSync(ca, authority.certificate);
-  return [`ssl.quorum.keyStore.location=${own}`, `ssl.quorum.trustStore.location=${ca}`];
+  return [`${prefix}.keyStore.location=${own}`, `${prefix}.trustStore.location=${ca}`];
 }
 
 async function restartUnderWrites(cluster: TestCluster, node: TestNode, path: string) {
@@ -38,15 +48,16 @@ async function restartUnderWrites(cluster: TestCluster, node: TestNode, path: st
 const title = 'an ensemble in clear';
 
 describe.skipIf(SERVER === 'zookeeper')(title, () => {
-  it('gets TLS by three rolling restarts, and no write fails', { timeout: 180_000 }, () =>
+  it('gets TLS by three rolling restarts, and back, and no write fails', { timeout: 180_000 }, () =>
     withCluster(
       async (cluster) => {
         const { nodes } = cluster;
-        const stores = storesIn(dirname(nodes[0]!.configFile));
+        const stores = storesIn(dirname(nodes[0]!.configFile), 'ssl.quorum');
         const settings = nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
-        for (const [step, { lines, plaintext }] of STEPS.entries()) {
+        for (const [step, { lines, plaintext }] of [...STEPS, ...STEPS_BACK].entries()) {
           for (const [at, node] of nodes.entries()) {
-            writeFileSync(node.configFile, [settings[at], ...stores, ...lines].join('\n'));
+            const tls = lines.length > 0 ? [...stores, ...lines] : [];
+            writeFileSync(node.configFile, [settings[at], ...tls].join('\n'));
             await restartUnderWrites(cluster, node, `/step-${step}-${at}`);
           }
           for (const node of nodes) {
@@ -59,6 +70,41 @@ describe.skipIf(SERVER === 'zookeeper')(title, () => {
         expect(new Set(digests.map(({ digest }) => digest)).size).toBe(1);
       },
       { without: ['tls', 'unprivileged', 'names'] },
+    ),
+  );
+});
+
+describe.skipIf(SERVER === 'zookeeper')('an ensemble whose member list has its TLS ports', () => {
+  it('is not asked there in plaintext', { timeout: 120_000 }, () =>
+    withCluster(
+      async (cluster) => {
+        const { nodes } = cluster;
+        const stores = storesIn(dirname(nodes[0]!.configFile), 'ssl');
+        const settings = nodes.map(({ configFile }) => readFileSync(configFile, 'utf8'));
+        const ports = await findPortsInARow(nodes.length);
+        for (const [at, node] of nodes.entries()) {
+          const tls = [`secureClientPort=${ports[at]}`, 'secureClientPortAddress=127.0.0.1'];
+          writeFileSync(node.configFile, [settings[at], ...stores, ...tls].join('\n'));
+          await node.stop();
+          await cluster.startAll();
+        }
+        for (const [at, { id, address }] of nodes.entries()) {
+          const [, peer] = new RegExp(`^server\\.${id}=(.+):\\d+$`, 'm').exec(settings[at]!)!;
+          const how = [`--client=${ports[at]}`, `--server=${address}`, '--auth=super:test'];
+          expect(await outcomeOf('members', 'add', `${id}`, peer!, ...how)).toMatchObject({
+            code: 0,
+          });
+        }
+        await cluster.digestsAtSameZxid();
+        for (const { address } of nodes) {
+          const health = await poll(`${address} reports a healthy cluster`, 20_000, async () => {
+            const { code, out } = await outcomeOf('health', '--json', `--server=${address}`);
+            return code === 0 ? (JSON.parse(out) as ClusterHealth) : undefined;
+          });
+          expect(health.nodes.map(({ reason }) => reason)).toEqual([null, null, null]);
+        }
+      },
+      { without: ['tls', 'unprivileged', 'names'], config: RECONFIG },
     ),
   );
 });

@@ -93,15 +93,38 @@ export function withUsualPort(
  *
  * @param asked the address at which member `id` answered over TLS
  */
-export function withTlsPort(
+export function withTlsPort(list: MemberList, asked: Server, id: number): MemberList {
+  const own = list.members.find((member) => member.id === id);
+  if (own === undefined || own.clients?.port === asked.port) return list;
+  return withPort(list, asked.port, own, asked);
+}
+
+/**
+ * Guesses the plaintext addresses in the same way if the list has TLS ports, as it does after a time
+ * without plaintext. The port of `asked` is no guide, because it may be a forwarded one.
+ *
+ * @param asked the address at which the node with this view answered in plaintext
+ */
+export function withPlainPort(list: MemberList, asked: Server, view: NodeView): MemberList {
+  const { plain, tls } = view.clientPorts ?? {};
+  const own = list.members.find((member) => member.id === view.node);
+  if (own === undefined || !plain) return list;
+  const ports = list.members.flatMap(({ clients }) => clients?.port ?? []);
+  // A former TLS port shows only in that the members list it, although this node has another.
+  const shared = ports.filter((port) => port === own.clients?.port);
+  const isClosed = shared.length > 1 && !shared.includes(plain) && !shared.includes(asked.port);
+  return isClosed || ports.some((port) => port === tls) ? withPort(list, plain, own, asked) : list;
+}
+
+/** Places `own` where it was asked, and each member that has a host to itself at `port`. */
+function withPort(
   { version, members }: MemberList,
-  { host, port }: Server,
-  id: number,
+  port: number,
+  own: ListedMember,
+  asked: Server,
 ): MemberList {
-  const own = members.find((member) => member.id === id);
-  if (own === undefined || own.clients?.port === port) return { version, members };
   const placeOf = (member: ListedMember): Server | undefined => {
-    if (member === own) return { host, port };
+    if (member === own) return { host: asked.host, port: asked.port };
     if (member.mayHaveMoved && member.clients === undefined) return undefined;
     return isAlone(member, members)
       ? { host: member.clients?.host ?? member.host, port }

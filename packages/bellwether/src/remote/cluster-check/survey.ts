@@ -4,7 +4,7 @@ import { nameOf, type Server } from '../ask-word.ts';
 import { noAnswerBecause } from '../no-answer.ts';
 import { askServer, leftMs, type ServerAnswer, silentAnswer } from '../server-answer.ts';
 import type { ServerTls } from '../server-tls.ts';
-import { type MemberList, memberListOf, withTlsPort } from './configuration-text.ts';
+import { type MemberList, memberListOf, withPlainPort, withTlsPort } from './configuration-text.ts';
 
 export type IsEnough = (answers: readonly ServerAnswer[]) => boolean;
 
@@ -54,8 +54,8 @@ export class Survey {
     const tls = this.#tls;
     for (const { id, clients } of list?.members ?? []) {
       if (clients === undefined || this.#queries.has(nameOf(clients))) continue;
-      // The list has no TLS ports: see `withTlsPort`.
-      if (tls !== undefined) this.#guessed.set(nameOf(clients), id);
+      // The list has only one of a member's ports: see `listIn`.
+      this.#guessed.set(nameOf(clients), id);
       this.ask(tls === undefined ? clients : { ...clients, tls });
     }
   }
@@ -113,5 +113,6 @@ export class Survey {
 /** This server's member list, with the addresses to query. */
 export function listIn({ view, server }: ServerAnswer): MemberList | undefined {
   const list = view && memberListOf(view);
-  return list && (server.tls === undefined ? list : withTlsPort(list, server, view.node));
+  if (view === undefined || list === undefined) return undefined;
+  return server.tls ? withTlsPort(list, server, view.node) : withPlainPort(list, server, view);
 }

@@ -31,6 +31,8 @@ export interface NodeView {
   readonly leaving: string;
   /** In a cluster that was moved or cloned: the members at their present addresses, likewise. */
   readonly present?: string;
+  /** Its configured ports, which the members may not list. Absent in older releases. */
+  readonly clientPorts?: { readonly plain: number | null; readonly tls: number | null };
   /** The current voters. A joining member votes only once it has caught up. */
   readonly voters: readonly number[];
   /** The index of the last applied entry. */
