@@ -23,6 +23,19 @@ spec:
         - name: members
           {{- include "bellwether.containerSettings" . | nindent 10 }}
           command:
+            {{- if and .Values.tls.enabled (not (include "bellwether.onlyTls" .)) }}
+            # The running pods may have only one of the two ports. The chart cannot look that up,
+            # because a rollback runs this Job as it was rendered at the time.
+            - sh
+            - -c
+            - |
+              plain=--server={{ include "bellwether.srvName" . }}
+              tls='--server=_client-tls._tcp.{{ include "bellwether.domain" . }} --ca=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key'
+              answers() { bellwether status --json "$@" 2>/dev/null | grep -c '"error": null'; }
+              if [ "$(answers $tls)" -gt "$(answers $plain)" ]; then exec "$@" $tls; fi
+              exec "$@"
+            - sh
+            {{- end }}
             - bellwether
             - members
             - scale

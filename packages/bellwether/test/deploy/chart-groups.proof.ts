@@ -53,13 +53,13 @@ describe('a release with a named group', { timeout: 900_000 }, () => {
     expect(await using(await throughService(2181), {}, rootOf)).toEqual(['zookeeper']);
   });
 
-  it("keeps the Service's port when clients must use TLS", async () => {
+  it("keeps the Service's port when clients must use TLS, and on the way back", async () => {
     const authority = new CertificateAuthority();
     const ca = authority.certificate;
     const { key, cert } = authority.issue([`*.${HEADLESS}`, HEADLESS]);
     await addSecret('keys', { 'tls.key': key, 'tls.crt': cert, 'ca.crt': ca });
     const tls = { ca, ...authority.issue(['app']) };
-    for (const clients of ['accepted', 'required']) {
+    for (const clients of ['accepted', 'required', 'accepted']) {
       const keys = 'tls.enabled=true,tls.existingSecret=keys,tls.peers=accepted';
       await outputOf(release(keys, `tls.clients=${clients}`));
       expect(await using(await throughService(2191), { tls }, rootOf)).toContain('brokers');

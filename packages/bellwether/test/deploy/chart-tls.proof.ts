@@ -17,6 +17,19 @@ const VALUES = [
   'persistence.dataLogDir.enabled=true,heapSize=512',
 ];
 
+/** `health` in a pod gets an answer from each node itself. */
+async function expectAllAt(port: number): Promise<void> {
+  await untilVoters(3);
+  const [, ...others] = (await health()).nodes.map(({ clients }) => clients);
+  expect(others).toEqual([1, 2].map((id) => `zk-${id}.${HEADLESS}:${port}`));
+}
+
+async function uninstall(): Promise<void> {
+  await outputOf(plane.helm('uninstall', 'zk', '--wait'));
+  await until('no pod runs', () => runner.history.every(({ container }) => !container.isRunning));
+  rmSync(runner.claims, { recursive: true });
+}
+
 describe('a TLS-only release', () => {
   let witness: Witness;
   afterAll(() => witness?.stop());
@@ -66,9 +79,7 @@ describe('a TLS-only release', () => {
 
 describe('a release that began without TLS', () => {
   it('switches to it in three upgrades', { timeout: 900_000 }, async () => {
-    await outputOf(plane.helm('uninstall', 'zk', '--wait'));
-    await until('no pod runs', () => runner.history.every(({ container }) => !container.isRunning));
-    rmSync(runner.claims, { recursive: true });
+    await uninstall();
     await outputOf(release('minReadySeconds=0'));
     await untilVoters(3);
     const witness = await Witness.start(HEADLESS);
@@ -80,4 +91,36 @@ describe('a release that began without TLS', () => {
     }
     expect((await health()).plaintextLinks).toEqual([]);
   });
+});
+
+describe('a release that began with TLS only', () => {
+  let witness: Witness;
+  afterAll(() => witness?.stop());
+
+  it('lets plaintext clients in by an upgrade', async () => {
+    // Of three pods that are deleted together, one waits in its hook until the time is over.
+    await outputOf(release('replicaCount=1'));
+    await uninstall();
+    await outputOf(release(WITH_KEYS, 'minReadySeconds=0'));
+    await untilVoters(3);
+    await outputOf(release('tls.clients=accepted'));
+    await expectAllAt(2181);
+  });
+
+  it('lets them in by a rollback', async () => {
+    await outputOf(release('tls.clients=required'));
+    await expectAllAt(2281);
+    await outputOf(plane.helm('rollback', 'zk', '--wait', '--timeout=4m'));
+    await expectAllAt(2181);
+    witness = await Witness.start(HEADLESS);
+  });
+
+  it.each(['tls.peers=preferred', 'tls.peers=accepted', 'tls.enabled=false'])(
+    'goes back to %s',
+    async (value) => {
+      await outputOf(release(value));
+      await expectAllAt(2181);
+      await witness.expectUnharmed(`back to ${value}`);
+    },
+  );
 });
