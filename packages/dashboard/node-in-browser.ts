@@ -10,8 +10,10 @@ export function nodeInBrowser(parts: string): Plugin {
   return {
     name: 'node-in-browser',
     enforce: 'pre',
-    // The trailing slash selects the npm package rather than the Node.js module.
     config: () => ({
+      // The directory lock reads it when its module loads.
+      define: { 'process.pid': '0' },
+      // The trailing slash selects the npm package rather than the Node.js module.
       build: { rolldownOptions: { transform: { inject: { Buffer: ['buffer/', 'Buffer'] } } } },
     }),
     resolveId: (id) => (id.startsWith('node:') ? NODE_MODULE : undefined),

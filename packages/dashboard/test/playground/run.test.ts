@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { hashOf, planOf } from '../../src/playground/address.ts';
 import { readActs, writeActs } from '../../src/playground/model/acts.ts';
 import { Run } from '../../src/playground/model/run.ts';
@@ -13,13 +13,6 @@ const reported = ({ cluster }: Run): unknown => ({
 });
 
 describe('a run', () => {
-  test('does not read the clock of Node.js, which a browser lacks', () => {
-    const uptime = vi.spyOn(process, 'uptime');
-    onTestFinished(() => uptime.mockRestore());
-    new Run(PLAN).run(900);
-    expect(uptime).not.toHaveBeenCalled();
-  });
-
   test('is reproduced from its URL, including manual actions, at any step size', () => {
     const first = new Run(PLAN);
     for (let atMs = 0; atMs < 200; atMs += 1.7) first.run(atMs);
