@@ -58,7 +58,11 @@ it.for([
   async ([fault, mode]) => {
     // No timeout can move the work within a wait of this test.
     const more = { patienceMs: 60_000, drainTimeoutMs: 100 };
-    const { app, until, slotsOf, command, replace } = await deploy(mode, 'bystanders', more);
+    const { app, until, untilEnded, slotsOf, command, start } = await deploy(
+      mode,
+      'bystanders',
+      more,
+    );
     const record = async () =>
       (await app.client.getData(roleRecordPath(`${app.root}/singletons/good`))).data.toString();
     await app.queue('q').put('long', { attempts: 1 });
@@ -67,7 +71,9 @@ it.for([
       const slots = slotsOf(work);
       command(slots.at(-1)!, fault);
       await until(work, slots.length + 1);
-      await replace(slots.at(-1)!);
+      // It may still drain its item, for which a kill would be a death without an explanation.
+      await untilEnded(slots.at(-1)!);
+      await start(slots.at(-1)!);
       await expect.poll(record, SLOW).not.toContain('suspicion');
       await expect
         .poll(() => app.queue('q').status(), SLOW)

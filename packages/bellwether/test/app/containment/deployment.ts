@@ -55,9 +55,10 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
   };
   const isAlive = (slot: number): boolean =>
     (children[slot]!.exitCode ?? children[slot]!.signalCode) === null;
+  const untilEnded = (slot: number) => expect.poll(() => isAlive(slot), SLOW).toBe(false);
   const kill = async (slot: number): Promise<void> => {
     children[slot]!.kill('SIGKILL');
-    await expect.poll(() => isAlive(slot)).toBe(false);
+    await untilEnded(slot);
   };
   onTestFailed(() => console.log(lines.map(({ slot, line }) => `${slot} ${line}`).join('\n')));
   onTestFinished(async () => {
@@ -75,6 +76,7 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
     app,
     slotsOf,
     until,
+    untilEnded,
     start,
     kill,
     command: (slot: number, fault: string) => void children[slot]!.stdin!.write(`${fault}\n`),
