@@ -38,10 +38,12 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
   const root = mkdtempSync(join(tmpdir(), 'bellwether-containment-'));
   const children: ChildProcess[] = [];
   const lines: { readonly slot: number; readonly line: string }[] = [];
-  const slotsOf = (start: string): number[] =>
-    lines.flatMap(({ slot, line }) => (line.startsWith(start) ? [slot] : []));
-  const until = (start: string, count: number) =>
-    expect.poll(() => slotsOf(start).length, SLOW).toBeGreaterThanOrEqual(count);
+  const slotsOf = (start: string, part = ''): number[] =>
+    lines.flatMap(({ slot, line }) =>
+      line.startsWith(start) && line.includes(part) ? [slot] : [],
+    );
+  const until = (start: string, count: number, part?: string) =>
+    expect.poll(() => slotsOf(start, part).length, SLOW).toBeGreaterThanOrEqual(count);
   const start = async (slot: number, role: object = { kind, isScript: mode === 'scripts' }) => {
     const dataDir = mode === 'dataDir' ? join(root, `${slot}`) : undefined;
     const given = JSON.stringify({ ...options, ...more, ...role, dataDir });
@@ -105,7 +107,8 @@ export async function expectContained(
   const reports = kind === 'node-cron' ? 3 - victims : 1;
   await arm(fault);
   for (const round of [0, 1]) {
-    await until('HELD_BACK', (round + 1) * reports);
+    // A replacement may report the earlier crash too, while it waits out the backoff.
+    await until('HELD_BACK', reports, `crashes in a row: ${round + 1}`);
     // The script may have been connected to a victim.
     await retry(app.client, () => app.client.sync('/'));
     expect(await app.counter('c').add()).toBe(round + 1);
