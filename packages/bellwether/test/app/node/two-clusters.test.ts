@@ -11,22 +11,23 @@ import { linkedHosts, type LinkedReplica } from './linked-replicas.ts';
 
 const TIMEOUT = { timeout: 120_000 };
 
-/** Records the fencing tokens with which a singleton runs. */
+/** Records the runs of a singleton. Two clusters formed in one millisecond issue equal tokens. */
 function mailers() {
-  const running = new Set<number>();
+  const running = new Set<{ readonly fencingToken: number }>();
   const all: number[] = [];
   return {
     all,
     count: () => expect.poll(() => running.size, SLOW),
     /** Waits for a single holder, whose token a fenced resource would accept. */
     untilOneAbove: (token: number) =>
-      expect.poll(() => [...running].map((it) => it > token), SLOW).toEqual([true]),
+      expect.poll(() => [...running].map((it) => it.fencingToken > token), SLOW).toEqual([true]),
     runOn({ app }: LinkedReplica): void {
       app.singleton('mailer', async ({ signal, fencingToken }) => {
+        const run = { fencingToken };
         all.push(fencingToken);
-        running.add(fencingToken);
+        running.add(run);
         await once(signal, 'abort');
-        running.delete(fencingToken);
+        running.delete(run);
       });
     },
   };
