@@ -15,8 +15,8 @@ interface Original {
 /**
  * A copy-on-write view of the state at one zxid. It can be read repeatedly while later commands are
  * applied, and costs memory in proportion to those changes, at most the size of the tree. Unlike a
- * snapshot, it yields parents before children and does not mark znodes, so a snapshot can run at
- * the same time. A tree has at most one.
+ * snapshot, it yields parents before children and does not mark znodes, so a snapshot and other
+ * frozen states can be read at the same time.
  */
 export class FrozenState implements ChangeObserver {
   readonly zxid: number;
@@ -28,14 +28,13 @@ export class FrozenState implements ChangeObserver {
   readonly #originals = new Map<ZnodeId, Original>();
 
   constructor(tree: Tree, sessions: Iterable<Session>, zxid: number) {
-    assert(tree.frozen === undefined, 'one frozen state at a time');
     this.#tree = tree;
     this.zxid = zxid;
     this.aclLists = tree.acls.lists().map(({ acls }) => acls);
     for (const { id, clientId, timeoutMs } of sessions) {
       this.sessions.set(clientId ?? BigInt(id), timeoutMs);
     }
-    tree.frozen = this;
+    tree.frozen = [...tree.frozen, this];
   }
 
   beforeChange(znode: Znode): void {
@@ -50,7 +49,7 @@ export class FrozenState implements ChangeObserver {
   *znodes<T extends StoredZnode>(into: T): Generator<T, void> {
     const levels = [[this.#tree.get('/')!.id].values()];
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
-      assert(this.#tree.frozen === this, 'it is read before it is released');
+      assert(this.#tree.frozen.includes(this), 'it is read before it is released');
       const id = level.next().value;
       if (id === undefined) {
         levels.pop();
@@ -78,7 +77,7 @@ export class FrozenState implements ChangeObserver {
 
   /** Ends the view and frees its copies. */
   release(): void {
-    if (this.#tree.frozen === this) this.#tree.frozen = undefined;
+    this.#tree.frozen = this.#tree.frozen.filter((state) => state !== this);
     this.#originals.clear();
   }
 }

@@ -36,8 +36,8 @@ export class Tree {
   snapshotNumber = 0;
   /** The snapshot in progress. */
   observer: ChangeObserver | undefined = undefined;
-  /** The backup in progress. */
-  frozen: ChangeObserver | undefined = undefined;
+  /** The backups in progress. */
+  frozen: readonly ChangeObserver[] = [];
   /**
    * Offset of zxids from log indexes. A tree restored from a backup has the zxids of another log.
    */
@@ -298,7 +298,7 @@ export class Tree {
 
   private beforeChange(znode: Znode): void {
     this.observer?.beforeChange(znode);
-    this.frozen?.beforeChange(znode);
+    for (const state of this.frozen) state.beforeChange(znode);
     this.undos?.push({ kind: 'changed', znode, saved: saveZnode(znode) });
   }
 
@@ -322,7 +322,7 @@ export class Tree {
 
   private remove(znode: Znode, parent: Znode): void {
     this.observer?.beforeChange(znode);
-    this.frozen?.beforeChange(znode);
+    for (const state of this.frozen) state.beforeChange(znode);
     this.znodes.childLists.beforeRemoval(parent, znode);
     this.znodes.unlist(znode);
     this.znodes.links.remove(parent, znode.id);

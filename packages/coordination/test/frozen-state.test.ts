@@ -1,6 +1,7 @@
 import { CreateMode, READ_ACL, OPEN_ACL } from '@bellwether/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { FrozenState } from '../src/frozen-state.ts';
 import type { StoredZnode } from '../src/stored-znode.ts';
 import { freeze } from '../src/whole-state.ts';
 import { command, op, restored, takeSnapshot, World } from './world.ts';
@@ -51,6 +52,25 @@ describe('a frozen state', () => {
       expect(read(changeSome)).toEqual(atOnce);
       expect(read(changeSome)).toEqual(atOnce);
       expect(restored(takeSnapshot(snapshot), index).digest()).toBe(digest);
+    });
+    fc.assert(property, { seed: 1, numRuns: 50 });
+  });
+
+  it('is independent of another that begins later, or is released earlier', () => {
+    const contentsOf = (state: FrozenState): string[] =>
+      Array.from(state.znodes({} as StoredZnode), (znode) => JSON.stringify(znode));
+    const property = fc.property(changes, changes, changes, fc.nat(1), (a, b, c, released) => {
+      const world = new World();
+      const states = [a, b].map((before) => {
+        for (const each of before) change(world, each);
+        const state = freeze(world.coordinator);
+        return { state, contents: contentsOf(state) };
+      });
+      for (const each of c) change(world, each);
+      for (const { state, contents } of states) expect(contentsOf(state)).toEqual(contents);
+      states.splice(released, 1)[0]!.state.release();
+      for (const each of a) change(world, each);
+      expect(contentsOf(states[0]!.state)).toEqual(states[0]!.contents);
     });
     fc.assert(property, { seed: 1, numRuns: 50 });
   });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { lastZxid, replacementOf, ReplacementSteps } from '@bellwether/coordination';
 import { JuteWriter, OpCode, Permission, writeSetAclRequest } from '@bellwether/protocol';
 import { describe, expect, it, vi } from 'vitest';
+import type { BackupContent } from '../../src/zookeeper/backup-format/backup-content.ts';
 import { BackupReader } from '../../src/zookeeper/backup-format/backup-reader.ts';
 import { BACKUP_LIMITS } from '../../src/zookeeper/backup-format/limits.ts';
 import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
@@ -168,6 +169,24 @@ describe('the admin command restore', () => {
     body.destroy();
     await seen(() => !isStaged(server));
     expect(await postRestore(url, BACKUP)).toMatchObject({ status: 200 });
+  });
+
+  it('runs beside a scheduled backup, which keeps the earlier tree', async () => {
+    const { server, url } = await startWithAdmin();
+    await (await server.client()).create('/earlier', 'x');
+    const { backups } = server.server;
+    const reader = new BackupReader('it');
+    const takeLater = async ({ chunks }: BackupContent): Promise<void> => {
+      const response = await get(`${url}/snapshot`);
+      await response.arrayBuffer();
+      expect(response.status).toBe(200);
+      await backups.checkMayDestroy([]);
+      expect(await postRestore(url, BACKUP)).toMatchObject({ status: 200 });
+      for await (const chunk of chunks) reader.feed(chunk);
+    };
+    await backups.backUp([], takeLater, 'schedule');
+    expect(reader.end()).toMatchObject({ znodes: 5, sessions: 1, digest: 'matches' });
+    expect(server.server.coordinator.znodeCount).toBeGreaterThan(2_000);
   });
 
   it("yields to another node's restore, which the leader aborts if it stalls", async () => {

@@ -3,12 +3,18 @@ import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
 import type { NodeView } from '../../src/remote/reports/node-view.ts';
+import { beginRestore } from '../moving/backup-support.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { GROUP } from './cluster-config.ts';
-import { withCluster } from './cluster-fixture.ts';
+import { type TestCluster, withCluster } from './cluster-fixture.ts';
 
 const SOON = { timeout: 30_000 };
+
+async function threeMoreBackups(cluster: TestCluster): Promise<void> {
+  const taken = () => cluster.logs().split('scheduled backup written and verified').length - 1;
+  await expect.poll(taken, SOON).toBeGreaterThan(taken() + 2);
+}
 
 it(
   'real nodes back up all groups on a schedule, and report a failure',
@@ -37,10 +43,7 @@ it(
         const { out } = await outcomeOf('groups', 'list', '--json', server);
         const atGroup = `--server=${JSON.parse(out).groups[0].servers}`;
         await outcomeOf('create', '/topic', 'events', atGroup);
-        const taken = (): number =>
-          cluster.logs().split('scheduled backup written and verified').length - 1;
-        const before = taken();
-        await expect.poll(taken, SOON).toBeGreaterThan(before + 2);
+        await threeMoreBackups(cluster);
 
         const kept = join(scratch, 'kept');
         renameSync(directory, kept);
@@ -77,3 +80,32 @@ it(
     );
   },
 );
+
+it("a user's restore does not hold up the schedule, on any node", { timeout: 90_000 }, async () => {
+  const directory = scratchDirectory();
+  chmodSync(directory, 0o777);
+  const config = [`bellwether.backups.directory=${directory}`, 'bellwether.backups.everyMs=1000'];
+  await withCluster(
+    async (cluster) => {
+      const leader = await cluster.waitUntilServing();
+      const other = cluster.nodes.find((node) => node !== leader)!;
+      const add = ['groups', 'add', 'far', `--nodes=${other.id}`, `--server=${other.address}`];
+      expect(await outcomeOf(...add)).toMatchObject({ code: 0 });
+      const uploads = [];
+      for (const [node, path] of [
+        [leader, 'commands'],
+        [other, 'commands/groups/far'],
+      ] as const) {
+        const url = `http://${node.addressAt((await node.view())!.admin!.port)}/${path}`;
+        // When one is refused, the other has the users' turn, and waits for its file.
+        const pair = [beginRestore(url), beginRestore(url)];
+        for (const { body } of pair) body.flushHeaders();
+        expect(await Promise.race(pair.map(({ answer }) => answer))).toMatchObject({ status: 429 });
+        uploads.push(...pair);
+      }
+      await threeMoreBackups(cluster);
+      for (const { body } of uploads) body.destroy();
+    },
+    { config, without: ['slowFlushes'] },
+  );
+});

@@ -22,6 +22,7 @@ import { MessageKind } from '../../node/peer-messages.ts';
 import type { Replica } from '../../node/replica.ts';
 import type { BackupContent } from '../../zookeeper/backup-format/backup-content.ts';
 import { readTreeTag, tagOfReplica } from '../../zookeeper/backup-format/tree-tag.ts';
+import type { Requester } from '../../zookeeper/backups/backups.ts';
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { BackupFiles, TreeRestore } from '../backend.ts';
@@ -41,12 +42,17 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
   defaultGroup.messages.on(MessageKind.backupStream, (from, bytes) => {
     groups.onMessage(from, bytes);
   });
-  const take = <T>(use: (backup: BackupContent | Image) => Promise<T>): Promise<T> =>
-    defaultGroup.service.backups.backUp([], async (tree) => {
+  const take = <T>(
+    by: Requester,
+    use: (backup: BackupContent | Image) => Promise<T>,
+  ): Promise<T> => {
+    const withGroups = async (tree: BackupContent): Promise<T> => {
       if (catalogue.groups.size === 0) return use(tree);
       const useImage = () => imageOf(defaultGroup, tree, groups).then(use);
       return parts.groups?.duringBackup(useImage) ?? useImage();
-    });
+    };
+    return defaultGroup.service.backups.backUp([], withGroups, by);
+  };
   let wasSavedWithoutGroups = false;
   return {
     get contents() {
@@ -63,19 +69,19 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     isPremature: () => parts.groups?.all.some(({ state }) => state === 'opening') === true,
     save: (file, downGroups) => {
       wasSavedWithoutGroups = catalogue.groups.size === 0 && !parts.groups?.all.length;
-      return take(async (backup) => {
+      return take('schedule', async (backup) => {
         if ('parts' in backup) return saveScheduled(backup, file, downGroups);
         const { saveBackup } = await import('../../zookeeper/backup-format/backup-file.ts');
         return saveBackup(backup, file);
       });
     },
     write: (file) =>
-      take(async (backup) => {
+      take('user', async (backup) => {
         if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });
         else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir });
       }).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
     read: (use) =>
-      take(async (backup) => {
+      take('user', async (backup) => {
         if (!('parts' in backup)) return use(backup.chunks);
         const chunks = encodeArchive(backup);
         try {

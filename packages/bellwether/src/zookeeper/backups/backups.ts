@@ -25,12 +25,15 @@ import { checkMayDestroyAll, checkMayReadAll } from './tree-rights.ts';
 
 const ID_BYTES = 6;
 
-/** Runs the backups and restores of one tree on this node, one at a time. */
+/** Users cannot know when a scheduled backup runs, so it does not take their turn. */
+export type Requester = 'user' | 'schedule';
+
+/** Runs the backups and restores of one tree on this node, one at a time for each requester. */
 export class Backups {
   readonly #replica: Replica;
   readonly #coordinator: Coordinator;
   readonly #support: FeatureCheck;
-  #isBusy = false;
+  readonly #active = new Set<Requester>();
   #defersDiskRecords = false;
   /** The last time that any node asked whether a restore may begin. */
   #askedMs = -Infinity;
@@ -59,8 +62,13 @@ export class Backups {
    *
    * @throws Refusal, or the error of `use`
    */
-  backUp<T>(caller: readonly Identity[], use: (content: BackupContent) => Promise<T>): Promise<T> {
-    return this.read(caller, async () => {
+  backUp<T>(
+    caller: readonly Identity[],
+    use: (content: BackupContent) => Promise<T>,
+    requester: Requester = 'user',
+  ): Promise<T> {
+    return this.#alone(requester, async () => {
+      checkMayReadAll(this.#coordinator, caller);
       const state = freeze(this.#coordinator);
       try {
         return await use(await backupOf(state, tagOfReplica(this.#replica)));
@@ -72,7 +80,7 @@ export class Backups {
 
   /** Runs `work` on an up-to-date state, if the caller may read all of it. @throws Refusal */
   read<T>(caller: readonly Identity[], work: () => Promise<T>): Promise<T> {
-    return this.#alone(() => {
+    return this.#alone('user', () => {
       checkMayReadAll(this.#coordinator, caller);
       return work();
     });
@@ -91,23 +99,30 @@ export class Backups {
 
   /** Checks that a restore could begin. @throws Refusal */
   async checkRestore(wishes: RestoreOptions): Promise<void> {
-    await this.#alone(() => this.#prepareRestore(wishes));
+    await this.#alone('user', () => this.#prepareRestore(wishes));
+  }
+
+  /** Checks that the current ACLs allow a caller to read the whole tree. @throws Refusal */
+  async checkMayRead(caller: readonly Identity[]): Promise<void> {
+    await this.catchUp();
+    checkMayReadAll(this.#coordinator, caller);
   }
 
   /** Checks that the current ACLs allow a caller to destroy the whole tree. @throws Refusal */
-  checkMayDestroy(caller: readonly Identity[]): Promise<void> {
-    return this.#alone(() => Promise.resolve(checkMayDestroyAll(this.#coordinator, caller)));
+  async checkMayDestroy(caller: readonly Identity[]): Promise<void> {
+    await this.catchUp();
+    checkMayDestroyAll(this.#coordinator, caller);
   }
 
   /** Replaces the tree of the whole cluster. @throws as `RunningRestore.run` */
   restore(backup: AsyncIterable<Uint8Array>, wishes: RestoreOptions): Promise<Restored> {
-    return this.#alone(async () => {
+    return this.#alone('user', async () => {
       this.#restore = new RunningRestore(await this.#prepareRestore(wishes), {
         replica: this.#replica,
         coordinator: this.#coordinator,
         support: this.#support,
       });
-      return await this.#restore.run(backup, wishes);
+      return await this.#restore.run(backup, wishes).finally(() => (this.#restore = undefined));
     });
   }
 
@@ -141,16 +156,17 @@ export class Backups {
     this.#defersDiskRecords = isDeferred;
   }
 
-  /** Runs `work` exclusively, once the state is up to date. */
-  async #alone<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#isBusy) throw new Refusal(429, 'this node is busy with another backup or restore');
-    this.#isBusy = true;
+  /** Runs `work` as the requester's only task, once the state is up to date. */
+  async #alone<T>(requester: Requester, work: () => Promise<T>): Promise<T> {
+    if (this.#active.has(requester)) {
+      throw new Refusal(429, 'this node is busy with another backup or restore');
+    }
+    this.#active.add(requester);
     try {
       await this.catchUp();
       return await work();
     } finally {
-      this.#isBusy = false;
-      this.#restore = undefined;
+      this.#active.delete(requester);
     }
   }
 

@@ -32,22 +32,28 @@ import type { BackupContent } from '../backup-format/backup-content.ts';
 import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
 import { tagOfReplica } from '../backup-format/tree-tag.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
-import type { Backups } from './backups.ts';
+import type { Backups, Requester } from './backups.ts';
 import { INDETERMINATE, type Restored, type RestoreOptions } from './running-restore.ts';
 
 /** The backups of one tree, on this node or through a peer. */
 export type TreeBackups = Pick<Backups, 'backUp' | 'checkRestore' | 'restore'>;
 
+interface Reader {
+  readonly caller: readonly Identity[];
+  /** A user when absent, as in requests of older releases. */
+  readonly requester?: Requester | undefined;
+}
+
 /** A request to a peer that has the group. The peer checks the caller's permissions. */
 type Request = { readonly group: string } &
   /** A probe asks only whether the state could be sent. */
   (
-    | { readonly type: 'backup'; readonly caller: readonly Identity[]; readonly isProbe?: true }
+    | ({ readonly type: 'backup'; readonly isProbe?: true } & Reader)
     /** Without a file's token, the restore is only checked. */
     | { readonly type: 'restore'; readonly wishes: RestoreOptions; readonly token?: string }
   );
 
-interface Selection {
+interface Selection extends Pick<Reader, 'requester'> {
   /** The named groups to include, as far as they exist; all when absent. */
   readonly only?: readonly string[] | undefined;
   /** Whether a group that is down fails when its part is read, or is listed as missing. */
@@ -96,7 +102,7 @@ export class ClusterBackups implements BackupSource {
 
   /** @throws Refusal; DataError; ClusterError */
   async save(file: string, downGroups: 'fail' | 'omit'): Promise<SavedCluster> {
-    const image = await this.image(SUPER_USER, { downGroups: 'omit' });
+    const image = await this.image(SUPER_USER, { downGroups: 'omit', requester: 'schedule' });
     const { missing } = image.manifest;
     if (missing && downGroups === 'fail') throw new Refusal(503, missingText(missing));
     return await saveClusterBackup(image, pathFor(image.manifest, file));
@@ -107,8 +113,9 @@ export class ClusterBackups implements BackupSource {
    *
    * @throws Refusal, here or while the parts are read
    */
-  async image(caller: readonly Identity[], { only, downGroups }: Selection): Promise<Image> {
-    await this.#defaultGroup.service.backups.read(caller, () => Promise.resolve());
+  async image(caller: readonly Identity[], selection: Selection): Promise<Image> {
+    const { only, downGroups, requester } = selection;
+    await this.#defaultGroup.service.backups.checkMayRead(caller);
     const { consensus, settings, wallMs } = this.#defaultGroup.options;
     const groups = [...this.groups.values()].filter(({ name }) => only?.includes(name) ?? true);
     const { readable, missing } =
@@ -131,7 +138,7 @@ export class ClusterBackups implements BackupSource {
       history: tagOfReplica(this.#defaultGroup),
       ...(missing.length > 0 && { missing }),
     } as const;
-    return { manifest, parts: this.#parts([null, ...readable], caller) };
+    return { manifest, parts: this.#parts([null, ...readable], { caller, requester }) };
   }
 
   /** For a group that is not open on this node; undefined if the cluster has none of that name. */
@@ -141,10 +148,8 @@ export class ClusterBackups implements BackupSource {
     const request = { type: 'restore', group: name } as const;
     return {
       backUp: async (caller, use) => {
-        for await (const { index, bytes = 0, chunks } of this.#parts(
-          [this.#withNodes(group)],
-          caller,
-        )) {
+        const parts = this.#parts([this.#withNodes(group)], { caller });
+        for await (const { index, bytes = 0, chunks } of parts) {
           return await use({ zxid: index, bytes, chunks: chunks as BackupContent['chunks'] });
         }
         throw new Refusal(NOT_HERE, `there is no group ${name}`);
@@ -165,10 +170,7 @@ export class ClusterBackups implements BackupSource {
     await firstReply(isOwn ? this.#serve(request, node) : this.#streams.request(node, request));
   }
 
-  async *#parts(
-    groups: readonly (ReadableGroup | null)[],
-    caller: readonly Identity[],
-  ): AsyncGenerator<Part> {
+  async *#parts(groups: readonly (ReadableGroup | null)[], reader: Reader): AsyncGenerator<Part> {
     const { consensus } = this.#defaultGroup.options;
     for (const record of groups) {
       const group = record?.group.name ?? null;
@@ -177,8 +179,8 @@ export class ClusterBackups implements BackupSource {
         nodes: record?.nodes ?? [consensus.nodeId],
         read: (node) =>
           group === null || node === consensus.nodeId
-            ? this.#ownTree(group, caller)
-            : this.#streams.request(node, { type: 'backup', group, caller }),
+            ? this.#ownTree(group, reader)
+            : this.#streams.request(node, { type: 'backup', group, ...reader }),
         isLocalTo: (error) => [undefined, NOT_HERE, BUSY].includes(statusOf(error)),
         explain: (failures) => refusalOf(group, failures, 503),
       });
@@ -186,7 +188,7 @@ export class ClusterBackups implements BackupSource {
   }
 
   /** The tree stays frozen until the stream is closed. */
-  async *#ownTree(group: string | null, caller: readonly Identity[]): AsyncGenerator<Uint8Array> {
+  async *#ownTree(group: string | null, { caller, requester }: Reader): AsyncGenerator<Uint8Array> {
     const { service, options } = this.#replica(group);
     let release = (): void => {};
     let released: Promise<void> | undefined;
@@ -195,7 +197,7 @@ export class ClusterBackups implements BackupSource {
         resolve(frozen);
         return new Promise((done) => (release = done));
       };
-      released = service.backups.backUp(caller, hold).catch(reject);
+      released = service.backups.backUp(caller, hold, requester).catch(reject);
     });
     try {
       if (!ownsRoot(service.coordinator, caller)) {
@@ -241,7 +243,7 @@ export class ClusterBackups implements BackupSource {
     const { backups } = this.#replica(request.group).service;
     if (request.type === 'backup') {
       if (request.isProbe) return await backups.catchUp();
-      return yield* this.#ownTree(request.group, request.caller);
+      return yield* this.#ownTree(request.group, request);
     }
     const { wishes, token } = request;
     try {

@@ -1,12 +1,15 @@
+import { execFileSync } from 'node:child_process';
 import {
   cpSync,
   createReadStream,
   existsSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -158,6 +161,23 @@ describe("an application's backup", { timeout: 60_000 }, () => {
     expect(
       await refusal('restore', file, '--database', 'total', '--to', `${importFrom}2`),
     ).toContain('it has shop');
+  });
+
+  it('does not hold up the scheduled ones while its reader is slow', async () => {
+    const [directory, pipe] = [scratchDirectory(), join(scratchDirectory(), 'pipe')];
+    const app = await start({
+      dataDir: scratchDirectory(),
+      backups: { directory, everyMs: 1_000, keep: 100 },
+    });
+    await openShop(app);
+    execFileSync('mkfifo', [pipe]);
+    const written = app.backup(pipe);
+    const taken = () => readdirSync(directory).filter((it) => it.endsWith('.backup')).length;
+    try {
+      await expect.poll(taken, { timeout: 30_000 }).toBeGreaterThan(taken() + 1);
+    } finally {
+      await Promise.all([readFile(pipe), written]);
+    }
   });
 
   it('is refused by servers and by the library', async () => {
