@@ -54,6 +54,7 @@ const LAYERS: readonly string[] = [
   'tools',
   'serve',
   'app',
+  'run',
   'testing',
   'cli',
 ];

@@ -61,6 +61,7 @@ export type * from './shared/failover/failover.ts';
 export { GROUP_LIMITS } from './shared/groups/limits.ts';
 export { newIncarnation } from './shared/incarnation.ts';
 export { processNowMs, SharedHold } from './shared/leader-hold.ts';
+export type { LeaseRequest } from './shared/messages.ts';
 export { LEASE_LIMITS } from './shared/leases/lease-rules.ts';
 export { LIMITS } from './shared/limits.ts';
 export type * from './shared/log-note.ts';

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
 import {
   NO_OPTIONS,
   onceAborted,
@@ -30,6 +31,8 @@ import { CrashGate } from '../objects/crashes/crash-gate.ts';
 import { type GroupHost, refusingHost } from './groups/group-host.ts';
 import { createHandler, type AppHandler } from './handler/handler.ts';
 import type { DashboardOptions } from './handler/options.ts';
+import type { ProgramReport } from './handler/program-report.ts';
+import type { StreamListener, Streams } from './streams.ts';
 import type { CronFunction } from '../objects/jobs/cron-run.ts';
 import { CronJob, type CronOptions } from '../objects/jobs/cron.ts';
 import { Roles } from '../objects/jobs/roles.ts';
@@ -55,6 +58,7 @@ import {
 } from '../objects/locks/lock.ts';
 import { AppMembers } from '../objects/members.ts';
 import { DRAIN_MS, LATE_RUNS_MS, OVERTIME_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
+import { checkFunction } from '../objects/arguments.ts';
 import { checkName } from '../objects/object-path.ts';
 import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
 import { warnOfMemoryOnly } from './memory-only.ts';
@@ -80,6 +84,7 @@ export interface OpenAppOptions extends PatienceOptions {
   readonly name: string;
   readonly metadata?: unknown;
   readonly dashboard?: DashboardOptions | undefined;
+  readonly report?: (() => ProgramReport) | undefined;
   readonly drainTimeoutMs?: number | undefined;
   readonly failFast?: boolean | undefined;
   readonly servedFile?: string | undefined;
@@ -159,6 +164,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       backend,
       context,
       dashboard: options.dashboard,
+      report: options.report,
       servedFile: options.servedFile,
       isClosing: () => this.#closing !== undefined,
       startFailure: () => this.#startFailure,
@@ -321,6 +327,37 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
+   * Accepts connections from `connect` on other replicas. They use the discovery port and its
+   * encryption, and need no majority. Tell the others the listener's address, as in `metadata`.
+   *
+   * @param onConnection receives a paused socket
+   * @throws ClusterError BAD_OPTIONS without `discovery` and `secret` or `tls`; NO_MAJORITY before
+   *   this replica has joined
+   */
+  listen(onConnection: (socket: Socket) => void): StreamListener {
+    checkFunction(onConnection, 'listen()');
+    this.#context.outages.checkJoined('listen');
+    return this.#streams('listen').listen((socket) => {
+      try {
+        onConnection(socket);
+      } catch (error) {
+        socket.destroy();
+        this.#context.reportError(error, 'a listener of streams');
+      }
+    });
+  }
+
+  /**
+   * Opens an encrypted connection to a replica's `listen`, and resolves with a paused socket.
+   * `close` ends the connections at both ends.
+   *
+   * @throws ClusterError BAD_OPTIONS, UNREACHABLE, WRONG_SECRET, ABORTED, TIMED_OUT
+   */
+  async connect(address: string, options: CallOptions = NO_OPTIONS): Promise<Socket> {
+    return this.#streams('connect').connect(address, options);
+  }
+
+  /**
    * Writes the whole state to a file, including all databases and groups, with every write that was
    * acknowledged before the call. If a group is down, it saves the rest to `<file>.partial`, and
    * rejects.
@@ -375,6 +412,13 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #streams(call: string): Streams {
+    const { streams } = this.#backend;
+    if (streams?.isUsable === true) return streams;
+    const needs = 'it needs a replica with `discovery`, and with `secret` or `tls`';
+    throw new ClusterError('BAD_OPTIONS', `${call}: ${needs}`);
   }
 
   #backupsFor(file: unknown): BackupFiles {

@@ -4,6 +4,7 @@ import type { StoredZnode } from '@bellwether/coordination';
 import type { LocalTreeOf, ReplicaIdentity } from '../objects/context.ts';
 import type { CrashBackend } from '../objects/crashes/crash-gate.ts';
 import type { ServerRoutes } from './handler/server-routes.ts';
+import type { Streams } from './streams.ts';
 import type { GroupHost } from './groups/group-host.ts';
 
 export interface TreeRestore {
@@ -52,6 +53,8 @@ export interface Backend extends CrashBackend {
   readonly backups?: BackupFiles | undefined;
   /** Absent without a `dataDir`. */
   readonly groups?: GroupHost | undefined;
+  /** Absent unless this is a replica with an embedded server. */
+  readonly streams?: Streams | undefined;
   /** Receives background failures. The application sets it once. */
   onError: ((error: Error, source?: string) => void) | undefined;
   /** Absent with external servers. @throws ClusterError BAD_OPTIONS */

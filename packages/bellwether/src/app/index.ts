@@ -51,6 +51,8 @@ export type {
 } from '../objects/adapters/express-rate-limit.ts';
 export { keyvStore, type KeyvStore } from '../objects/adapters/keyv.ts';
 export type { AppHandler } from './handler/handler.ts';
+export type { ProgramProblem, ProgramReport } from './handler/program-report.ts';
+export type { StreamListener } from './streams.ts';
 export type { DashboardOptions } from './handler/options.ts';
 export type { AdapterOptions } from '../objects/adapters/options.ts';
 export type { AppCallOptions } from '../objects/outages.ts';

@@ -18,6 +18,7 @@ import {
 } from '@bellwether/cluster/internal';
 import { SESSION_DEFAULT } from '../config/defaults.ts';
 import { problemsInDashboard, type DashboardOptions } from './handler/options.ts';
+import type { ProgramReport } from './handler/program-report.ts';
 import { problemInLog, type LogOption } from './log.ts';
 
 /**
@@ -71,6 +72,11 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    */
   readonly leaseMs?: number | undefined;
   /**
+   * Those of a replica that is frozen or cut off also move after `leaseMs`. A long lease and a longer
+   * `sessionTimeoutMs` then tolerate an outage of nearly the time that a move takes. Default: false.
+   */
+  readonly strictLease?: boolean | undefined;
+  /**
    * Cron runs, queue items and holds with `patient: true` move this long after their process went
    * silent, unless it is known to have ended. They outlast a blocked event loop or a network outage
    * of two thirds of it. With no more than `sessionTimeoutMs`, they move as singletons do. Up to
@@ -110,6 +116,11 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   readonly zone?: string | undefined;
   /** Adds the dashboard to `app.handler`. With `servers`, use theirs instead. Default: none. */
   readonly dashboard?: DashboardOptions | undefined;
+  /**
+   * Adds the program's own state to `bellwether health`, the dashboard, the probes and the metrics.
+   * It is called for each of their requests, and must return quickly. Default: none.
+   */
+  readonly report?: (() => ProgramReport) | undefined;
   /** A log level, `false` for no log, or a logger such as pino or `console`. Default: 'warn'. */
   readonly log?: LogOption | undefined;
   /**
@@ -141,6 +152,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   client: true,
   sessionTimeoutMs: 'positive',
   leaseMs: 'positive',
+  strictLease: 'flag',
   patienceMs: 'positive',
   drainTimeoutMs: 'positive',
   restartTimeoutMs: 'positive',
@@ -149,6 +161,7 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   servedFile: 'text',
   zone: 'text',
   dashboard: true,
+  report: true,
   log: true,
   closeOnSignals: 'flag',
 };
@@ -177,6 +190,7 @@ const EMBEDDED_ONLY = Object.keys({
   ...DISCOVERY_OPTIONS,
   ...EMBEDDED_VARIABLES,
   clientPort: true,
+  strictLease: true,
   backups: true,
   history: true,
 }).filter((option) => !['signal', 'allowMemoryOnly'].includes(option)) as (keyof JoinOptions)[];
@@ -241,6 +255,9 @@ function problemsIn(settings: AppSettings): readonly string[] {
   }
   if (typeof startWaitMs !== 'number' || !(startWaitMs >= 0)) {
     problems.push(`startWaitMs: must be a number from 0 to Infinity, not ${inspect(startWaitMs)}`);
+  }
+  if (settings.report !== undefined && typeof settings.report !== 'function') {
+    problems.push('report: must be a function');
   }
   const logProblem = problemInLog(settings.log);
   if (logProblem !== undefined) problems.push(logProblem);

@@ -30,6 +30,7 @@ import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
 import { patienceMsOf } from '../../objects/patience.ts';
 import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
+import { Streams } from '../streams.ts';
 import { ScriptGate } from '../scripts/replica/script-gate.ts';
 import { EmbeddedServer, PROMOTION_CHECKS } from './embedded-server.ts';
 import { handOverAtExit } from './exit-hand-over.ts';
@@ -45,6 +46,7 @@ const LOCAL_USER = { address: '127.0.0.1', identities: [] };
 export class EmbeddedBackend implements Backend {
   readonly replica: ReplicaIdentity;
   readonly groups: AppGroups | undefined;
+  readonly streams: Streams;
   readonly whenAlone: Promise<void>;
   onError: ((error: Error, source?: string) => void) | undefined;
   /** Has the latest certificates. */
@@ -93,12 +95,20 @@ export class EmbeddedBackend implements Backend {
         ? undefined
         : new AppGroups(log, (error, source) => this.#report(error, source));
     this.#leaseMs = settings.leaseMs ?? LEASE_MS;
-    this.#lease = new SessionLease(this.#leaseMs, platform.processNowMs);
+    this.#lease = new SessionLease(
+      { durationMs: this.#leaseMs, expiresOnSilence: settings.strictLease },
+      platform.processNowMs,
+    );
+    this.streams = new Streams(replica.id, {
+      settings: () => this.#settings,
+      address: () => this.#server?.discoveryAddress,
+    });
     this.#scripts = new ScriptGate(
       {
         settings,
         log,
         groups: this.groups,
+        streams: this.streams,
         server: () => (this.#isAccepting && !this.#isClosing ? this.#server : undefined),
         problem: () => this.#node.problem,
       },
@@ -274,6 +284,7 @@ export class EmbeddedBackend implements Backend {
   async close(): Promise<void> {
     this.#expiry?.close();
     this.#isClosing = true;
+    this.streams.close();
     await this.#client?.close();
     await this.#starting;
     await this.#scripts.server?.leave(this.#server);

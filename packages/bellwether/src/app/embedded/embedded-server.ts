@@ -1,7 +1,9 @@
 import { ClusterError } from '@bellwether/cluster';
 import {
+  type Address,
   type ConsensusClient,
   type BackupSchedule,
+  discoveryAddress,
   historyBoundsOf,
   holdMsOf,
   resolveBackups,
@@ -91,6 +93,7 @@ export class EmbeddedServer {
   readonly tokens: TokenFloor;
   /** The host and port at which its peers reach it. */
   readonly address: string;
+  readonly discoveryAddress: Address;
   readonly #clientPort: number | undefined;
   #schedule: BackupSchedule | undefined;
 
@@ -98,6 +101,7 @@ export class EmbeddedServer {
     const { settings, groups } = options;
     const { host, port } = options.setup.peers[0]!;
     this.address = `${host}:${port}`;
+    this.discoveryAddress = discoveryAddress(options.setup.peers[0]!);
     this.#clientPort = settings.clientPort;
     this.node = assemble(options, { backups: () => this.#schedule?.status });
     this.consensus = this.node.consensus;

@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
 import { type Lease, type LeasePeriod, MissedTime, retry } from '@bellwether/client/internal';
-import { type ConsensusClient, SharedHold } from '@bellwether/cluster/internal';
+import { type ConsensusClient, type LeaseRequest, SharedHold } from '@bellwether/cluster/internal';
 
 interface Renewal {
   readonly client: Client;
@@ -20,6 +20,7 @@ interface Renewal {
  */
 export class SessionLease implements Lease {
   readonly #durationMs: number;
+  readonly #expiresOnSilence: boolean | undefined;
   readonly #nowMs: () => number;
   readonly #missed = new MissedTime(realTime);
   #failure = new AbortController();
@@ -28,8 +29,9 @@ export class SessionLease implements Lease {
   #settledMissedMs = 0;
 
   /** @param nowMs the clock that this thread shares with the consensus */
-  constructor(durationMs: number, nowMs: () => number) {
-    this.#durationMs = durationMs;
+  constructor(terms: Pick<LeaseRequest, 'durationMs' | 'expiresOnSilence'>, nowMs: () => number) {
+    this.#durationMs = terms.durationMs;
+    this.#expiresOnSilence = terms.expiresOnSilence;
     this.#nowMs = nowMs;
   }
 
@@ -58,6 +60,7 @@ export class SessionLease implements Lease {
     consensus.renewLease({
       key: Number(sessionId),
       durationMs: this.#durationMs,
+      expiresOnSilence: this.#expiresOnSilence,
       memory: hold.memory,
     });
   }

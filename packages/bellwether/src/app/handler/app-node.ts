@@ -7,11 +7,13 @@ import { peerViews } from '../../node/peer-views.ts';
 import { type FailoversJson, failoversJson } from '../../node/reports/failover-report.ts';
 import { MachineReporter } from '../../node/reports/machine-reporter.ts';
 import type { GroupFigures } from '../../node/reports/node-report.ts';
+import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
 import { outboxNotes } from '../groups/outbox-reports.ts';
 import { memoryOnlyNotes } from '../memory-only.ts';
+import { readReport, withReport } from './program-report.ts';
 
 /** Starts answering the checks of the other replicas. */
 export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {
@@ -32,9 +34,10 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
     ...outboxNotes(groups),
   ];
+  const amend = (health: ClusterHealth) => withReport(health, readReport(settings.report));
   const names = new KnownNames(views);
   const { keeper } = node.groups;
-  return { product: 'app', defaultGroup, keeper, views, names, groupReports, notes };
+  return { product: 'app', defaultGroup, keeper, views, names, groupReports, notes, amend };
 }
 
 /** A group that the program has closed still votes, and one that has failed is no longer open. */

@@ -4,6 +4,7 @@ import { prometheusText } from '../../node/metrics/prometheus-text.ts';
 import type { Backend } from '../backend.ts';
 import type { AppContext } from '../../objects/context.ts';
 import type { DashboardOptions } from './options.ts';
+import { type ProgramReport, readReport } from './program-report.ts';
 import { REPLICA_METRICS } from './replica-metrics.ts';
 import { WORK_METRICS } from './work-metrics.ts';
 import { ServedFile } from './served-file.ts';
@@ -16,6 +17,7 @@ interface AppParts {
   readonly backend: Backend;
   readonly context: AppContext;
   readonly dashboard: DashboardOptions | undefined;
+  readonly report: (() => ProgramReport) | undefined;
   readonly servedFile: string | undefined;
   readonly isClosing: () => boolean;
   /** The error with which the start has failed in the background. */
@@ -31,7 +33,13 @@ export function createHandler(parts: AppParts): AppHandler {
     parts.context.startup.isDone
       ? backend.unopened
       : (backend.problem ?? 'this replica is starting');
-  const problem = () => parts.startFailure()?.message ?? leaving() ?? backend.problem ?? starting();
+  const ofProgram = () => readReport(parts.report);
+  const problem = () =>
+    parts.startFailure()?.message ??
+    leaving() ??
+    backend.problem ??
+    starting() ??
+    ofProgram().whyNotReady;
   const served = new ServedFile(parts.servedFile);
   // A database that is opened later must not take a replica out of service.
   let hasStarted = false;
@@ -40,7 +48,7 @@ export function createHandler(parts: AppParts): AppHandler {
     if (hasStarted) served.write((text) => parts.context.warn?.(text));
     const hasLeader = backend.hasLeader ?? backend.client.state === 'connected';
     const isProven = hasStarted || (served.wasThere && !hasLeader);
-    return leaving() ?? (isProven ? backend.ownProblem : starting());
+    return leaving() ?? (isProven ? backend.ownProblem : starting()) ?? ofProgram().whyNotServing;
   };
   const work = new WorkReader(parts.context);
   return handlerOf({
@@ -55,9 +63,9 @@ export function createHandler(parts: AppParts): AppHandler {
       const ofWork = prometheusText(WORK_METRICS, await work.report(), '');
       const { failuresTolerated, routes } = backend;
       const report = { isReady: problem() === undefined, failuresTolerated, ...counts() };
-      return (
-        prometheusText(REPLICA_METRICS, report, '') + ofWork + ((await routes?.metrics()) ?? '')
-      );
+      const ofServer = (await routes?.metrics()) ?? '';
+      const own = ofProgram().metrics ?? '';
+      return prometheusText(REPLICA_METRICS, report, '') + ofWork + ofServer + own;
     },
     serveDashboard: async (exchange) => {
       if (backend.routes !== undefined) return await backend.routes.serveDashboard(exchange);

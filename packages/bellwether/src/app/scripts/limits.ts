@@ -12,6 +12,8 @@ export const SCRIPT_LIMITS = {
   descriptorShare: 1 / 4,
   /** Further connections, which keep the command line working on a full replica. */
   adminConnections: 8,
+  /** The connections from `app.connect` that a replica accepts. */
+  streamsMax: 20_000,
   /** They fit the largest write and the largest result of a database, as text. */
   requestBytesMax: 8 * MIB,
   replyBytesMax: 400 * MIB,

@@ -1,7 +1,8 @@
 /*
  * The protocol between a script and a replica's discovery port. After the TLS handshake, each side
  * sends one line, whose field `script` is a `Greeting` or a `Welcome`. A 'session' then carries
- * ZooKeeper's protocol, and every other service these frames, with big-endian numbers:
+ * ZooKeeper's protocol, a 'stream' any bytes, and every other service these frames, with big-endian
+ * numbers:
  *
  *     length of the body u32 | type u8 | call u32 | body
  */
@@ -16,6 +17,8 @@ export type Service =
   /** `sessionId` is that of the session to resume, or 0. */
   | { readonly service: 'session'; readonly sessionId: number }
   | { readonly service: 'database'; readonly database: string }
+  /** `listener` identifies a call of `app.listen`. What follows is the program's own. */
+  | { readonly service: 'stream'; readonly listener: string }
   /** Both take an `AdminRequest`. A replica that is not ready accepts only 'diagnosis'. */
   | { readonly service: 'admin' | 'diagnosis' };
 

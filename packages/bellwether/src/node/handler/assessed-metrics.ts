@@ -19,7 +19,7 @@ export async function assessedMetrics(
 ): Promise<string> {
   const groups = node.groupReports();
   const view = { ...node.defaultGroup.view(), groups };
-  const health = await ownHealth(view, status, new ScrapeTurns());
+  const health = await ownHealth(view, status, new ScrapeTurns(), node.amend);
   const text = prometheusText(HEALTH_METRICS, health, '');
   if (replicas === undefined) return text;
   const names = groups.map(({ name }) => name);

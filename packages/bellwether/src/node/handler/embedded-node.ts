@@ -1,4 +1,5 @@
 import type { GroupKeeper } from '@bellwether/cluster/internal';
+import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { PeerViews } from '../peer-views.ts';
 import type { Reporter } from '../reports/node-report.ts';
@@ -18,4 +19,6 @@ export interface EmbeddedNode {
   groupReports(): readonly GroupReport[];
   /** The product's own additions to the notes of a health check. */
   notes?(): readonly string[];
+  /** Adds what the program reports about itself to the result of a health check. */
+  readonly amend?: (health: ClusterHealth) => ClusterHealth;
 }

@@ -86,7 +86,8 @@ export class PeerCheck {
     const { answers } = observation;
     const names = this.#namesAmong(answers);
     const voice = new Voice('embedded', names);
-    const health = await healthIn(observation, voice);
+    const ofCluster = await healthIn(observation, voice);
+    const health = this.#node.amend?.(ofCluster) ?? ofCluster;
     const ofProduct = (this.#node.notes?.() ?? []).map((note) => voice.quote(note));
     const notes = [...(health.notes ?? []), ...ofProduct];
     // The advice on zones names a server's commands.

@@ -30,12 +30,13 @@ export async function ownHealth(
   { groups = [], ...view }: FullView,
   status: NodeStatus | undefined,
   turns: ScrapeTurns,
+  amend = (health: ClusterHealth): ClusterHealth => health,
 ): Promise<OwnHealth> {
   const answer = answerFromView(THIS_NODE, view);
   const list = presentMembers(view, status);
   const assess = (some: typeof groups) =>
     healthIn({ list, answers: [{ ...answer, groups: some }] });
-  const cluster = await assess([]);
+  const cluster = amend(await assess([]));
   const statuses = new Set([cluster.status]);
   const problems = [...cluster.problems];
   const isMember = list?.members.some(({ id }) => id === view.node) ?? true;

@@ -30,7 +30,8 @@ export function appHealthText(health: AppHealth): string {
     const rows = groups.filter((it) => it.kind === kind).map((it) => groupCells(it, health));
     return tableOf([heading, ...GROUP_HEADINGS], rows);
   };
-  return [headline(health), quorumLine(health), ...witnessLines(health), ...notes]
+  return [headline(health), ...programLines(health), quorumLine(health), ...witnessLines(health)]
+    .concat(notes)
     .concat(replicas, ofKind('sqlite', 'database'), ofKind('machine', 'group'))
     .concat(problemLines(problems))
     .map((line) => `${oneLine(line)}\n`)
@@ -53,9 +54,13 @@ function headline(health: AppHealth): string {
   const down = groups.filter(({ state }) => state === 'down').map(groupTitle);
   const [verdict, app] = [VERDICTS[status], `application "${application}"`];
   if (leader === null) return `${verdict}: ${app} has no leader`;
+  if (health.program?.isDown) return `${verdict}: the program of ${app} is not serving`;
   if (down.length > 0) return `${verdict}: ${down.join(', ')}; the rest of ${app} is serving`;
   return `${verdict}: replica ${nameOf(leader.node, health)} leads ${app}`;
 }
+
+const programLines = ({ program }: AppHealth): readonly string[] =>
+  program?.summary ? [program.summary] : [];
 
 function quorumLine(health: AppHealth): string {
   const { tolerance, leader } = health;

@@ -64,6 +64,12 @@ export interface ClusterHealth extends Quorum {
   readonly expiring?: readonly string[];
   /** Repairs of disks, unused addresses and queues without disks: not problems; absent when none. */
   readonly notes?: readonly string[];
+  /** From the option `report` of an application; absent without one. */
+  readonly program?: {
+    readonly summary: string;
+    readonly details?: unknown;
+    readonly isDown: boolean;
+  };
   /** Causes before their consequences, and otherwise the most severe first. */
   readonly problems: readonly Problem[];
 }

@@ -77,6 +77,8 @@ export interface ClusterProblems {
   earlierBackup: NonNullable<BackupStatus['predecessor']>;
   backupFailed: Pick<BackupStatus, 'last'> & NonNullable<BackupStatus['failure']>;
   backupOverdue: Pick<BackupStatus, 'last'>;
+  /** From the option `report` of an application, which chooses the `name`. */
+  reported: Detail & { readonly name: string; readonly remedy: string };
 }
 
 export interface NodeProblems {

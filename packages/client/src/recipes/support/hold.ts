@@ -114,6 +114,14 @@ export class Hold {
     return !this.#isOver && this.#safeMs > 0;
   }
 
+  /**
+   * The time from now for which no other client can hold it, whatever happens; 0 once `isHeld` is
+   * false. It rises with each renewal. Use it as the deadline of work that no signal can reach.
+   */
+  get validForMs(): number {
+    return this.#isOver ? 0 : Math.max(0, this.#safeMs);
+  }
+
   /** A `lost` error if the hold was lost; undefined while it is held or after a normal release. */
   get loss(): ClientError | undefined {
     if (this.#whyLost === undefined && (this.#isOver || this.isHeld)) return undefined;

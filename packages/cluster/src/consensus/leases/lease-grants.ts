@@ -21,7 +21,7 @@ interface Grant {
   readonly renewedMs: number;
   /** The silence after which the holder has stopped relying on it. */
   readonly waitMs: number;
-  /** True if the holder's connection has closed since, as it does after a crash. */
+  /** True if the holder's connection has closed since, as after a crash, or silence suffices. */
   isSuspected: boolean;
   unanswered: LeaseRenewal | undefined;
   query?: Query | undefined;
@@ -103,7 +103,7 @@ export class LeaseGrants {
     }
   }
 
-  tick(): void {
+  tick({ expiresOnSilence }: { readonly expiresOnSilence: boolean }): void {
     if (this.#grants.size === 0) return;
     const { role, term, membership, membershipIndex, commitIndex } = this.#owner.core;
     if (this.#neededSinceMs < Infinity) this.#checkIfNeeded();
@@ -115,6 +115,7 @@ export class LeaseGrants {
     const settledMs = this.#settled?.sinceMs ?? nowMs;
     for (const [key, grant] of this.#grants) {
       if (nowMs - grant.renewedMs > 2 * LEASE_LIMITS.durationMsMax) this.#grants.delete(key);
+      grant.isSuspected ||= expiresOnSilence;
       // A holder without a witness does not expect one of two voters to decide alone.
       if (stampOf(membership) && !grant.hasWitness) grant.isSuspected = false;
       if (role !== 'leader' || !grant.isSuspected || grant.expiredIn === term) continue;

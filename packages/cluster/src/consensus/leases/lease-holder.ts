@@ -56,6 +56,10 @@ export class LeaseHolder {
     this.#nowMs = nowMs;
   }
 
+  get expiresOnSilence(): boolean {
+    return this.#lease?.expiresOnSilence === true;
+  }
+
   /** Ends the current lease, and begins to renew the requested one. */
   onRequest(request: LeaseRequest | undefined): void {
     this.#lease?.hold.end('disconnected');

@@ -17,7 +17,7 @@ export class Leases {
 
   tick(): void {
     this.own.tick();
-    this.#grants.tick();
+    this.#grants.tick(this.own);
   }
 
   /** Call this before the core's messages are sent: one of them may give others a majority. */

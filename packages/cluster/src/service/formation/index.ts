@@ -16,7 +16,7 @@ export { lookUpSharedName } from './shadowed-name.ts';
 export { hasLeft, reachesMajority } from './standing.ts';
 export type { GroupVoters } from './copies.ts';
 export { APPLICATION_FILE } from './stored-replicas.ts';
-export { addressText } from './announcement.ts';
+export { addressText, discoveryAddress } from './announcement.ts';
 export { greetAsScript } from './discovery-port.ts';
 export { type Discovery, parseDiscovery } from './discovery.ts';
 export { lookUpDiscovery } from './listing.ts';

@@ -70,6 +70,11 @@ function Headline({ live, cluster }: Known) {
           ...(health === undefined ? [] : witnessFacts(health)),
         ]}
       />
+      {health?.program?.summary && (
+        <p class="user-text" aria-label="Program">
+          {capital(health.program.summary)}
+        </p>
+      )}
       {problems.map(({ what, advice }) => (
         <Notice key={what} tone={leader === null ? 'bad' : 'warn'}>
           <strong>{capital(what)}</strong>

@@ -20,14 +20,19 @@ export class ScriptGate implements ScriptHost {
     return this.#server;
   }
 
+  /** Streams have a limit of their own. */
   connectionsMax(): number {
+    return this.#scriptsMax() + this.#replica.streams.accepted;
+  }
+
+  #scriptsMax(): number {
     return (this.#connectionsMax ??= connectionsWithin(this.#readLimits?.()));
   }
 
   accept(greeting: unknown, socket: Socket, answer: (welcome: object) => void): void {
     const accept = async (): Promise<void> => {
       const { ScriptServer } = await import('./script-server.ts');
-      this.#server ??= new ScriptServer(this.#replica, this.connectionsMax());
+      this.#server ??= new ScriptServer(this.#replica, this.#scriptsMax());
       this.#server.accept(greeting, socket, answer);
     };
     accept().catch((error: unknown) => {

@@ -7,6 +7,7 @@ import { refusingHost } from '../../groups/group-host.ts';
 import type { AppSettings } from '../../options.ts';
 import { settlesWithin } from '../../../objects/within.ts';
 import { lacksDisk } from '../../memory-only.ts';
+import type { Streams } from '../../streams.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { type Greeting, type Refusal, SCRIPT_VERSION, type Welcome } from '../protocol.ts';
 import { adminCalls, databasesOf } from './admin-calls.ts';
@@ -19,6 +20,7 @@ const FULL_REPORT_MS = 60_000;
 export interface ServingReplica {
   readonly settings: AppSettings;
   readonly groups: AppGroups | undefined;
+  readonly streams: Streams;
   readonly log: Logger;
   /** Undefined while it starts, and from the moment that it begins to leave. */
   readonly server: () => EmbeddedServer | undefined;
@@ -93,6 +95,8 @@ export class ScriptServer {
       message: 'its release is older than that of the script: upgrade the replicas first',
     };
     if (greeting.version !== SCRIPT_VERSION) return unknown;
+    // A stream needs no majority.
+    if (greeting.service === 'stream') return this.#replica.streams.admit(greeting.listener);
     const server = this.#replica.server();
     if (server === undefined) return notNow(this.#replica.problem() ?? 'it is stopping');
     const problem = (): string | undefined =>

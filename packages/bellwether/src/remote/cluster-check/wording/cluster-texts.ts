@@ -47,6 +47,7 @@ export const CLUSTER_TEXTS: Texts<ClusterProblems> = {
       advice: `if a majority of the ${noun}s is permanently lost, ${remedy}`,
     };
   },
+  reported: ({ detail, remedy }) => ({ what: detail, advice: remedy }),
   severalLeaders: ({ leaders }, voice) => ({
     what: `${leaders.map((it) => `${voice.name(it)} at ${it.clients}`).join(' and ')} are both leaders`,
     advice: voice.isEmbedded
