@@ -1,18 +1,25 @@
 /* The program behind the command `bellwether`. */
 const args = process.argv.slice(2);
-const startsNothing = args.some((arg) => ['--check', '--help', '-h'].includes(arg));
+// What follows -- belongs to the program of `run`.
+const flags = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+const startsNothing = flags.some((arg) => ['--check', '--help', '-h'].includes(arg));
 const startsNode = args[0] === 'serve' && !startsNothing;
 
 // This comes before the slow imports: until then, a log rotation would end the process.
-const runsUntilStopped = ['serve', 'follow', 'dev', 'watch'].includes(args[0] ?? '');
+const runsUntilStopped = ['serve', 'follow', 'dev', 'run', 'watch'].includes(args[0] ?? '');
 if (runsUntilStopped) (await import('../common/hangups.ts')).handleHangups();
 
-const { run } = startsNode ? await import('./start-node.ts') : await import('./run.ts');
+const { run } = await loadProgram();
 // A node resolves names itself, and does not wait for the reader of its log.
 const runsNodes = runsUntilStopped && args[0] !== 'watch' && !startsNothing;
 const exitCode = await (runsNodes ? run(args) : runCommand());
 // An open IPC channel, worker or socket must not keep the process alive after a failed start.
 process.exit(exitCode);
+
+function loadProgram() {
+  if (startsNode) return import('./start-node.ts');
+  return args[0] === 'run' ? import('./run/start-supervisor.ts') : import('./run.ts');
+}
 
 async function runCommand(): Promise<number> {
   const { withLookupProcess } = await import('../remote/lookup-process.ts');

@@ -18,6 +18,8 @@ import { addTakeover } from './migrate/takeover-command.ts';
 import { addMeasure } from './plan/measure-command.ts';
 import { addPlan } from './plan/plan-command.ts';
 import { addRecipes } from './recipes/recipes-command.ts';
+import { addRun } from './run/run-command.ts';
+import { addSwitchover } from './run/switchover-command.ts';
 import { bareProgram } from './run-program.ts';
 import { addServe } from './serve/serve-command.ts';
 import { addTls } from './server-option.ts';
@@ -35,14 +37,15 @@ Examples:
   bellwether create /greeting hello    commands on znodes: create, get, set, ls, watch, delete, shell
   bellwether serve /etc/bellwether.yaml
   bellwether serve zoo.cfg             a ZooKeeper configuration works unchanged
+  bellwether run --port 8080:3000 -- npm start    failover for any program
   bellwether plan --nodes 5 --mtbf 90d --html report.html
   bellwether simulate --seeds 10000 --minutes 10
 
 Select servers with --server, or for all commands with BELLWETHER_SERVER=host:port,...
 --tls or --ca FILE connects over TLS, as do BELLWETHER_TLS=1 and BELLWETHER_TLS_CA=FILE.
 On a node, --config FILE or BELLWETHER_CONFIG=FILE uses its own address and keys.
-With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, queues, backup, keep and sql reach
-an application.
+With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, queues, backup, keep, sql and
+switchover reach an application.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments or configuration, 70 a node stopped
 because it was unsafe to continue. "bellwether health" has its own codes.`;
@@ -69,6 +72,8 @@ export function buildProgram(onExitCode: (code: number) => void): Command {
   const program = bareProgram().addHelpText('after', PROGRAM_HELP);
   addDev(program, onExitCode);
   addServe(program, onExitCode);
+  addRun(program, onExitCode);
+  addSwitchover(program);
   addKeys(program);
   addShell(program, onExitCode);
   addSql(program, onExitCode);

@@ -4,6 +4,7 @@ import { completeCommands, setCommandTarget } from '../common/printed-commands.t
 import { packageVersion } from '../common/release.ts';
 import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/findings.ts';
+import { finishHelp } from './help.ts';
 
 /** Commander's exit code for an invalid argument, unless the command sets its own. */
 const COMMANDER_FAILED = 1;
@@ -43,6 +44,19 @@ export async function runProgram(
   } finally {
     setCommandTarget({});
   }
+}
+
+/** Runs a command line of one long-running command, without the code of the others. */
+export function runOnly(
+  addCommand: (program: Command, onExitCode: (code: number) => void) => void,
+  args: readonly string[],
+): Promise<number> {
+  return runProgram((onExitCode) => {
+    const program = bareProgram();
+    addCommand(program, onExitCode);
+    finishHelp(program);
+    return program;
+  }, args);
 }
 
 /** Drops --help after an unknown command; commander would print the program's help and succeed. */

@@ -1,13 +1,5 @@
-import { finishHelp } from '../help.ts';
-import { bareProgram, runProgram } from '../run-program.ts';
+import { runOnly } from '../run-program.ts';
 import { addServe } from './serve-command.ts';
 
-/** Runs a command line that begins with `serve`, without the code of the other commands. */
-export function runServe(args: readonly string[]): Promise<number> {
-  return runProgram((onExitCode) => {
-    const program = bareProgram();
-    addServe(program, onExitCode);
-    finishHelp(program);
-    return program;
-  }, args);
-}
+/** Runs a command line that begins with `serve`, and returns the exit code. */
+export const runServe = (args: readonly string[]): Promise<number> => runOnly(addServe, args);

@@ -51,7 +51,7 @@ async function freeBase(nodes: readonly DevNode[]): Promise<number | undefined> 
   return undefined;
 }
 
-const isFree = async (port: number): Promise<boolean> => (await tryPort(port)) !== undefined;
+export const isFree = async (port: number): Promise<boolean> => (await tryPort(port)) !== undefined;
 
 /** Resolves with the port that was opened; undefined if it is in use. */
 function tryPort(port: number): Promise<number | undefined> {

@@ -1,0 +1,127 @@
+import { BlockList } from 'node:net';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { optionsFromEnvironment } from '@bellwether/cluster';
+import { parseDiscovery } from '@bellwether/cluster/internal';
+import type { ListenConfig } from '../../common/addresses.ts';
+import { EXIT_USAGE } from '../../common/exit-codes.ts';
+import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
+import { UserError } from '../../common/user-error.ts';
+import { RUN_DEFAULTS } from '../../run/limits.ts';
+import type { ForwardedPort, ReadyCheck, RunSettings } from '../../run/settings.ts';
+
+export interface RunFlags {
+  readonly port?: readonly ForwardedPort[];
+  readonly ready?: string;
+  readonly trustProxy?: BlockList;
+  readonly stopSignal?: NodeJS.Signals;
+  readonly admin?: ListenConfig;
+  readonly local?: boolean;
+  readonly supervised?: boolean;
+  readonly logLevel: LogLevel;
+  readonly logFormat: LogFormat;
+  readonly lease?: number;
+  readonly startTimeout?: number;
+  readonly unhealthyAfter?: number;
+  readonly drainTimeout?: number;
+  readonly stopTimeout?: number;
+  readonly waitTimeout?: number;
+  readonly maxWaiting?: number;
+  readonly discovery?: string;
+  readonly name?: string;
+  readonly replicaName?: string;
+  readonly stateDir?: string;
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+/** A single replica behind a DNS name never starts a cluster, whatever DNS and firewalls do. */
+const EXPECTED_REPLICAS = 3;
+
+const refusal = (message: string): UserError => new UserError(message, EXIT_USAGE);
+
+/** @throws UserError */
+export function runSettingsOf(
+  command: RunSettings['command'],
+  flags: RunFlags,
+  environment: NodeJS.ProcessEnv,
+): RunSettings {
+  const { port: ports = [] } = flags;
+  const cluster = clusterOf(flags, environment);
+  // Alone, ending a slow start could only do harm.
+  const startTimeoutMs = cluster.discovery === undefined ? Infinity : RUN_DEFAULTS.startTimeoutMs;
+  return {
+    command,
+    ports,
+    ready: flags.ready === undefined ? undefined : readyCheckOf(flags.ready, ports),
+    trustedProxies: flags.trustProxy ?? new BlockList(),
+    stopSignal: flags.stopSignal ?? 'SIGTERM',
+    leaseMs: flags.lease ?? RUN_DEFAULTS.leaseMs,
+    startTimeoutMs: flags.startTimeout ?? startTimeoutMs,
+    unhealthyMs: flags.unhealthyAfter ?? RUN_DEFAULTS.unhealthyMs,
+    drainTimeoutMs: flags.drainTimeout ?? RUN_DEFAULTS.drainTimeoutMs,
+    stopTimeoutMs: flags.stopTimeout ?? RUN_DEFAULTS.stopTimeoutMs,
+    waitTimeoutMs: flags.waitTimeout ?? RUN_DEFAULTS.waitTimeoutMs,
+    waitingMax: flags.maxWaiting ?? RUN_DEFAULTS.waitingMax,
+    admin: flags.admin,
+    log: { level: flags.logLevel, format: flags.logFormat },
+    cluster,
+  };
+}
+
+function readyCheckOf(text: string, ports: readonly ForwardedPort[]): ReadyCheck {
+  const url = text.startsWith('/') ? undefined : new URL(text);
+  const first = ports.find(({ kind }) => kind === 'http')?.target;
+  const given = Number(/^http:\/\/[^/]*:(\d+)(\/|$)/i.exec(text)?.[1]) || undefined;
+  const isPublic = (it: ForwardedPort): boolean => it.listen.port === given && it.target !== given;
+  const port = ports.find(isPublic)?.target ?? given ?? first;
+  if (port === undefined) {
+    throw refusal(
+      `--ready: add an HTTP --port, or name the program's, as in http://localhost:3000/`,
+    );
+  }
+  if (url === undefined) return { port, path: text, host: `localhost:${port}` };
+  return { port, path: url.pathname + url.search, host: url.host };
+}
+
+function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings['cluster'] {
+  const { name, replicaName, cert, ca, local } = flags;
+  if (environment['BELLWETHER_SERVERS']?.trim())
+    throw refusal('"bellwether run" forms its own cluster: remove BELLWETHER_SERVERS');
+  const given = variablesOf(environment);
+  const discovery = flags.discovery?.trim() || (given.discovery as string | undefined);
+  if (discovery === undefined || local) return { name, replicaName };
+  if (!cert && given.secret === undefined) {
+    throw refusal(
+      'replicas forward requests only over encrypted connections: give all of them the same ' +
+        'BELLWETHER_SECRET, such as one from "openssl rand -hex 32", or use --cert and --ca',
+    );
+  }
+  if (cert && !ca) throw refusal("--cert needs --ca, the authority of the replicas' certificates");
+  const parsed = parseDiscovery(discovery, given.port);
+  const isOpen = typeof parsed !== 'string' && parsed.kind === 'name' && !given.witness;
+  return {
+    name,
+    replicaName,
+    discovery,
+    dataDir: flags.stateDir || stateDirectory(flags, given.port, environment),
+    expectedReplicas: given.expectedReplicas ?? (isOpen ? EXPECTED_REPLICAS : undefined),
+  };
+}
+
+function variablesOf(environment: NodeJS.ProcessEnv): ReturnType<typeof optionsFromEnvironment> {
+  try {
+    return optionsFromEnvironment(environment);
+  } catch (error) {
+    throw refusal((error as Error).message);
+  }
+}
+
+/** Not the working directory, which a deploy replaces and the program may serve. */
+function stateDirectory(flags: RunFlags, port: number | undefined, environment: NodeJS.ProcessEnv) {
+  const { STATE_DIRECTORY: ofUnit, XDG_STATE_HOME: ofUser } = environment;
+  const base = ofUnit?.split(':')[0] || ofUser || join(homedir(), '.local', 'state');
+  const folder = [flags.name ?? 'app', port, flags.replicaName].filter(Boolean).join('-');
+  return join(base, 'bellwether', encodeURIComponent(folder));
+}

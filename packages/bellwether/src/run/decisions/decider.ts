@@ -1,0 +1,302 @@
+import { assert } from '../../common/assert.ts';
+import { DECISION_LIMITS } from '../limits.ts';
+import type { Cause, Effect, Failure, RunEvent, View } from './events.ts';
+import { type Candidate, isSound, type Standing, succession } from './standing.ts';
+
+export interface DeciderSettings {
+  readonly id: string;
+  /** There is no cluster, so an exit costs no vote. */
+  readonly isAlone: boolean;
+  readonly startTimeoutMs: number;
+  readonly drainTimeoutMs: number;
+  readonly stopTimeoutMs: number;
+}
+
+type Phase =
+  | { readonly name: 'standby'; vacantSinceMs: number | undefined; isQueued: boolean }
+  | { readonly name: 'waiting' | 'starting' | 'releasing' | 'exited' }
+  | { readonly name: 'running'; readonly sinceMs: number }
+  | { readonly name: 'draining' | 'stopping'; cause: Cause; untilMs: number };
+
+/** From the acquisition of the lock to its release. */
+interface Tenure {
+  readonly number: number;
+  token?: number | undefined;
+  hasStarted: boolean;
+  hasRun: boolean;
+  /** In a row. */
+  failures: number;
+  isExpiring: boolean;
+}
+
+/**
+ * Decides when one replica takes, restarts and gives up the program. It has no clock and does no
+ * I/O. Its safety rests on two rules: the program starts only under the lock, and the lock is
+ * released only when no process is left. The guard covers a lock that ends by itself.
+ */
+export class Decider {
+  readonly #settings: DeciderSettings;
+  #phase: Phase = standby();
+  #view: View | undefined;
+  #tenure: Tenure | undefined;
+  #lastTenure = 0;
+  #hasRun = false;
+  /** The series of failures on this replica, across tenures. */
+  #failed: { readonly last: Failure; readonly count: number; readonly atMs: number } | undefined;
+  #timeouts = 0;
+  #stop: 'none' | 'asked' | 'forced' = 'none';
+  #isFallback = false;
+  /** As a fallback, it has the program again, and waits for a sound successor. */
+  #hasTakenBack = false;
+  #exitCode = 0;
+  #nowMs = 0;
+  #dueMs = Infinity;
+  #effects: Effect[] = [];
+
+  constructor(settings: DeciderSettings) {
+    this.#settings = settings;
+  }
+
+  /** The time of the next `tick`. */
+  get dueMs(): number {
+    return this.#dueMs;
+  }
+
+  get standing(): Standing {
+    const { name } = this.#phase;
+    const isFree = name === 'standby' || name === 'exited';
+    return {
+      stage: isFree ? undefined : name === 'releasing' ? 'stopping' : name,
+      tenure: this.#tenure?.number,
+      token: this.#tenure?.token,
+      isLeaving: this.#stop !== 'none',
+      isFallback: this.#isFallback,
+      hasRun: this.#hasRun,
+      failure: this.#failed?.last.message,
+      lastTenure: this.#lastTenure,
+    };
+  }
+
+  step(event: RunEvent, nowMs: number): readonly Effect[] {
+    this.#nowMs = nowMs;
+    this.#effects = [];
+    this.#record(event);
+    for (let before; before !== this.#phase;) {
+      before = this.#phase;
+      this.#dueMs = Infinity;
+      this.#advance();
+    }
+    return this.#effects;
+  }
+
+  #record(event: RunEvent): void {
+    const phase = this.#phase;
+    const isUp = phase.name === 'starting' || phase.name === 'running' || phase.name === 'draining';
+    switch (event.type) {
+      case 'view':
+        return void (this.#view = event.view);
+      case 'tick':
+        return;
+      case 'stop':
+      case 'force':
+        return this.#onStop(event.type);
+      case 'acquired':
+        return this.#onAcquired(event.tenure);
+      case 'expiring':
+        return void (this.#tenure && (this.#tenure.isExpiring = true));
+      case 'released':
+        assert(phase.name === 'releasing', 'only a release is confirmed');
+        this.#tenure = undefined;
+        return void (this.#phase = standby());
+      case 'started':
+        return void (phase.name === 'starting' && (this.#tenure!.token = event.token));
+      case 'ready':
+        if (phase.name !== 'starting') return;
+        this.#hasRun = this.#tenure!.hasRun = true;
+        return void (this.#phase = { name: 'running', sinceMs: this.#nowMs });
+      case 'failed':
+        if (phase.name === 'draining') return this.#terminate(phase.cause);
+        return void (isUp && this.#onFailed(event.failure));
+      case 'drained':
+        return void (phase.name === 'draining' && this.#terminate(phase.cause));
+      case 'ended':
+        assert(phase.name === 'stopping', 'an end follows a termination');
+        return this.#onEnded(phase.cause, event.exitCode);
+      default:
+        return event satisfies never;
+    }
+  }
+
+  #onStop(type: 'stop' | 'force'): void {
+    if (this.#stop === 'none') {
+      const { name } = this.#phase;
+      this.#isFallback = name === 'running' || name === 'draining';
+      this.#stop = 'asked';
+    }
+    if (type === 'stop') return;
+    // The program that was taken back has not had its chance to stop in order.
+    if (!this.#hasTakenBack) this.#stop = 'forced';
+    this.#isFallback = this.#hasTakenBack = false;
+  }
+
+  #onAcquired(number: number): void {
+    const phase = this.#phase;
+    if (phase.name === 'exited') return;
+    assert(phase.name === 'standby', 'a replica has one lock at a time');
+    this.#tenure = { number, hasStarted: false, hasRun: false, failures: 0, isExpiring: false };
+    if (!phase.isQueued) return this.#release(undefined);
+    this.#lastTenure = number;
+    this.#hasTakenBack = this.#isFallback;
+    this.#phase = { name: 'waiting' };
+  }
+
+  #onFailed(failure: Failure): void {
+    this.#tenure!.failures += 1;
+    this.#failed = { last: failure, count: (this.#failed?.count ?? 0) + 1, atMs: this.#nowMs };
+    if (failure.isTimeout) this.#timeouts += 1;
+    this.#isFallback = this.#hasTakenBack = false;
+    this.#terminate({ type: 'failed', failure });
+  }
+
+  #onEnded(cause: Cause, exitCode: number): void {
+    const { hasRun, failures } = this.#tenure!;
+    const { failuresMax } = DECISION_LIMITS;
+    this.#tenure!.token = undefined;
+    if (this.#stop !== 'none') this.#exitCode = exitCode;
+    if (cause.type !== 'failed') return this.#release(cause);
+    if (this.#settings.isAlone && !this.#hasRun && failures >= failuresMax) {
+      this.#stop = 'asked';
+      this.#exitCode = cause.failure.exitCode;
+    }
+    const hasAlternative = this.#others().some((it) => !it.isLeaving || it.isFallback);
+    const shouldMove = hasAlternative && (!hasRun || failures >= failuresMax);
+    if (shouldMove || this.#stop !== 'none') return this.#release(cause);
+    this.#phase = { name: 'waiting' };
+    this.#effects.push({ type: 'backOff', delayMs: Math.max(0, this.#startMs() - this.#nowMs) });
+  }
+
+  /** Does what the current phase calls for. It may enter another, which is then looked at. */
+  #advance(): void {
+    const phase = this.#phase;
+    const cause = this.#causeToStop();
+    switch (phase.name) {
+      case 'standby':
+        return this.#advanceStandby(phase);
+      case 'waiting':
+        if (cause !== undefined) return this.#release(cause);
+        return void (this.#isDue(this.#startMs()) && this.#start());
+      case 'starting':
+        return cause && this.#terminate(cause);
+      case 'running':
+        if (this.#failed && this.#isDue(phase.sinceMs + DECISION_LIMITS.stableMs))
+          this.#failed = undefined;
+        return cause && this.#drain(cause);
+      case 'draining':
+        if (cause?.type === 'expiring' || this.#stop === 'forced' || this.#isDue(phase.untilMs))
+          this.#terminate(phase.cause);
+        return;
+      case 'stopping':
+        if (phase.untilMs === Infinity) return;
+        if (this.#stop !== 'forced' && !this.#isDue(phase.untilMs)) return;
+        phase.untilMs = Infinity;
+        return void this.#effects.push({ type: 'kill' });
+      case 'releasing':
+      case 'exited':
+        return;
+      default:
+        return phase satisfies never;
+    }
+  }
+
+  #advanceStandby(phase: Extract<Phase, { name: 'standby' }>): void {
+    const { forgetMs, rankMs } = DECISION_LIMITS;
+    if (this.#failed && this.#hasRun && this.#isDue(this.#failed.atMs + forgetMs))
+      this.#failed = undefined;
+    const others = this.#others();
+    const isRelieved = others.some((it) => it.stage === 'running');
+    if (isRelieved || !this.#hasStayingPeer()) this.#isFallback = false;
+    const isVacant = this.#view !== undefined && others.every((it) => it.stage === undefined);
+    phase.vacantSinceMs = isVacant ? (phase.vacantSinceMs ?? this.#nowMs) : undefined;
+    const rank = isVacant ? this.#rank() : -1;
+    const isWanted = rank >= 0 && this.#isDue(phase.vacantSinceMs! + rank * rankMs);
+    if (isWanted !== phase.isQueued)
+      this.#effects.push({ type: isWanted ? 'acquire' : 'withdraw' });
+    phase.isQueued = isWanted;
+    if (this.#stop === 'none' || this.#isFallback) return;
+    // When all stop together, the program needs a majority until it has ended.
+    const isNeeded = others.some((it) => it.isLeaving && it.stage !== undefined);
+    const isLast = !this.#hasStayingPeer() && this.#view?.isConnected === true;
+    if (isNeeded && isLast && this.#stop === 'asked') return;
+    this.#phase = { name: 'exited' };
+    this.#effects.push({ type: 'exit', exitCode: this.#exitCode });
+  }
+
+  #causeToStop(): Cause | undefined {
+    if (this.#tenure === undefined) return undefined;
+    if (this.#tenure.isExpiring) return { type: 'expiring' };
+    const mustStay = this.#hasTakenBack && this.#hasStayingPeer() && !this.#others().some(isSound);
+    if (this.#stop !== 'none' && !mustStay) return { type: 'leaving' };
+    const isAsked = this.#view?.switchover?.tenure === this.#tenure.number;
+    return isAsked ? { type: 'switchover' } : undefined;
+  }
+
+  #start(): void {
+    this.#tenure!.hasStarted = true;
+    this.#phase = { name: 'starting' };
+    const timeoutMs = this.#settings.startTimeoutMs * 2 ** this.#timeouts;
+    this.#effects.push({ type: 'start', timeoutMs });
+  }
+
+  #drain(cause: Cause): void {
+    if (cause.type === 'expiring') return this.#terminate(cause);
+    this.#phase = { name: 'draining', cause, untilMs: this.#nowMs + this.#settings.drainTimeoutMs };
+    this.#effects.push({ type: 'drain', cause });
+  }
+
+  #terminate(cause: Cause): void {
+    this.#hasTakenBack = false;
+    this.#phase = { name: 'stopping', cause, untilMs: this.#nowMs + this.#settings.stopTimeoutMs };
+    this.#effects.push({ type: 'terminate', cause });
+  }
+
+  #release(cause: Cause | undefined): void {
+    this.#hasTakenBack = false;
+    this.#phase = { name: 'releasing' };
+    this.#effects.push({ type: 'release', cause: this.#tenure!.hasStarted ? cause : undefined });
+  }
+
+  /** The end of the back-off. The first failure has none. */
+  #startMs(): number {
+    const { backOffMs, backOffMsMax } = DECISION_LIMITS;
+    if (this.#failed === undefined || this.#failed.count < 2) return 0;
+    return this.#failed.atMs + Math.min(backOffMs * 2 ** (this.#failed.count - 2), backOffMsMax);
+  }
+
+  /** -1 if this replica should not take the program. */
+  #rank(): number {
+    const { id } = this.#settings;
+    const { candidates, switchover } = this.#view!;
+    const own: Candidate = { ...this.standing, id };
+    const all = candidates.map((it) => (it.id === id ? own : it));
+    return succession(all.includes(own) ? all : [...all, own], switchover?.to).indexOf(id);
+  }
+
+  #others(): readonly Candidate[] {
+    return this.#view?.isConnected
+      ? this.#view.candidates.filter(({ id }) => id !== this.#settings.id)
+      : [];
+  }
+
+  #hasStayingPeer(): boolean {
+    return this.#others().some((it) => !it.isLeaving);
+  }
+
+  /** Asks for a tick if that time has not come yet. */
+  #isDue(timeMs: number): boolean {
+    if (timeMs <= this.#nowMs) return true;
+    this.#dueMs = Math.min(this.#dueMs, timeMs);
+    return false;
+  }
+}
+
+const standby = (): Phase => ({ name: 'standby', vacantSinceMs: undefined, isQueued: false });

@@ -1,0 +1,60 @@
+/* The inputs and outputs of `Decider`. */
+import type { Candidate } from './standing.ts';
+
+/** The cluster as one replica sees it. It may be stale. */
+export interface View {
+  /** Oldest first. The entry of this replica only gives its place. */
+  readonly candidates: readonly Candidate[];
+  /** A request to move the program from the holder of `tenure` to the replica `to`. */
+  readonly switchover?: { readonly tenure: number; readonly to: string } | undefined;
+  /** False after a long time without a majority. */
+  readonly isConnected: boolean;
+}
+
+export type RunEvent =
+  | { readonly type: 'view'; readonly view: View }
+  /** `dueMs` has come. */
+  | { readonly type: 'tick' }
+  /** A stop signal. */
+  | { readonly type: 'stop' }
+  /** A further stop signal, or a fatal error of the replica. */
+  | { readonly type: 'force' }
+  | { readonly type: 'acquired'; readonly tenure: number }
+  /** The lease is about to end, or has ended. */
+  | { readonly type: 'expiring' }
+  | { readonly type: 'released' }
+  | { readonly type: 'started'; readonly token: number }
+  | { readonly type: 'ready' }
+  /** The program could not be started, has exited, or has failed a check. */
+  | { readonly type: 'failed'; readonly failure: Failure }
+  /** No request is in flight. */
+  | { readonly type: 'drained' }
+  /** No process of the program is left. It follows every `terminate`. */
+  | { readonly type: 'ended'; readonly exitCode: number };
+
+export interface Failure {
+  /** Completes "the program ...". */
+  readonly message: string;
+  readonly exitCode: number;
+  /** It was not ready in time, so the next start gets more. */
+  readonly isTimeout?: boolean;
+}
+
+/** Why the program is stopped. */
+export type Cause =
+  | { readonly type: 'leaving' | 'switchover' | 'expiring' }
+  | { readonly type: 'failed'; readonly failure: Failure };
+
+export type Effect =
+  /** Queue for the lock, or leave the queue. A lock that arrives nevertheless is reported. */
+  | { readonly type: 'acquire' | 'withdraw' }
+  | { readonly type: 'start'; readonly timeoutMs: number }
+  /** Report a failure after which the program starts here again. */
+  | { readonly type: 'backOff'; readonly delayMs: number }
+  | { readonly type: 'drain'; readonly cause: Cause }
+  /** Send the stop signal, or cancel a start that has no process yet. */
+  | { readonly type: 'terminate'; readonly cause: Cause }
+  | { readonly type: 'kill' }
+  /** Without a cause, the program has not been started under this lock. */
+  | { readonly type: 'release'; readonly cause: Cause | undefined }
+  | { readonly type: 'exit'; readonly exitCode: number };

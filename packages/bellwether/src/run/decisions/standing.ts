@@ -1,0 +1,54 @@
+/* What the supervisors know of each other, and the order in which they take over. */
+
+/** The state of the program on the replica that has its lock. */
+export type Stage = 'waiting' | 'starting' | 'running' | 'draining' | 'stopping';
+
+/** One supervisor's account of itself. It is advice: only the lock excludes a second instance. */
+export interface Standing {
+  /** Present while it has the lock. */
+  readonly stage?: Stage | undefined;
+  /** The fencing token of the lock, and that of the latest start under it. */
+  readonly tenure?: number | undefined;
+  readonly token?: number | undefined;
+  /** It has been asked to stop. */
+  readonly isLeaving: boolean;
+  /** It is leaving, but takes the program back if no other replica can start it. */
+  readonly isFallback: boolean;
+  /** The program has been ready there at some time. */
+  readonly hasRun: boolean;
+  /** The program's latest failure there, until a stable run. */
+  readonly failure?: string | undefined;
+  /** Its latest tenure; 0 before the first. */
+  readonly lastTenure: number;
+}
+
+export interface Candidate extends Standing {
+  readonly id: string;
+}
+
+/** It stays, and nothing speaks against it. */
+export const isSound = (it: Standing): boolean => !it.isLeaving && it.failure === undefined;
+
+/** The program has failed there, and has never worked there: a sign of a bad release. */
+export const cannotStart = (it: Standing): boolean => it.failure !== undefined && !it.hasRun;
+
+/**
+ * The ids of the replicas that may take the program, best first. After the target of a switchover
+ * come the sound ones, and then the others by turns.
+ *
+ * @param candidates oldest first
+ */
+export function succession(candidates: readonly Candidate[], target?: string): readonly string[] {
+  // In a rolling deploy the older replicas stop next, and a bad release should show early.
+  const isDeploy = candidates.some((it) => it.isLeaving);
+  const costOf = (it: Candidate): number => {
+    if (it.id === target && !it.isLeaving) return -2;
+    if (!isSound(it)) return 1 + it.lastTenure;
+    return it.hasRun && !isDeploy ? -1 : 0;
+  };
+  return candidates
+    .filter((it) => !it.isLeaving || it.isFallback)
+    .reverse()
+    .sort((a, b) => costOf(a) - costOf(b))
+    .map(({ id }) => id);
+}

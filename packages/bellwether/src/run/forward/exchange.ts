@@ -1,0 +1,181 @@
+import {
+  type ClientRequest,
+  type IncomingMessage,
+  request as sendRequest,
+  type ServerResponse,
+} from 'node:http';
+import type { Duplex } from 'node:stream';
+import { onceAborted } from '@bellwether/basics';
+import { FORWARD_LIMITS } from '../limits.ts';
+import { hasBody, headOf, responseHeaders } from './headers.ts';
+import type { Route } from './route.ts';
+import type { Router, Traveller } from './router.ts';
+import { reset, splice } from './splice.ts';
+
+/** RFC 9110, section 9.2.1. */
+const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
+const ENDLESS_TYPES = /^(text\/event-stream|multipart\/x-mixed-replace)/i;
+
+export interface ExchangeParts {
+  readonly router: Router;
+  /** The program's port. */
+  readonly port: number;
+  readonly headers: readonly string[];
+  /** The client's connection, if it has asked for another protocol. */
+  readonly upgrading?: Duplex | undefined;
+  /** True once the port is closing, so that the client should not send another request. */
+  readonly isClosing: () => boolean;
+}
+
+/** Forwards one HTTP request and its response. The body stays with the client until it can leave. */
+export class Exchange implements Traveller {
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+  readonly #parts: ExchangeParts;
+  /** Events of any other attempt are ignored. */
+  #attempt: ClientRequest | undefined;
+  #stopListening: (() => void) | undefined;
+  #sends = 0;
+
+  constructor(request: IncomingMessage, response: ServerResponse, parts: ExchangeParts) {
+    this.#request = request;
+    this.#response = response;
+    this.#parts = parts;
+    response.sendDate = false;
+    response.once('close', () => {
+      parts.router.forget(this);
+      if (!response.writableFinished || !request.complete) this.#cancel();
+    });
+  }
+
+  onRoute(route: Route): void {
+    const { router, port, headers } = this.#parts;
+    const { method, url: path } = this.#request;
+    const maxHeaderSize = FORWARD_LIMITS.headerBytesMax;
+    let attempt: ClientRequest;
+    try {
+      attempt = sendRequest({ agent: route.agent, port, method, path, headers, maxHeaderSize });
+    } catch (error) {
+      return this.#answer(400, `the request cannot be forwarded: ${(error as Error).message}`);
+    }
+    let isSent = false;
+    this.#attempt = attempt;
+    attempt.once('socket', () => {
+      if (this.#attempt !== attempt) return;
+      isSent = true;
+      this.#onSent(attempt, route);
+    });
+    attempt.once('response', (answer) => this.#onResponse(answer, route));
+    attempt.on('error', (error: NodeJS.ErrnoException) => {
+      if (this.#attempt !== attempt || this.#response.headersSent) return;
+      this.#cancel();
+      if (isSent) this.#onLost(error);
+      else router.wait(this, error.message);
+    });
+    if (this.#parts.upgrading === undefined) return;
+    attempt.once('upgrade', (answer, socket, head) => this.#onUpgrade(answer, socket, head, route));
+  }
+
+  onRefused(reason: string): void {
+    this.#cancel();
+    this.#answer(this.#sends === 0 ? 503 : 502, reason);
+  }
+
+  get #isSafe(): boolean {
+    return SAFE_METHODS.has(this.#request.method!) && !hasBody(this.#request);
+  }
+
+  #onSent(attempt: ClientRequest, route: Route): void {
+    this.#parts.router.forget(this);
+    this.#sends += 1;
+    if (hasBody(this.#request)) {
+      // The program may answer before the body comes.
+      if (this.#request.readableLength === 0) attempt.flushHeaders();
+      this.#request.pipe(attempt);
+      // Then the rest is read and dropped, so that the client gets to read the answer.
+      attempt.once('close', () => this.#request.unpipe(attempt).resume());
+    } else attempt.end();
+    if (!this.#isSafe) return;
+    // A long poll would otherwise hold up a planned move, and with it all other requests.
+    this.#stopListening = onceAborted(route.moved, () => {
+      this.#cancel();
+      this.#sends -= 1;
+      this.#parts.router.counts.repeated += 1;
+      this.#parts.router.send(this);
+    });
+  }
+
+  #onLost({ code, message }: NodeJS.ErrnoException): void {
+    const { router } = this.#parts;
+    const isMalformed = code?.startsWith('HPE_') === true;
+    if (this.#isSafe && !isMalformed && this.#sends < FORWARD_LIMITS.sendsMax) {
+      router.counts.repeated += 1;
+      return router.wait(this, 'the program has closed the connection');
+    }
+    router.counts.failed += 1;
+    const lost = 'the connection to the program was lost; it may have executed the request';
+    this.#answer(502, isMalformed ? `the program's response is not HTTP: ${message}` : lost);
+  }
+
+  #onResponse(answer: IncomingMessage, route: Route): void {
+    const response = this.#response;
+    this.#stopListening?.();
+    const hasLength = answer.headers['content-length'] !== undefined;
+    const isEndless = !hasLength && ENDLESS_TYPES.test(answer.headers['content-type'] ?? '');
+    if (isEndless) route.markEndless(answer.socket);
+    if (this.#parts.isClosing()) response.shouldKeepAlive = false;
+    try {
+      response.writeHead(answer.statusCode!, answer.statusMessage, responseHeaders(answer));
+    } catch (error) {
+      this.#cancel();
+      return this.#answer(502, `the program's response is not valid: ${(error as Error).message}`);
+    }
+    if (!hasLength) response.flushHeaders();
+    answer.once('error', () => {
+      // The client of an event stream connects again by itself.
+      if (isEndless) return void response.end();
+      if (response.destroyed) return;
+      this.#parts.router.counts.failed += 1;
+      if (response.socket) reset(response.socket);
+      response.destroy();
+    });
+    answer.once(
+      'end',
+      () => answer.rawTrailers.length > 0 && response.addTrailers(answer.trailers),
+    );
+    answer.pipe(response);
+  }
+
+  #onUpgrade(answer: IncomingMessage, program: Duplex, head: Buffer, route: Route): void {
+    const client = this.#parts.upgrading!;
+    this.#stopListening?.();
+    this.#attempt = undefined;
+    route.markEndless(program);
+    client.write(headOf(`HTTP/1.1 101 ${answer.statusMessage}`, answer.rawHeaders));
+    if (head.length > 0) client.write(head);
+    splice(client, program);
+  }
+
+  #cancel(): void {
+    const attempt = this.#attempt;
+    this.#attempt = undefined;
+    this.#stopListening?.();
+    attempt?.destroy();
+  }
+
+  /** 503 says that the request has not reached the program. */
+  #answer(status: number, reason: string): void {
+    const response = this.#response;
+    this.#parts.router.forget(this);
+    if (response.headersSent) return void response.destroy();
+    if (this.#parts.isClosing()) response.shouldKeepAlive = false;
+    const body = `bellwether: ${reason}\n`;
+    response.writeHead(status, {
+      'Content-Type': 'text/plain; charset=utf-8',
+      'Content-Length': Buffer.byteLength(body),
+      'Cache-Control': 'no-store',
+      ...(status === 503 && { 'Retry-After': '1' }),
+    });
+    response.end(body);
+  }
+}

@@ -1,0 +1,69 @@
+/* The header fields of forwarded messages, as lists in the form of `rawHeaders`. */
+import type { IncomingMessage } from 'node:http';
+import { type BlockList, isIPv6 } from 'node:net';
+import { plainAddress } from '../../common/addresses.ts';
+
+/** They describe one connection: RFC 9110, section 7.6.1. */
+const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'upgrade']);
+/** A client cannot remove these by naming them in Connection. */
+const ESSENTIAL = new Set(['host', 'content-length', 'transfer-encoding']);
+/** The fields in which a proxy states the client's address. */
+const OF_ADDRESS = new Set(['x-forwarded-for', 'x-real-ip', 'forwarded']);
+/** Node.js would send a chunked body for any other method, which WSGI servers refuse. */
+const WITHOUT_BODY = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
+
+export const hasBody = ({ headers }: IncomingMessage): boolean =>
+  headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0;
+
+export function isTrusted({ socket }: IncomingMessage, proxies: BlockList): boolean {
+  const address = plainAddress(socket.remoteAddress ?? '');
+  return address !== '' && proxies.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
+}
+
+/**
+ * States the client's address. What the client itself has stated is dropped, unless it is a trusted
+ * proxy. The other `X-Forwarded-` fields pass, as they would without a supervisor.
+ */
+export function requestHeaders(request: IncomingMessage, proxies: BlockList): string[] {
+  const { headers, method, socket } = request;
+  const client = plainAddress(socket.remoteAddress ?? 'unknown');
+  // CGI and WSGI make no difference between a hyphen and an underscore.
+  const isDropped = (name: string): boolean =>
+    name === 'expect' || OF_ADDRESS.has(name.replaceAll('_', '-'));
+  const list = endToEnd(request, isDropped);
+  const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = headers;
+  const isKept = (chain ?? realIp ?? forwarded) !== undefined && isTrusted(request, proxies);
+  const earlier = isKept ? (chain ?? realIp) : undefined;
+  const origin = String((isKept && realIp) || (earlier ?? client));
+  list.push('X-Forwarded-For', earlier ? `${String(earlier)}, ${client}` : client);
+  list.push('X-Real-IP', origin.slice(origin.lastIndexOf(',') + 1).trim());
+  if (isKept && forwarded) {
+    list.push('Forwarded', `${forwarded}, for=${isIPv6(client) ? `"[${client}]"` : client}`);
+  }
+  if (headers.host === undefined) list.push('Host', 'localhost');
+  const hasLength = (headers['content-length'] ?? headers['transfer-encoding']) !== undefined;
+  if (!hasLength && !WITHOUT_BODY.has(method!)) list.push('Content-Length', '0');
+  return list;
+}
+
+export const responseHeaders = (response: IncomingMessage): string[] =>
+  endToEnd(response, (name) => name === 'transfer-encoding');
+
+/** A message's start line and fields, as on the wire. */
+export function headOf(startLine: string, fields: readonly string[]): Buffer {
+  const lines = fields.map((text, at) => (at % 2 === 0 ? `${text}: ` : `${text}\r\n`));
+  return Buffer.from(`${startLine}\r\n${lines.join('')}\r\n`, 'latin1');
+}
+
+/** The fields without those that `isDropped` names in lower case, or that are for one connection. */
+export function endToEnd(message: IncomingMessage, isDropped: (name: string) => boolean): string[] {
+  const { rawHeaders } = message;
+  const named = message.headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
+  const list: string[] = [];
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at]!.toLowerCase();
+    const isOfHop = HOP_BY_HOP.has(name) || (named.includes(name) && !ESSENTIAL.has(name));
+    if (!isOfHop && !isDropped(name)) list.push(rawHeaders[at]!, rawHeaders[at + 1]!);
+  }
+  return list;
+}

@@ -1,0 +1,90 @@
+import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import type { BlockList, Socket } from 'node:net';
+import type { Logger } from '../../common/log/logger.ts';
+import { FORWARD_LIMITS } from '../limits.ts';
+import type { ForwardedPort } from '../settings.ts';
+import { Exchange } from './exchange.ts';
+import { endToEnd, hasBody, headOf, isTrusted, requestHeaders } from './headers.ts';
+import type { Router } from './router.ts';
+
+export interface PortParts {
+  readonly router: Router;
+  readonly trustedProxies: BlockList;
+  readonly log: Logger;
+  readonly isClosing: () => boolean;
+}
+
+const HEADERS_MS_MAX = 60_000;
+
+export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
+  const { router, trustedProxies, log, isClosing } = parts;
+  const hints = new Set<string>();
+  const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
+  const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
+    const headers = requestHeaders(request, trustedProxies);
+    if (upgrading) headers.push('Connection', 'Upgrade', 'Upgrade', request.headers.upgrade!);
+    if (request.headers['x-forwarded-for'] && !isTrusted(request, trustedProxies))
+      hint(
+        'a client has sent X-Forwarded-For, which is replaced: name your proxy in --trust-proxy',
+      );
+    const exchange = { router, port: port.target, headers, upgrading, isClosing };
+    router.send(new Exchange(request, response, exchange));
+  };
+  const server = createServer(
+    {
+      maxHeaderSize: FORWARD_LIMITS.headerBytesMax,
+      keepAliveTimeout: FORWARD_LIMITS.keepAliveMs,
+      headersTimeout: HEADERS_MS_MAX,
+      // The program decides how long an upload may take, and which requests it accepts.
+      requestTimeout: 0,
+      requireHostHeader: false,
+      keepAlive: true,
+      keepAliveInitialDelay: FORWARD_LIMITS.keepAliveMs,
+    },
+    forward,
+  );
+  server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+    socket.on('error', () => undefined);
+    if (head.length > 0) socket.unshift(head);
+    // Inside HTTP/2, a client could state any address.
+    if (/h2/i.test(request.headers.upgrade!) || hasBody(request)) {
+      socket.unshift(withoutUpgrade(request));
+      return void server.emit('connection', socket);
+    }
+    const response = lastResponse(request, socket);
+    if (response) forward(request, response, socket);
+  });
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
+    if (NOT_HTTP.includes(error.code!) && socket.bytesWritten === 0) {
+      const flag = `--port ${port.listen.port}:${port.target}/tcp`;
+      hint(`a client does not speak HTTP/1.1: for TLS, gRPC or another protocol, use ${flag}`);
+    }
+    const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Too Large' : '400 Bad Request';
+    if (socket.writable && socket.bytesWritten === 0 && error.code?.startsWith('HPE_'))
+      socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`);
+    socket.destroy();
+  });
+  return server;
+}
+
+const NOT_HTTP = ['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_PAUSED_H2_UPGRADE'];
+
+/** A server may ignore an upgrade, but Node.js has stopped parsing. So it gets the request again. */
+function withoutUpgrade(request: IncomingMessage): Buffer {
+  const { method, url, httpVersion } = request;
+  const fields = endToEnd(request, () => false);
+  return headOf(`${method} ${url} HTTP/${httpVersion}`, fields);
+}
+
+/** For a program that declines an upgrade. Undefined if an earlier response is still being sent. */
+function lastResponse(request: IncomingMessage, socket: Socket): ServerResponse | undefined {
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  try {
+    response.assignSocket(socket);
+  } catch {
+    return void socket.destroy();
+  }
+  socket.on('drain', () => response.emit('drain'));
+  return response.once('finish', () => socket.resume().destroySoon());
+}

@@ -1,0 +1,110 @@
+import { once } from 'node:events';
+import { Server as HttpServer } from 'node:http';
+import { Server, type Socket } from 'node:net';
+import { sleep } from '@bellwether/basics';
+import type { ListenConfig } from '../../common/addresses.ts';
+import type { Logger } from '../../common/log/logger.ts';
+import { UserError } from '../../common/user-error.ts';
+import { processLimits } from '../../node/resources/budgets.ts';
+import { FORWARD_LIMITS } from '../limits.ts';
+import type { RunSettings } from '../settings.ts';
+import { createHttpPort } from './http-port.ts';
+import type { Router } from './router.ts';
+import { createTcpPort } from './tcp-port.ts';
+
+const BACKLOG = 4_096;
+const CLOSE_POLL_MS = 10;
+/** A busy client sends its next request within this time, and is then told to close. */
+const QUIET_MS = 250;
+
+/** The clients must leave memory and descriptors for the consensus. */
+export function clientsMax(): number {
+  const { memoryBytes, descriptors } = processLimits();
+  const { memoryBytesPerClient, descriptorsPerClient } = FORWARD_LIMITS;
+  const affordable = Math.min(
+    memoryBytes / memoryBytesPerClient,
+    descriptors / descriptorsPerClient,
+  );
+  return Math.floor(Math.min(FORWARD_LIMITS.clientsMax, affordable));
+}
+
+/** The ports on which this replica accepts clients. */
+export class PublicPorts {
+  readonly #servers: readonly { readonly server: Server; readonly listen: ListenConfig }[];
+  /** Each with true if it is on an HTTP port. */
+  readonly #clients = new Map<Socket, boolean>();
+  readonly #clientsMax = clientsMax();
+  readonly #log: Logger;
+  #isClosing = false;
+
+  constructor({ ports, trustedProxies }: RunSettings, router: Router, log: Logger) {
+    const parts = { router, trustedProxies, log, isClosing: () => this.#isClosing };
+    this.#log = log;
+    this.#servers = ports.map((port) => {
+      const isHttp = port.kind === 'http';
+      const server = isHttp ? createHttpPort(port, parts) : createTcpPort(port, router);
+      server.on('connection', (client: Socket) => this.#onClient(client, isHttp));
+      server.on('drop', () => this.#onFull());
+      server.maxConnections = Math.max(1, Math.floor(this.#clientsMax / ports.length));
+      return { server, listen: port.listen };
+    });
+  }
+
+  get clients(): number {
+    return this.#clients.size;
+  }
+
+  /** @throws UserError */
+  async listen(): Promise<void> {
+    for (const { server, listen } of this.#servers) {
+      await listenOn(server, listen, '--port');
+      server.on('error', (error) => this.#log.warn('cannot accept a client', { error }));
+    }
+  }
+
+  /** Accepts no more clients, and resolves when the HTTP requests of the others have ended. */
+  async close(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    this.#isClosing = true;
+    const startMs = performance.now();
+    // That of an HTTP server would also close the idle connections, into which requests are running.
+    for (const { server } of this.#servers) Server.prototype.close.call(server);
+    while (this.#hasRequests() && performance.now() - startMs < timeoutMs && !signal.aborted) {
+      await sleep(CLOSE_POLL_MS);
+      if (performance.now() - startMs < QUIET_MS) continue;
+      for (const { server } of this.#servers)
+        if (server instanceof HttpServer) server.closeIdleConnections();
+    }
+  }
+
+  #hasRequests(): boolean {
+    return [...this.#clients.values()].includes(true);
+  }
+
+  #onClient(client: Socket, isHttp: boolean): void {
+    this.#clients.set(client, isHttp);
+    client.once('close', () => this.#clients.delete(client));
+  }
+
+  #onFull(): void {
+    const remedy = 'add replicas, or raise its limits of memory and open files';
+    this.#log.warn(`clients are refused, because a port of this replica is full: ${remedy}`);
+  }
+}
+
+/** @throws UserError */
+export async function listenOn(server: Server, listen: ListenConfig, flag: string): Promise<void> {
+  try {
+    server.listen({ host: listen.address, port: listen.port, backlog: BACKLOG, exclusive: true });
+    await once(server, 'listening');
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    const reasons: Readonly<Record<string, string>> = {
+      EADDRINUSE: 'another process listens there, which "ss -ltnp" names',
+      EACCES: 'a port below 1024 needs root or CAP_NET_BIND_SERVICE',
+      EADDRNOTAVAIL: `this machine does not have the address ${listen.address}`,
+    };
+    throw new UserError(
+      `${flag}: cannot listen on port ${listen.port}: ${reasons[code] ?? message}`,
+    );
+  }
+}

@@ -1,0 +1,154 @@
+import { Agent, type ClientRequest, type ClientRequestArgs } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { onceAborted } from '@bellwether/basics';
+import { FORWARD_LIMITS } from '../limits.ts';
+import type { ProgramPorts } from './program-ports.ts';
+import { reset } from './splice.ts';
+import type { TunnelStream } from './tunnel.ts';
+import { type Network, TunnelPool } from './tunnel-pool.ts';
+
+/** How a replica reaches the ports of an instance. */
+export interface Path {
+  connect(port: number, signal: AbortSignal): Promise<Duplex>;
+  markEndless(connection: Duplex): void;
+  close(): void;
+}
+
+export const localPath = (ports: ProgramPorts): Path => ({
+  connect: (port, signal) => ports.connect(port, signal),
+  markEndless: (connection) => ports.markEndless(connection as Socket),
+  close: () => undefined,
+});
+
+export function remotePath(token: number, address: string, network: Network): Path {
+  const pool = new TunnelPool(address, network);
+  pool.prepare();
+  return {
+    connect: (port, signal) => pool.open({ token, port }, signal),
+    markEndless: (connection) => (connection as TunnelStream).markEndless(),
+    close: () => pool.close(),
+  };
+}
+
+/** One replica's connections to one instance of the program. */
+export class Route {
+  readonly token: number;
+  /** Its `port` is the program's. A request that has no socket has not reached the program. */
+  readonly agent: Agent;
+  readonly #path: Path;
+  readonly #closed = new AbortController();
+  readonly #moved = new AbortController();
+  readonly #connections = new Set<Duplex>();
+  readonly #endless = new WeakSet<Duplex>();
+  /** By port: the number of dials under way, and the calls that wait for their turn. */
+  readonly #dials = new Map<number, { running: number; readonly next: Set<() => void> }>();
+
+  constructor(token: number, path: Path) {
+    this.token = token;
+    this.#path = path;
+    this.agent = new RouteAgent(this, (it) => !this.isClosed && !this.#endless.has(it));
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted;
+  }
+
+  /** Aborts when the safe requests that still have no answer should go to the successor. */
+  get moved(): AbortSignal {
+    return this.#moved.signal;
+  }
+
+  /** If this rejects, nothing has reached the program. */
+  async connect(port: number): Promise<Duplex> {
+    const dials = this.#dials.get(port) ?? { running: 0, next: new Set() };
+    this.#dials.set(port, dials);
+    // All waiting requests arrive together, and would overflow the program's backlog.
+    if (dials.running < FORWARD_LIMITS.dialsMax) dials.running += 1;
+    else await new Promise<void>((resolve) => dials.next.add(resolve));
+    try {
+      const connection = await this.#dial(port);
+      this.#connections.add(connection);
+      return connection.once('close', () => this.#connections.delete(connection));
+    } finally {
+      const [next] = dials.next;
+      if (next === undefined) dials.running -= 1;
+      else if (dials.next.delete(next)) next();
+    }
+  }
+
+  /** No drain waits for this connection any more, so it must not carry another request. */
+  markEndless(connection: Duplex): void {
+    this.#endless.add(connection);
+    this.#path.markEndless(connection);
+  }
+
+  /** Takes no more requests, and closes each HTTP connection when its request has been answered. */
+  close(): void {
+    if (this.isClosed) return;
+    this.#closed.abort();
+    this.#path.close();
+    for (const idle of Object.values(this.agent.freeSockets).flat()) idle?.destroy();
+  }
+
+  onMoving(): void {
+    setTimeout(() => this.#moved.abort(), FORWARD_LIMITS.longPollMs).unref();
+  }
+
+  /** Resets the remaining connections, whose far end may never close them. */
+  abort(): void {
+    this.close();
+    for (const connection of this.#connections) reset(connection);
+  }
+
+  async #dial(port: number): Promise<Duplex> {
+    const cancel = new AbortController();
+    const timer = setTimeout(() => cancel.abort(), FORWARD_LIMITS.dialMsMax);
+    const stopListening = onceAborted(this.#closed.signal, () => cancel.abort());
+    try {
+      const connection = this.isClosed ? undefined : await this.#path.connect(port, cancel.signal);
+      if (connection !== undefined && !this.isClosed) return connection;
+      connection?.destroy();
+      throw new Error('the program is stopping');
+    } finally {
+      clearTimeout(timer);
+      stopListening();
+    }
+  }
+}
+
+type OnConnection = (error: Error | null, connection: Duplex) => void;
+
+class RouteAgent extends Agent {
+  readonly #route: Route;
+  readonly #mayReuse: (connection: Duplex) => boolean;
+  readonly #timers = new WeakMap<Duplex, NodeJS.Timeout>();
+
+  constructor(route: Route, mayReuse: (connection: Duplex) => boolean) {
+    super({ keepAlive: true, maxFreeSockets: FORWARD_LIMITS.clientsMax });
+    this.#route = route;
+    this.#mayReuse = mayReuse;
+  }
+
+  override createConnection({ port }: ClientRequestArgs, onConnection?: OnConnection): undefined {
+    this.#route.connect(Number(port)).then(
+      (connection) => onConnection!(null, connection),
+      (error: Error) => onConnection!(error, undefined as never),
+    );
+  }
+
+  override keepSocketAlive(connection: Duplex): boolean {
+    if (!this.#mayReuse(connection)) return false;
+    this.#timers.set(
+      connection,
+      setTimeout(() => connection.destroy(), FORWARD_LIMITS.reuseMs).unref(),
+    );
+    return true;
+  }
+
+  override reuseSocket(connection: Duplex, request: ClientRequest): void {
+    clearTimeout(this.#timers.get(connection));
+    // The base class removes a listener of its own, and expects a `net.Socket`.
+    super.reuseSocket(Object.assign(connection, { ref: () => connection }), request);
+  }
+}

@@ -1,0 +1,135 @@
+import { formatDuration } from '../../common/text/duration.ts';
+import { FORWARD_LIMITS } from '../limits.ts';
+import type { RunSettings } from '../settings.ts';
+import { type Path, Route } from './route.ts';
+
+/** Where the program is, as far as the ports are concerned. */
+export type Whereabouts =
+  | { readonly type: 'running'; readonly token: number; readonly path: () => Path }
+  /** It still answers the requests that it has, and a successor will take the others. */
+  | { readonly type: 'moving' }
+  /** Its replica closes its connections as it ends. */
+  | { readonly type: 'paused' }
+  /** Its replica is gone, or this one is cut off. */
+  | { readonly type: 'lost' };
+
+/** A request or a connection that needs a route. */
+export interface Traveller {
+  /** Sends it on. It may come back with `wait`. */
+  onRoute(route: Route): void;
+  onRefused(reason: string): void;
+}
+
+interface Ticket {
+  readonly expiry: NodeJS.Timeout;
+  retry?: NodeJS.Timeout;
+  /** Why the latest attempt has failed. */
+  reason?: string;
+  isOnItsWay: boolean;
+}
+
+/** Knows the route to the program, and holds requests and connections while there is none. */
+export class Router {
+  /** Since this supervisor's start. */
+  readonly counts = { refused: 0, repeated: 0, failed: 0 };
+  readonly #settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>;
+  /** In order of arrival. */
+  readonly #tickets = new Map<Traveller, Ticket>();
+  #route: Route | undefined;
+  #isMoving = false;
+  #closedReason: string | undefined;
+
+  constructor(settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>) {
+    this.#settings = settings;
+  }
+
+  get waiting(): number {
+    return this.#tickets.size;
+  }
+
+  update(whereabouts: Whereabouts): void {
+    const old = this.#route;
+    const isRunning = whereabouts.type === 'running';
+    if (isRunning && whereabouts.token === old?.token && !old.isClosed) return;
+    if (old !== undefined && !old.isClosed) this.#close(old, whereabouts.type);
+    if (whereabouts.type === 'moving' && !this.#isMoving) old?.onMoving();
+    this.#isMoving = whereabouts.type === 'moving';
+    if (!isRunning) return;
+    this.#route = new Route(whereabouts.token, whereabouts.path());
+    for (const [traveller, ticket] of [...this.#tickets]) this.#try(traveller, ticket);
+  }
+
+  /** Calls `onRoute`, at once if the program runs. */
+  send(traveller: Traveller): void {
+    if (this.#route?.isClosed === false) traveller.onRoute(this.#route);
+    else this.wait(traveller);
+  }
+
+  /**
+   * Holds a traveller until the next route or a further attempt. Its time and its place count until
+   * `forget`, across attempts.
+   *
+   * @param reason why an attempt has failed
+   */
+  wait(traveller: Traveller, reason?: string): void {
+    const ticket = this.#tickets.get(traveller) ?? this.#admit(traveller);
+    if (ticket === undefined) return;
+    ticket.isOnItsWay = false;
+    if (reason === undefined) return;
+    // Thousands may be waiting for a program that refuses connections.
+    const retryMs = FORWARD_LIMITS.retryMs + this.#tickets.size / 2;
+    ticket.reason = reason;
+    ticket.retry = setTimeout(() => this.#try(traveller, ticket), retryMs);
+  }
+
+  /** It has reached the program, or its client has left. */
+  forget(traveller: Traveller): void {
+    const ticket = this.#tickets.get(traveller);
+    if (ticket === undefined) return;
+    clearTimeout(ticket.expiry);
+    clearTimeout(ticket.retry);
+    this.#tickets.delete(traveller);
+  }
+
+  /** Refuses what waits, now and later. */
+  stopWaiting(reason: string): void {
+    this.#closedReason = reason;
+    for (const [traveller, { isOnItsWay }] of [...this.#tickets]) {
+      if (!isOnItsWay) this.#refuse(traveller, reason);
+    }
+  }
+
+  #close(route: Route, next: Whereabouts['type']): void {
+    if (next === 'lost') return route.abort();
+    route.close();
+    setTimeout(() => route.abort(), FORWARD_LIMITS.lingerMs).unref();
+  }
+
+  #admit(traveller: Traveller): Ticket | undefined {
+    const { waitTimeoutMs, waitingMax } = this.#settings;
+    if (this.#closedReason !== undefined || this.#tickets.size >= waitingMax) {
+      const full = `the program is not ready, and ${waitingMax} requests are waiting for it`;
+      return void this.#refuse(traveller, this.#closedReason ?? full);
+    }
+    const expire = (): void => {
+      const late = `the program was not ready within ${formatDuration(waitTimeoutMs)}`;
+      this.#refuse(traveller, ticket.reason ? `${late}: ${ticket.reason}` : late);
+    };
+    const ticket: Ticket = { expiry: setTimeout(expire, waitTimeoutMs), isOnItsWay: false };
+    this.#tickets.set(traveller, ticket);
+    return ticket;
+  }
+
+  #try(traveller: Traveller, ticket: Ticket): void {
+    clearTimeout(ticket.retry);
+    if (ticket.isOnItsWay || this.#route?.isClosed !== false) return;
+    ticket.isOnItsWay = true;
+    traveller.onRoute(this.#route);
+  }
+
+  #refuse(traveller: Traveller, reason: string): void {
+    this.counts.refused += 1;
+    this.forget(traveller);
+    traveller.onRefused(reason);
+  }
+}

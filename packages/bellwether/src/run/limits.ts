@@ -1,0 +1,86 @@
+import { assert } from '../common/assert.ts';
+
+const KIB = 1024;
+
+/** The defaults of the flags. */
+export const RUN_DEFAULTS = {
+  /** The program is asked to stop after five sixths of it, and moves after 107 %. */
+  leaseMs: 6_000,
+  startTimeoutMs: 120_000,
+  unhealthyMs: 30_000,
+  /** Together, these two stay below the 30 s after which Kubernetes kills a container. */
+  drainTimeoutMs: 15_000,
+  stopTimeoutMs: 10_000,
+  waitTimeoutMs: 60_000,
+  waitingMax: 5_000,
+} as const;
+
+/** Limits of the decisions on where the program runs. */
+export const DECISION_LIMITS = {
+  /** The next candidate steps in if the one before it has not taken the program by then. */
+  rankMs: 500,
+  /** Failures in a row after which the program moves, or a lone supervisor gives up. */
+  failuresMax: 3,
+  /** The wait after the second failure in a row. It doubles with each further one. */
+  backOffMs: 250,
+  backOffMsMax: 10_000,
+  /** A run of this length ends a series of failures. */
+  stableMs: 60_000,
+  /** A standby forgets the failures of a program that has also worked there. */
+  forgetMs: 600_000,
+} as const;
+
+/** Limits of the supervision of one process tree. */
+export const PROCESS_LIMITS = {
+  /** The program is killed this long before its lease ends. */
+  killMs: 100,
+  /** The share of the lease that it gets to stop by itself before that. */
+  noticeShare: 1 / 6,
+  /** The guard gets a new deadline at this interval. */
+  renewMs: 100,
+  /** The interval of the checks for a listening port, for readiness, and for health. */
+  listenPollMs: 20,
+  readyPollMs: 100,
+  healthPollMs: 2_000,
+  /** The time for one attempt of a check. */
+  checkMsMax: 10_000,
+  /** A program without a port is ready once it has run for this long. */
+  portlessMs: 1_000,
+  /** The log says why the program is not ready at this interval. */
+  progressMs: 10_000,
+} as const;
+
+/** Limits of the forwarded ports. */
+export const FORWARD_LIMITS = {
+  /** Clients per replica. A small one accepts one for this much memory and this many descriptors. */
+  clientsMax: 10_000,
+  memoryBytesPerClient: 256 * KIB,
+  descriptorsPerClient: 8,
+  headerBytesMax: 64 * KIB,
+  /** Above the idle timeouts of the usual load balancers, which should close first. */
+  keepAliveMs: 75_000,
+  /** Below those of the usual programs, so that no request meets a closing connection. */
+  reuseMs: 1_000,
+  /** Connections to one port of the program that are being opened at once. */
+  dialsMax: 32,
+  dialMsMax: 3_000,
+  /** A replica then also tries to reach the active one through the others. */
+  relayAfterMs: 1_000,
+  /** The pause before a further attempt. It lets the remains of a crashed program disappear. */
+  retryMs: 50,
+  /** A safe request may be sent this many times, since it may be what crashes the program. */
+  sendsMax: 2,
+  /** In a planned move, a safe request without an answer by then goes to the successor. */
+  longPollMs: 1_000,
+  /** After the stop signal, the program has this long to end its WebSockets and event streams. */
+  endlessMs: 200,
+  /** Responses may be read for this long after their program has stopped. */
+  lingerMs: 60_000,
+  idleTunnelMs: 30_000,
+  /** The far end of a tunnel gets this long to close a connection, so that it can be reused. */
+  closeMs: 1_000,
+} as const;
+
+assert(FORWARD_LIMITS.relayAfterMs < FORWARD_LIMITS.dialMsMax, 'a relay gets its chance');
+assert(FORWARD_LIMITS.longPollMs < RUN_DEFAULTS.drainTimeoutMs, 'a long poll does not use it up');
+assert(DECISION_LIMITS.backOffMsMax < DECISION_LIMITS.stableMs, 'a crash loop is never stable');

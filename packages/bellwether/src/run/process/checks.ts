@@ -1,0 +1,145 @@
+/* The checks of one instance: until it is ready, and then for as long as it is healthy. */
+import { request } from 'node:http';
+import type { Socket } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import { formatDuration } from '../../common/text/duration.ts';
+import type { Failure } from '../decisions/events.ts';
+import { PROCESS_LIMITS } from '../limits.ts';
+import type { ReadyCheck, RunSettings } from '../settings.ts';
+import type { Instance } from './instance.ts';
+import { connectLocally, listeningAddresses } from './listening.ts';
+
+/** A check that has failed before the program could answer it. */
+const NOT_LISTENING = 'nothing listens';
+
+/** The program would not get its port, and its clients would reach a stranger. */
+export async function takenPort({ ports }: RunSettings): Promise<Failure | undefined> {
+  for (const { target } of ports) {
+    const signal = AbortSignal.timeout(PROCESS_LIMITS.checkMsMax);
+    const socket = await connectLocally(target, signal).catch(() => undefined);
+    if (socket === undefined) continue;
+    socket.destroy();
+    const remedy = `stop that process, which "ss -ltnp" names`;
+    const message = `cannot be started: another process listens on its port ${target}: ${remedy}`;
+    return { message, exitCode: 1 };
+  }
+  return undefined;
+}
+
+/** All methods reject when `stopped` aborts. */
+export class Checks {
+  readonly #settings: RunSettings;
+  readonly #instance: Instance;
+  readonly #stopped: AbortSignal;
+
+  constructor(settings: RunSettings, instance: Instance, stopped: AbortSignal) {
+    this.#settings = settings;
+    this.#instance = instance;
+    this.#stopped = stopped;
+  }
+
+  /** Resolves with undefined when the program is ready. */
+  async untilReady(
+    timeoutMs: number,
+    onProgress: (text: string) => void,
+  ): Promise<Failure | undefined> {
+    const { listenPollMs, readyPollMs, portlessMs, progressMs, checkMsMax } = PROCESS_LIMITS;
+    const startMs = performance.now();
+    if (this.#port === undefined) await this.#pause(portlessMs);
+    for (let reportMs = progressMs; ;) {
+      const leftMs = startMs + timeoutMs - performance.now();
+      const fault = await this.#check(Math.max(readyPollMs, Math.min(leftMs, checkMsMax)));
+      if (fault === undefined) return void this.#instance.pids();
+      const waitedMs = performance.now() - startMs;
+      if (waitedMs >= timeoutMs) {
+        const message = `was not ready after ${formatDuration(timeoutMs)}: ${this.#explain(fault)}`;
+        return { message, exitCode: 1, isTimeout: true };
+      }
+      if (waitedMs >= reportMs) {
+        onProgress(`is not ready after ${formatDuration(reportMs)}: ${this.#explain(fault)}`);
+        reportMs *= 2;
+      }
+      await this.#pause(fault === NOT_LISTENING ? listenPollMs : readyPollMs);
+    }
+  }
+
+  /** Resolves when every check has failed for `unhealthyMs`. */
+  async untilUnhealthy(onWarning: (text: string) => void): Promise<Failure> {
+    const { unhealthyMs } = this.#settings;
+    const intervalMs = Math.min(PROCESS_LIMITS.healthPollMs, unhealthyMs / 3);
+    let first: { readonly atMs: number } | undefined;
+    for (;;) {
+      await this.#pause(intervalMs);
+      const askedMs = performance.now();
+      // A slow answer is an answer. The last attempt also covers a pause of this process.
+      const leftMs = (first?.atMs ?? askedMs) + unhealthyMs - askedMs;
+      const fault = await this.#check(Math.max(intervalMs, Math.min(leftMs, unhealthyMs * 0.8)));
+      if (fault === undefined) first = undefined;
+      else if (first === undefined) {
+        first = { atMs: askedMs };
+        onWarning(`has failed a health check: ${this.#explain(fault)}`);
+      } else if (performance.now() - first.atMs >= unhealthyMs) {
+        const message = `was unhealthy for ${formatDuration(unhealthyMs)}: ${this.#explain(fault)}`;
+        return { message, exitCode: 1 };
+      }
+    }
+  }
+
+  get #port(): number | undefined {
+    return this.#settings.ready?.port ?? this.#settings.ports[0]?.target;
+  }
+
+  /** Resolves with the fault, if there is one. */
+  async #check(timeoutMs: number): Promise<string | undefined> {
+    const { ready } = this.#settings;
+    // The kernel accepts connections for a frozen program.
+    if (ready === undefined && this.#instance.isFrozen) return 'a process is stopped by a signal';
+    if (this.#port === undefined) return undefined;
+    const signal = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs, 2 ** 31 - 1)));
+    const socket = await connectLocally(this.#port, signal).catch(() => undefined);
+    const fault = socket ? ready && (await faultOfAnswer(socket, ready, signal)) : NOT_LISTENING;
+    // A reset would appear as an error in the program's log.
+    socket
+      ?.resume()
+      .end()
+      .setTimeout(PROCESS_LIMITS.checkMsMax, () => socket.destroy());
+    this.#stopped.throwIfAborted();
+    return fault;
+  }
+
+  #explain(fault: string): string {
+    if (fault !== NOT_LISTENING) return fault;
+    const addresses = listeningAddresses(this.#instance.pids());
+    const port = `port ${this.#port}`;
+    if (addresses.length === 0) return `it does not listen on ${port}, or on any other`;
+    const isOtherHost = addresses.some((it) => it.endsWith(`:${this.#port}`));
+    const remedy = isOtherHost ? 'make it listen on 127.0.0.1' : 'correct --port';
+    return `it listens on ${addresses.join(', ')}, and not on loopback ${port}: ${remedy}`;
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return delay(delayMs, undefined, { signal: this.#stopped });
+  }
+}
+
+/** A status from 200 to 399 passes, as in Kubernetes. */
+function faultOfAnswer(
+  socket: Socket,
+  { path, host }: ReadyCheck,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const headers = { Host: host, 'User-Agent': 'bellwether-check' };
+  return new Promise((resolve) => {
+    request({ createConnection: () => socket, path, headers, signal }, (response) => {
+      const status = response.statusCode!;
+      const hint = status === 400 ? ': if it checks the Host header, give --ready a whole URL' : '';
+      const end = (): void =>
+        resolve(status < 400 ? undefined : `GET ${path} answers ${status}${hint}`);
+      response.on('error', end).on('close', end).resume();
+    })
+      .on('error', ({ message }) => {
+        resolve(`GET ${path} ${signal.aborted ? 'gets no answer' : `fails: ${message}`}`);
+      })
+      .end();
+  });
+}

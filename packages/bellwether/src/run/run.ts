@@ -1,0 +1,159 @@
+/* Assembles one supervisor, and runs it until it is stopped. */
+import type { Given, KeyMaterial } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { joinCluster, type JoinOptions, type ProgramReport } from '../app/index.ts';
+import { EXIT_DONE, EXIT_FATAL, EXIT_USAGE } from '../common/exit-codes.ts';
+import type { Logger } from '../common/log/logger.ts';
+import { ignoreClosedOutput } from '../common/stop-signals.ts';
+import { UserError } from '../common/user-error.ts';
+import { createAdminPort, dashboardAccess } from './admin-port.ts';
+import { listenOn, PublicPorts } from './forward/public-ports.ts';
+import { Router } from './forward/router.ts';
+import { Forwarding } from './forwarding.ts';
+import { warningOfCommand } from './process/command.ts';
+import { reportOf } from './report.ts';
+import type { RunSettings } from './settings.ts';
+import { holderAmong, type Metadata, type RunApp } from './shared-state.ts';
+import { handleSignals } from './signals.ts';
+import { Supervisor } from './supervisor.ts';
+
+/** A hold outlasts an outage of about half its session's timeout, which must cover the lease. */
+const SESSION_LEASES = 2.5;
+const SESSION_MS_MIN = 10_000;
+
+export class Run {
+  readonly #settings: RunSettings;
+  readonly #log: Logger;
+  readonly #router: Router;
+  readonly #ports: PublicPorts;
+  readonly #stopped = new AbortController();
+  readonly #forced = new AbortController();
+  #joined: { readonly app: RunApp; readonly supervisor: Supervisor } | undefined;
+  #announced: string | undefined;
+  #isFatal = false;
+
+  constructor(settings: RunSettings, log: Logger) {
+    this.#settings = settings;
+    this.#log = log;
+    this.#router = new Router(settings);
+    this.#ports = new PublicPorts(settings, this.#router, this.#log);
+  }
+
+  /** Resolves with the exit code. @throws UserError */
+  async untilStopped(onJoined?: () => void): Promise<number> {
+    const { command, drainTimeoutMs } = this.#settings;
+    ignoreClosedOutput();
+    handleSignals({
+      onStop: (type, signal) => this.stop(type, `received ${signal}`),
+      onOther: (signal) => this.#joined?.supervisor.forward(signal),
+    });
+    const warning = warningOfCommand(command);
+    if (warning !== undefined) this.#log.warn(warning);
+    await this.#listen();
+    const app = await this.#join();
+    onJoined?.();
+    const exitCode = app === undefined ? EXIT_DONE : await this.#supervise(app);
+    this.#router.stopWaiting('this replica is stopping');
+    await this.#ports.close(drainTimeoutMs, this.#forced.signal);
+    await app?.close();
+    return this.#isFatal ? EXIT_FATAL : exitCode;
+  }
+
+  renewCertificates(material: Given<KeyMaterial>): void {
+    this.#joined?.app.renewCertificates(material);
+  }
+
+  stop(type: 'stop' | 'force', reason: string): void {
+    this.#log.info(`${type === 'stop' ? 'stopping' : 'stopping at once'}: ${reason}`);
+    (type === 'stop' ? this.#stopped : this.#forced).abort();
+    this.#joined?.supervisor.stop(type);
+  }
+
+  async #listen(): Promise<void> {
+    const { admin } = this.#settings;
+    await this.#ports.listen();
+    if (admin === undefined) return;
+    const current = () =>
+      this.#joined && {
+        ...this.#joined,
+        isActive: this.#joined.supervisor.own.stage === 'running',
+      };
+    await listenOn(createAdminPort(current), admin, '--admin');
+  }
+
+  /** Undefined if a signal has ended the wait. */
+  async #join(): Promise<RunApp | undefined> {
+    const { cluster, leaseMs, admin } = this.#settings;
+    const password = process.env['BELLWETHER_DASHBOARD_PASSWORD'];
+    const options: JoinOptions<Metadata | undefined> = {
+      ...cluster,
+      leaseMs,
+      strictLease: true,
+      sessionTimeoutMs: Math.max(SESSION_MS_MIN, Math.ceil(SESSION_LEASES * leaseMs)),
+      dashboard: admin && dashboardAccess(password),
+      report: () => this.#report(),
+      log: this.#clusterLog(),
+      closeOnSignals: false,
+      signal: this.#stopped.signal,
+    };
+    try {
+      const app = await joinCluster(options);
+      if (!this.#stopped.signal.aborted) return app;
+      await app.close();
+    } catch (error) {
+      if (!isClusterError(error)) throw error;
+      if (error.code === 'BAD_OPTIONS') throw new UserError(error.message, EXIT_USAGE);
+      if (error.code !== 'ABORTED') throw new UserError(error.message);
+    }
+    return undefined;
+  }
+
+  #supervise(app: RunApp): Promise<number> {
+    const [settings, log] = [this.#settings, this.#log];
+    const listener = settings.cluster.discovery && app.listen((it) => forwarding.accept(it));
+    const onChange = (): void => {
+      forwarding.update();
+      this.#announce(supervisor);
+    };
+    const address = listener ? listener.address : undefined;
+    const supervisor = new Supervisor({ app, settings, log, address, onChange });
+    const forwarding = new Forwarding(app, this.#router, supervisor);
+    this.#joined = { app, supervisor };
+    // Only a restart repairs a replica whose node has stopped.
+    const onFatal = (reason: string): void => {
+      this.#isFatal = true;
+      this.stop('force', reason);
+    };
+    app.on('error', (error, source) => {
+      log.error(`${source} failed`, { error });
+      if (Reflect.get(app, 'failure') !== undefined) onFatal('this replica cannot continue');
+    });
+    app.once('close', () => this.#stopped.signal.aborted || onFatal('this replica has left'));
+    supervisor.start();
+    return supervisor.exited;
+  }
+
+  /** A standby's log says where its clients go. */
+  #announce({ replicas, own }: Supervisor): void {
+    const holder = holderAmong(replicas);
+    const place = holder?.stage === 'running' ? holder.id : undefined;
+    if (place !== this.#announced && place !== undefined && place !== own.id)
+      this.#log.info(`the program runs on ${holder!.name}, and this replica forwards to it`);
+    this.#announced = place;
+  }
+
+  #report(): ProgramReport {
+    if (this.#joined === undefined) return {};
+    const { own, replicas, record, isConnected } = this.#joined.supervisor;
+    const { counts, waiting } = this.#router;
+    const traffic = { ...counts, waiting, clients: this.#ports.clients };
+    return reportOf({ own, replicas, record, isConnected, traffic, nowMs: Date.now() });
+  }
+
+  /** The cluster's ordinary events would bury the program's output. */
+  #clusterLog(): JoinOptions['log'] {
+    const as = (level: 'debug' | 'warn' | 'error') => (line: string) =>
+      this.#log[level](line.replace(/^bellwether: /, ''));
+    return { info: as('debug'), warn: as('warn'), error: as('error') };
+  }
+}

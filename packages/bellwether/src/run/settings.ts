@@ -1,0 +1,46 @@
+import type { BlockList } from 'node:net';
+import type { JoinOptions } from '../app/index.ts';
+import type { ListenConfig } from '../common/addresses.ts';
+import type { LogSettings } from '../common/log/logger.ts';
+
+/** `proxy` is TCP with a line of the PROXY protocol, version 1, before the client's bytes. */
+export type PortKind = 'http' | 'tcp' | 'proxy';
+
+export interface ForwardedPort {
+  readonly listen: ListenConfig;
+  /** The program's own port, on loopback. */
+  readonly target: number;
+  readonly kind: PortKind;
+}
+
+/** The request that tests readiness and health. */
+export interface ReadyCheck {
+  readonly port: number;
+  readonly path: string;
+  readonly host: string;
+}
+
+/** The settings of one supervisor, with the defaults applied. */
+export interface RunSettings {
+  readonly command: readonly [program: string, ...args: string[]];
+  readonly ports: readonly ForwardedPort[];
+  readonly ready: ReadyCheck | undefined;
+  /** The clients whose headers about the original client are kept. */
+  readonly trustedProxies: BlockList;
+  readonly stopSignal: NodeJS.Signals;
+  readonly leaseMs: number;
+  readonly startTimeoutMs: number;
+  readonly unhealthyMs: number;
+  readonly drainTimeoutMs: number;
+  readonly stopTimeoutMs: number;
+  readonly waitTimeoutMs: number;
+  readonly waitingMax: number;
+  /** The port for probes, metrics and the dashboard. */
+  readonly admin: ListenConfig | undefined;
+  readonly log: LogSettings;
+  /** Without `discovery`, the program runs alone. */
+  readonly cluster: Pick<
+    JoinOptions,
+    'name' | 'replicaName' | 'discovery' | 'dataDir' | 'expectedReplicas' | 'tls'
+  >;
+}

@@ -1,0 +1,89 @@
+/*
+ * What the supervisors keep in their application, in format 1. Each has its `Standing` in its
+ * member's metadata, which disappears with it. The history is one entry of a map. Unknown fields
+ * are ignored.
+ */
+import type { App, AppMember, SharedMap } from '../app/index.ts';
+import type { Candidate, Standing } from './decisions/standing.ts';
+
+export const FORMAT = 1;
+export const LOCK = 'program';
+export const RECORD = 'program';
+
+export interface Metadata {
+  readonly run: Standing & {
+    readonly format: number;
+    /** Of its listener for tunnels; absent if it runs alone. */
+    readonly address?: string | undefined;
+  };
+}
+
+/** The latest tenure. Its holder writes it, and `switchover` adds a request. */
+export interface ProgramRecord {
+  readonly format: number;
+  readonly tenure: number;
+  readonly replica: string;
+  /** The replica's host and port, which outlast a restart of its supervisor. */
+  readonly place: string;
+  /** Since when the program has been on this replica, and the time of its latest start. */
+  readonly sinceMs: number;
+  readonly startedMs: number;
+  readonly moves: number;
+  readonly restarts: number;
+  readonly lastMove?: Change & { readonly from: string };
+  readonly lastRestart?: Change;
+  /** Why the tenure has ended. A replica that was lost leaves none. */
+  readonly end?: string;
+  readonly switchover?: { readonly to: string };
+}
+
+export interface Change {
+  readonly atMs: number;
+  readonly reason: string;
+}
+
+export interface Replica extends Candidate {
+  readonly name: string;
+  readonly address?: string | undefined;
+}
+
+export type RunApp = App<Metadata | undefined>;
+
+export const recordsOf = (app: RunApp): SharedMap<ProgramRecord> => app.map('bellwether-run');
+
+/** The members that are supervisors, oldest first. */
+export const replicasOf = (app: RunApp): readonly Replica[] =>
+  app.members.list().flatMap(replicaOf);
+
+function replicaOf({ id, name, metadata }: AppMember<Metadata | undefined>): readonly Replica[] {
+  return metadata?.run === undefined ? [] : [{ ...metadata.run, id, name }];
+}
+
+/** During a hand-over two may claim it, and the later one is right. */
+export function holderAmong(replicas: readonly Replica[]): Replica | undefined {
+  return replicas.filter((it) => it.stage).sort((a, b) => b.tenure! - a.tenure!)[0];
+}
+
+export const placeOf = ({ address = '' }: Pick<Replica, 'address'>): string =>
+  address.replace(/^.*@/, '');
+
+export interface Start extends Pick<ProgramRecord, 'tenure' | 'replica' | 'place'> {
+  readonly atMs: number;
+  /** Why the previous start of this tenure has ended. */
+  readonly reason: string | undefined;
+}
+
+export function afterStart(old: ProgramRecord | undefined, start: Start): ProgramRecord {
+  const { tenure, replica, place, atMs } = start;
+  const own = { format: FORMAT, tenure, replica, place, startedMs: atMs };
+  if (old === undefined) return { ...own, sinceMs: atMs, moves: 0, restarts: 0 };
+  if (old.tenure > tenure) return old;
+  const { end, switchover, ...kept } = old;
+  const reason = start.reason ?? end ?? `${old.replica} was killed, frozen or cut off`;
+  if (old.replica !== replica || old.place !== place) {
+    const lastMove = { atMs, reason, from: old.replica };
+    return { ...kept, ...own, sinceMs: atMs, moves: old.moves + 1, lastMove };
+  }
+  const request = old.tenure === tenure && switchover && { switchover };
+  return { ...kept, ...own, ...request, restarts: old.restarts + 1, lastRestart: { atMs, reason } };
+}

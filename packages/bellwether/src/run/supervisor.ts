@@ -1,0 +1,255 @@
+import { clearTimer, setTimer, sleep, type Timer } from '@bellwether/basics';
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger } from '../common/log/logger.ts';
+import { formatDuration } from '../common/text/duration.ts';
+import { settlesWithin } from '../objects/within.ts';
+import { Decider } from './decisions/decider.ts';
+import type { Cause, Effect, RunEvent } from './decisions/events.ts';
+import type { Standing } from './decisions/standing.ts';
+import type { ProgramPorts } from './forward/program-ports.ts';
+import type { RunSettings } from './settings.ts';
+import {
+  afterStart,
+  FORMAT,
+  LOCK,
+  placeOf,
+  type ProgramRecord,
+  RECORD,
+  recordsOf,
+  type Replica,
+  replicasOf,
+  type RunApp,
+} from './shared-state.ts';
+import { Tenure } from './tenure.ts';
+
+/** Without a majority, a release waits this long for each of its writes. They continue after that. */
+const WRITE_MS_MAX = 1_000;
+const RETRY_MS = 200;
+
+export interface SupervisorParts {
+  readonly app: RunApp;
+  readonly settings: RunSettings;
+  readonly log: Logger;
+  /** Of this replica's listener for tunnels. */
+  readonly address: string | undefined;
+  /** Called after each step. */
+  readonly onChange: () => void;
+}
+
+/** Feeds the `Decider` with what happens in the cluster and to the program, and does what it says. */
+export class Supervisor {
+  /** Resolves with the exit code when this replica may leave. */
+  readonly exited: Promise<number>;
+  readonly #parts: SupervisorParts;
+  readonly #decider: Decider;
+  readonly #events: RunEvent[] = [];
+  #onExit!: (exitCode: number) => void;
+  #tenure: Tenure | undefined;
+  #isWanted = false;
+  #request: AbortController | undefined;
+  #tick: Timer;
+  #outage: Timer;
+  #isConnected = true;
+  #published: Standing | undefined;
+  /** Why the previous start of this tenure has ended. */
+  #restartReason: string | undefined;
+
+  constructor(parts: SupervisorParts) {
+    const { app, settings } = parts;
+    const isAlone = settings.cluster.discovery === undefined;
+    this.#parts = parts;
+    this.#decider = new Decider({ ...settings, id: app.replica.id, isAlone });
+    this.exited = new Promise((resolve) => (this.#onExit = resolve));
+  }
+
+  start(): void {
+    const { app } = this.#parts;
+    app.members.on('change', () => this.#look());
+    recordsOf(app).on('change', () => this.#look());
+    app.client.on('state', (state) => this.#onSession(state === 'connected'));
+    this.#look();
+  }
+
+  /** False after a whole lease without a majority. */
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
+  get ports(): ProgramPorts | undefined {
+    return this.#tenure?.ports;
+  }
+
+  /** This replica as it is, which may be ahead of what the others know. */
+  get own(): Replica {
+    return { ...this.#decider.standing, ...this.#parts.app.replica, address: this.#parts.address };
+  }
+
+  get replicas(): readonly Replica[] {
+    const { own } = this;
+    const others = this.#isConnected ? replicasOf(this.#parts.app) : [];
+    return [...others.filter(({ id }) => id !== own.id), own];
+  }
+
+  get record(): ProgramRecord | undefined {
+    return recordsOf(this.#parts.app).get(RECORD);
+  }
+
+  stop(type: 'stop' | 'force'): void {
+    this.#onEvent({ type });
+  }
+
+  forward(signal: NodeJS.Signals): void {
+    this.#tenure?.forward(signal);
+  }
+
+  #look(): void {
+    const { record } = this;
+    const switchover = record?.switchover && { tenure: record.tenure, to: record.switchover.to };
+    const candidates = replicasOf(this.#parts.app);
+    this.#onEvent({
+      type: 'view',
+      view: { candidates, switchover, isConnected: this.#isConnected },
+    });
+  }
+
+  #onSession(isConnected: boolean): void {
+    const change = (): void => {
+      this.#outage = undefined;
+      this.#isConnected = isConnected;
+      this.#look();
+    };
+    if (isConnected) {
+      clearTimer(this.#outage);
+      change();
+    } else this.#outage ??= setTimer(change, this.#parts.settings.leaseMs);
+  }
+
+  /** An effect may cause an event at once. That waits until the step has been carried out. */
+  readonly #onEvent = (event: RunEvent): void => {
+    if (this.#events.push(event) > 1) return;
+    for (const next of this.#events) {
+      for (const effect of this.#decider.step(next, performance.now())) this.#perform(effect);
+    }
+    this.#events.length = 0;
+    clearTimer(this.#tick);
+    const delayMs = Math.ceil(this.#decider.dueMs - performance.now());
+    this.#tick = setTimer(() => this.#onEvent({ type: 'tick' }), Math.max(1, delayMs));
+    this.#publish();
+    this.#parts.onChange();
+  };
+
+  #perform(effect: Effect): void {
+    const { log, settings } = this.#parts;
+    switch (effect.type) {
+      case 'acquire':
+        this.#isWanted = true;
+        return void (this.#request ?? this.#acquire());
+      case 'withdraw':
+        this.#isWanted = false;
+        return this.#request?.abort();
+      case 'start':
+        return this.#start(effect.timeoutMs);
+      case 'backOff':
+        return void (
+          effect.delayMs > 0 && log.info(`next start in ${formatDuration(effect.delayMs)}`)
+        );
+      case 'drain':
+        log.info(`the program is finishing its requests, because ${this.#reasonOf(effect.cause)}`);
+        return void this.#tenure!.drain();
+      case 'terminate':
+        return this.#terminate(effect.cause);
+      case 'kill':
+        log.warn(`the program is killed, because it has not stopped on ${settings.stopSignal}`);
+        return this.#tenure!.kill();
+      case 'release':
+        return void this.#release(effect.cause);
+      case 'exit':
+        return this.#onExit(effect.exitCode);
+      default:
+        return effect satisfies never;
+    }
+  }
+
+  /** One request at a time, so that this replica never gets two holds. */
+  async #acquire(): Promise<void> {
+    const { app, log } = this.#parts;
+    while (this.#isWanted && this.#tenure === undefined) {
+      const { signal } = (this.#request = new AbortController());
+      try {
+        const hold = await app.lock(LOCK).acquire({ signal });
+        this.#isWanted = false;
+        this.#restartReason = undefined;
+        this.#tenure = new Tenure(hold, { ...this.#parts, onEvent: this.#onEvent });
+        this.#onEvent({ type: 'acquired', tenure: hold.fencingToken });
+      } catch (error) {
+        if (signal.aborted) continue;
+        log.warn("cannot take the program's lock", { error });
+        await sleep(RETRY_MS);
+      }
+    }
+    this.#request = undefined;
+  }
+
+  #start(timeoutMs: number): void {
+    const { name: replica, tenure = 0, address } = this.own;
+    const place = placeOf({ address });
+    const start = { tenure, replica, place, atMs: Date.now(), reason: this.#restartReason };
+    if (this.own.isFallback) {
+      const remedy = 'start a replica with a release that works, or send the signal again';
+      this.#parts.log.error(
+        `this replica does not stop, since no other runs the program: ${remedy}`,
+      );
+    }
+    this.#tenure!.start(timeoutMs);
+    void this.#write((record) => afterStart(record, start));
+  }
+
+  #terminate(cause: Cause): void {
+    const { log } = this.#parts;
+    const unfinished = this.ports?.unfinished ?? 0;
+    this.#restartReason = this.#reasonOf(cause);
+    if (cause.type === 'failed') log.error(`the program ${cause.failure.message}`);
+    else if (cause.type === 'expiring') log.error(`the program is stopped: ${this.#restartReason}`);
+    else if (unfinished === 0) log.info('the program is stopping');
+    else log.warn(`the program is stopping with ${unfinished} requests open: see --drain-timeout`);
+    void this.#tenure!.terminate();
+  }
+
+  async #release(cause: Cause | undefined): Promise<void> {
+    const tenure = this.#tenure!;
+    tenure.close();
+    if (cause !== undefined) {
+      const end = this.#reasonOf(cause);
+      const isOurs = (record?: ProgramRecord) => record?.tenure === tenure.hold.fencingToken;
+      const written = this.#write((record) => (isOurs(record) ? { ...record!, end } : record));
+      await settlesWithin(written, cause.type === 'expiring' ? 0 : WRITE_MS_MAX);
+    }
+    await settlesWithin(tenure.hold.release(), WRITE_MS_MAX);
+    this.#tenure = undefined;
+    this.#onEvent({ type: 'released' });
+  }
+
+  #reasonOf(cause: Cause): string {
+    const { name } = this.#parts.app.replica;
+    if (cause.type === 'failed') return `on ${name} it ${cause.failure.message}`;
+    if (cause.type === 'expiring') return `${name} was paused or had no majority`;
+    return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
+  }
+
+  /** The record only informs, so nothing waits long for it. */
+  async #write(change: (old?: ProgramRecord) => ProgramRecord | undefined): Promise<void> {
+    const { app, log } = this.#parts;
+    await recordsOf(app)
+      .update(RECORD, change)
+      .catch((error: unknown) => log.debug("cannot update the program's record", { error }));
+  }
+
+  /** The member's znode keeps the latest value, across outages and sessions. */
+  #publish(): void {
+    const { app, address } = this.#parts;
+    const { standing } = this.#decider;
+    if (isDeepStrictEqual(standing, this.#published)) return;
+    this.#published = standing;
+    app.members.setMetadata({ run: { ...standing, format: FORMAT, address } }).catch(() => {});
+  }
+}

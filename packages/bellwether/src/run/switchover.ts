@@ -1,0 +1,90 @@
+import { formatDuration } from '../common/text/duration.ts';
+import { EXIT_USAGE } from '../common/exit-codes.ts';
+import { UserError } from '../common/user-error.ts';
+import { succession } from './decisions/standing.ts';
+import {
+  holderAmong,
+  placeOf,
+  RECORD,
+  recordsOf,
+  type Replica,
+  replicasOf,
+  type RunApp,
+} from './shared-state.ts';
+
+export interface SwitchoverResult {
+  readonly from: string;
+  /** Where the program runs now. */
+  readonly to: string;
+  readonly hasMoved: boolean;
+}
+
+export interface SwitchoverOptions {
+  /** A replica's name, or its host and port. Default: the best standby. */
+  readonly target: string | undefined;
+  readonly timeoutMs: number;
+  readonly onProgress: (text: string) => void;
+}
+
+/** Moves the program, and resolves when it is ready on the target. @throws UserError */
+export async function switchOver(
+  app: RunApp,
+  options: SwitchoverOptions,
+): Promise<SwitchoverResult> {
+  const replicas = replicasOf(app);
+  const from = holderAmong(replicas);
+  if (replicas.length === 0)
+    throw new UserError(`application "${app.name}" is not of "bellwether run"`);
+  if (from === undefined)
+    throw new UserError('no replica runs the program: see "bellwether health"');
+  const to = targetAmong(replicas, from, options.target);
+  if (to === from) return { from: from.name, to: to.name, hasMoved: false };
+  const record = await recordsOf(app).update(RECORD, (old) =>
+    old?.tenure === from.tenure && !old!.switchover ? { ...old!, switchover: { to: to.id } } : old,
+  );
+  if (record?.tenure !== from.tenure || record!.switchover?.to !== to.id) {
+    throw new UserError('the program is moving already: try again when it is ready');
+  }
+  options.onProgress(
+    `Moving the program from ${from.name} to ${to.name}. This continues after Ctrl-C.`,
+  );
+  const now = await untilRunningAfter(app, from.tenure!, options.timeoutMs);
+  if (now.id === to.id) return { from: from.name, to: to.name, hasMoved: true };
+  const failure = replicasOf(app).find(({ id }) => id === to.id)?.failure;
+  const reason = failure ? `on ${to.name}, the program ${failure}` : `${to.name} did not take over`;
+  throw new UserError(`${reason}. It runs on ${now.name}`);
+}
+
+function targetAmong(
+  replicas: readonly Replica[],
+  from: Replica,
+  name: string | undefined,
+): Replica {
+  if (name === undefined) {
+    const [best] = succession(replicas.filter((it) => it !== from && !it.isLeaving));
+    if (best !== undefined) return replicas.find(({ id }) => id === best)!;
+    throw new UserError(`there is no standby, so the program stays on ${from.name}`);
+  }
+  const named = replicas.filter((it) => it.name === name || placeOf(it) === name);
+  if (named.length === 1 && (!named[0]!.isLeaving || named[0] === from)) return named[0]!;
+  if (named.length === 1) throw new UserError(`${name} is stopping`);
+  const fault = named.length === 0 ? `there is no replica ${name}` : `several replicas are ${name}`;
+  const choice = replicas.map((it) => (named.length === 0 ? it.name : placeOf(it))).sort();
+  throw new UserError(`${fault}: choose among ${choice.join(', ')}`, EXIT_USAGE);
+}
+
+function untilRunningAfter(app: RunApp, tenure: number, timeoutMs: number): Promise<Replica> {
+  return new Promise((resolve, reject) => {
+    const late = `the program is not ready after ${formatDuration(timeoutMs)}`;
+    const onTimeout = () => reject(new UserError(`${late}: see "bellwether health"`));
+    const timer = setTimeout(onTimeout, timeoutMs);
+    const check = (): void => {
+      const holder = holderAmong(replicasOf(app));
+      if (holder?.stage !== 'running' || holder.tenure! <= tenure) return;
+      clearTimeout(timer);
+      resolve(holder);
+    };
+    app.members.on('change', check);
+    check();
+  });
+}

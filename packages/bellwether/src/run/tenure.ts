@@ -1,0 +1,152 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Hold } from '@bellwether/client/recipes';
+import type { Logger } from '../common/log/logger.ts';
+import type { Failure, RunEvent } from './decisions/events.ts';
+import { ProgramPorts } from './forward/program-ports.ts';
+import { clientsMax } from './forward/public-ports.ts';
+import { PROCESS_LIMITS } from './limits.ts';
+import { Checks, takenPort } from './process/checks.ts';
+import { monotonicMs } from './process/guard.ts';
+import { Instance } from './process/instance.ts';
+import type { RunSettings } from './settings.ts';
+import type { RunApp } from './shared-state.ts';
+
+export interface TenureParts {
+  readonly app: RunApp;
+  readonly settings: RunSettings;
+  readonly log: Logger;
+  readonly onEvent: (event: RunEvent) => void;
+}
+
+/** Starts, watches and stops the program while this replica has the lock. */
+export class Tenure {
+  readonly hold: Hold;
+  readonly #parts: TenureParts;
+  readonly #timer: NodeJS.Timeout;
+  /** Aborts when the current start is stopped. */
+  #stopped = new AbortController();
+  #instance: Instance | undefined;
+  #ports: ProgramPorts | undefined;
+
+  constructor(hold: Hold, parts: TenureParts) {
+    this.hold = hold;
+    this.#parts = parts;
+    this.#timer = setInterval(() => this.#renew(), PROCESS_LIMITS.renewMs);
+    hold.signal.addEventListener('abort', this.#renew);
+  }
+
+  /** Defined from the moment that the program is ready. */
+  get ports(): ProgramPorts | undefined {
+    return this.#ports;
+  }
+
+  start(timeoutMs: number): void {
+    const { signal } = (this.#stopped = new AbortController());
+    const report = (event: RunEvent): void => void (signal.aborted || this.#parts.onEvent(event));
+    const onFailed = (failure: Failure): void => {
+      // A program that its guard has killed is not to blame.
+      this.#renew();
+      report({ type: 'failed', failure });
+    };
+    this.#ports = undefined;
+    this.#run(timeoutMs, signal, report, onFailed).then(onFailed, (error: Error) =>
+      onFailed({ message: `cannot be supervised: ${error.message}`, exitCode: 1 }),
+    );
+  }
+
+  async drain(): Promise<void> {
+    const { signal } = this.#stopped;
+    await this.#ports!.drain();
+    if (!signal.aborted) this.#parts.onEvent({ type: 'drained' });
+  }
+
+  async terminate(): Promise<void> {
+    this.#stopped.abort();
+    this.#ports?.close();
+    const exitCode = (await this.#instance?.stop(this.#parts.settings.stopSignal)) ?? 0;
+    this.#instance = undefined;
+    this.#parts.onEvent({ type: 'ended', exitCode });
+  }
+
+  kill(): void {
+    this.#instance?.kill();
+  }
+
+  forward(signal: NodeJS.Signals): void {
+    this.#instance?.forward(signal);
+  }
+
+  /** Stops watching the lease. No process may be left. */
+  close(): void {
+    clearInterval(this.#timer);
+    this.hold.signal.removeEventListener('abort', this.#renew);
+  }
+
+  /** Resolves with the failure of a check. */
+  async #run(
+    timeoutMs: number,
+    signal: AbortSignal,
+    report: (event: RunEvent) => void,
+    onFailed: (failure: Failure) => void,
+  ): Promise<Failure> {
+    const { app, settings, log } = this.#parts;
+    const [token, obstacle] = await Promise.all([this.#newToken(signal), takenPort(settings)]);
+    this.#renew();
+    signal.throwIfAborted();
+    if (obstacle !== undefined) return obstacle;
+    const variables = {
+      BELLWETHER_FENCING_TOKEN: `${token}`,
+      BELLWETHER_REPLICA: app.replica.name,
+    };
+    const instance = new Instance({
+      settings,
+      variables,
+      deadlineMs: this.#deadlineMs(),
+      onFailed,
+    });
+    this.#instance = instance;
+    log.info('the program is starting', { pid: instance.pid, token });
+    report({ type: 'started', token });
+    const checks = new Checks(settings, instance, signal);
+    const warn = (text: string): void => log.warn(`the program ${text}`);
+    const failure = await checks.untilReady(timeoutMs, warn);
+    signal.throwIfAborted();
+    if (failure !== undefined) return failure;
+    this.#ports = new ProgramPorts(token, settings.ports, 2 * clientsMax(), log);
+    log.info('the program is ready');
+    report({ type: 'ready' });
+    return checks.untilUnhealthy(warn);
+  }
+
+  /**
+   * Each start gets a higher token. A write to the lock's znode succeeds only while the lock is
+   * held, so its zxid lies between the tokens of this holder and the next.
+   */
+  async #newToken(signal: AbortSignal): Promise<number> {
+    const { client, replica } = this.#parts.app;
+    for (;;) {
+      try {
+        return (await client.setData(this.hold.path, replica.name, { signal })).mzxid;
+      } catch {
+        // If the lock is lost, the start is stopped.
+        await delay(PROCESS_LIMITS.renewMs, undefined, { signal });
+      }
+    }
+  }
+
+  /** No other instance can follow one that runs alone. */
+  #deadlineMs(): number | undefined {
+    if (this.#parts.settings.cluster.discovery === undefined) return undefined;
+    return monotonicMs() + this.hold.validForMs - PROCESS_LIMITS.killMs;
+  }
+
+  readonly #renew = (): void => {
+    const { settings, onEvent } = this.#parts;
+    const deadlineMs = this.#deadlineMs();
+    this.#instance?.renew(deadlineMs);
+    const noticeMs = settings.leaseMs * PROCESS_LIMITS.noticeShare - PROCESS_LIMITS.killMs;
+    const isNear = deadlineMs !== undefined && deadlineMs - monotonicMs() < noticeMs;
+    if (isNear || this.hold.signal.aborted || this.#instance?.isOverdue)
+      onEvent({ type: 'expiring' });
+  };
+}
