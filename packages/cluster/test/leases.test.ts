@@ -8,7 +8,10 @@ const [HOLDER, LEADER, THIRD] = [1, 2, 3];
 const TICK_MS = 50;
 
 /** Three nodes. A message arrives in the same tick, unless its link is cut. */
-function cluster(voters = [HOLDER, LEADER, THIRD]) {
+function cluster(
+  voters = [HOLDER, LEADER, THIRD],
+  { isStrict = false, durationMs: leaseMs = 1_100 } = {},
+) {
   let nowMs = 1;
   const cut = new Set<string>();
   const sent: LeaseMessage[] = [];
@@ -41,7 +44,9 @@ function cluster(voters = [HOLDER, LEADER, THIRD]) {
       { id, core, transport } as unknown as LocalNode,
       {
         post: (it) =>
-          it.type === 'leaseExpired' && expiries.push([it.term, period() !== undefined]),
+          it.type === 'leaseExpired' &&
+          it.key === 7 &&
+          expiries.push([it.term, period() !== undefined]),
       },
       () => nowMs,
     );
@@ -64,9 +69,22 @@ function cluster(voters = [HOLDER, LEADER, THIRD]) {
       node(peer).leases.onDisconnected(HOLDER);
     }
   };
-  node(HOLDER).leases.own.onRequest({ key: 7, durationMs: 1_100, memory: hold.memory });
+  const silence = (): void => [LEADER, THIRD].forEach((peer) => drop(HOLDER, peer));
+  /** The holder does not learn of it. */
+  const changeVoters = (next: number[], votersOutgoing: number[] = []): void => {
+    for (const { core, leases } of [node(LEADER), node(THIRD)]) {
+      core.membership = { voters: next, votersOutgoing };
+      leases.checkMembership();
+    }
+  };
+  node(HOLDER).leases.own.onRequest({ key: 7, durationMs: leaseMs, memory: hold.memory });
+  for (const id of isStrict ? [LEADER, THIRD] : []) {
+    const { memory } = new SharedHold(undefined, () => nowMs);
+    node(id).leases.own.onRequest({ key: id, durationMs: leaseMs, memory, expiresOnSilence: true });
+  }
   run(2_000);
-  return { node, run, drop, reject, heal: () => cut.clear(), period, expiries, asked };
+  const heal = (): void => cut.clear();
+  return { node, run, drop, reject, silence, changeVoters, heal, period, expiries, asked };
 }
 
 describe('a lease', () => {
@@ -191,5 +209,99 @@ describe('a lease', () => {
     expect(period()).toBe(1);
     run(2_000);
     expect(period()).toBeUndefined();
+  });
+});
+
+describe('a strict lease', () => {
+  const ALL = [HOLDER, LEADER, THIRD];
+  const STRICT = { isStrict: true, durationMs: 6_000 };
+
+  it.for([
+    { role: 'voter', voters: ALL },
+    { role: 'learner', voters: [LEADER, THIRD] },
+    { role: 'learner of one voter', voters: [LEADER] },
+  ])('of a $role outlasts a short silence, and expires after a long one', ({ voters }) => {
+    const { run, silence, heal, period, expiries } = cluster(voters, STRICT);
+    silence();
+    run(5_000);
+    heal();
+    run(10_000);
+    expect([period(), expiries]).toEqual([1, []]);
+    silence();
+    run(6_500);
+    expect(expiries).toEqual([[1, false]]);
+  });
+
+  it('lasts while only the leader does not hear its holder', () => {
+    const { run, drop, period, expiries } = cluster(ALL, STRICT);
+    drop(HOLDER, LEADER);
+    run(20_000);
+    expect([period(), expiries]).toEqual([1, []]);
+  });
+
+  it('of one of two voters never expires', () => {
+    const { run, silence, period, expiries } = cluster([HOLDER, LEADER], STRICT);
+    silence();
+    run(20_000);
+    expect([period(), expiries]).toEqual([1, []]);
+  });
+
+  it('expires on time under a new leader', () => {
+    const { node, run, silence, expiries } = cluster(ALL, STRICT);
+    silence();
+    run(3_000);
+    Object.assign(node(LEADER).core, { term: 2, role: 'follower', leaderId: THIRD });
+    Object.assign(node(THIRD).core, { term: 2, role: 'leader', leaderId: THIRD });
+    run(3_500);
+    expect(expiries).toEqual([[2, false]]);
+  });
+
+  it('expires on time although its holder loses its vote meanwhile', () => {
+    const { run, silence, changeVoters, expiries } = cluster(ALL, STRICT);
+    run(5_000);
+    silence();
+    run(5_000);
+    changeVoters([LEADER, THIRD], ALL);
+    changeVoters([LEADER, THIRD]);
+    run(1_500);
+    expect(expiries).toEqual([[1, false]]);
+  });
+
+  it('is not ended by new voters while an earlier one may have renewed it', () => {
+    const { run, drop, changeVoters, period, expiries } = cluster(ALL, STRICT);
+    drop(HOLDER, LEADER);
+    run(10_000);
+    changeVoters([LEADER], ALL);
+    changeVoters([LEADER]);
+    run(5_000);
+    expect([period(), expiries]).toEqual([1, []]);
+    run(1_500);
+    expect(expiries).toEqual([[1, false]]);
+  });
+
+  it('gets a whole wait from a leader that has learned of new voters as a follower', () => {
+    const { node, run, silence, changeVoters, expiries } = cluster(ALL, STRICT);
+    silence();
+    run(5_000);
+    changeVoters([LEADER, THIRD]);
+    Object.assign(node(LEADER).core, { term: 2, role: 'follower', leaderId: THIRD });
+    Object.assign(node(THIRD).core, { term: 2, role: 'leader', leaderId: THIRD });
+    run(6_000);
+    expect(expiries).toEqual([]);
+    run(500);
+    expect(expiries).toEqual([[2, false]]);
+  });
+
+  it('is asked about again soon if the question is lost', () => {
+    const { run, drop, silence, heal, expiries } = cluster(ALL, STRICT);
+    silence();
+    run(6_000);
+    drop(LEADER, THIRD);
+    run(500);
+    heal();
+    silence();
+    expect(expiries).toEqual([]);
+    run(1_300);
+    expect(expiries).toEqual([[1, false]]);
   });
 });

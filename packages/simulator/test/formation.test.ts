@@ -29,6 +29,26 @@ describe.each(['formation', 'replicas'] as const)('%s', { timeout: 120_000 }, (n
 });
 
 it.for([
+  { nodes: 2, seed: 1, settings: { hasWitness: true, isDurable: true } },
+  { nodes: 3, seed: 2, settings: { isDurable: true } },
+  // Its holder loses its vote, and then its membership, while the lease runs.
+  { nodes: 4, seed: 3, settings: {} },
+  { nodes: 5, seed: 4, settings: {} },
+])(
+  'a strict lease among $nodes replicas outlasts a short outage, and ends in a long one',
+  { timeout: 120_000 },
+  async ({ nodes, seed, settings }) => {
+    const lease = { strictLease: true, leaseMs: 6_000, sessionTimeoutMs: 15_000 };
+    const application = replicasApplication({
+      settings: { hasWitness: false, ...lease, ...settings },
+      start: 'calm',
+      steps: ['strict-outage'],
+    });
+    expect(describeFailure(await simulateAny({ seed, nodes, application })).join('\n')).toBe('');
+  },
+);
+
+it.for([
   { cause: 'a bootstrap', seed: 1, settings: {} },
   { cause: 'a bootstrap with disks', seed: 2, settings: { isDurable: true } },
   { cause: 'recoverAfterMs', seed: 23, settings: { recoverAfterMs: 20_000 } },

@@ -72,8 +72,9 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
    */
   readonly leaseMs?: number | undefined;
   /**
-   * Those of a replica that is frozen or cut off also move after `leaseMs`. A long lease and a longer
-   * `sessionTimeoutMs` then tolerate an outage of nearly the time that a move takes. Default: false.
+   * The locks and singletons of a replica that is frozen or cut off also move after `leaseMs`. A
+   * long lease and a longer `sessionTimeoutMs` then tolerate an outage of nearly the time that a move
+   * takes. The leader's setting applies, so set it on all replicas. Default: false.
    */
   readonly strictLease?: boolean | undefined;
   /**

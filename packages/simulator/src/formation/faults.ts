@@ -97,6 +97,18 @@ export function drawFault({ random, settings }: Deployment): ReplicaFault {
 export const drawSilence = ({ random }: Deployment): ReplicaFault =>
   random.pick(FAULTS.filter(({ isFatal }) => isFatal !== true));
 
+const isolation: ReplicaFault = {
+  name: 'drop',
+  begin({ site }, victim) {
+    site.setFirewall({ inside: [victim], bridges: [], rejects: [] });
+    return () => site.setFirewall(undefined);
+  },
+};
+
+/** Silence that the victim cannot work around. If it were cut off, it might win the witness. */
+export const drawOutage = ({ random, isArmed }: Deployment): ReplicaFault =>
+  isArmed ? freeze : random.pick([isolation, freeze]);
+
 /** The leader in half of the cases, because it matters most. */
 export function pickVictim({ pods, leader, random }: Deployment): Pod {
   return leader !== undefined && random.chance(0.5) ? leader : random.pick(pods);

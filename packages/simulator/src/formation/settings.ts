@@ -23,6 +23,9 @@ export interface DeploymentSettings extends Omit<FormationSettings, 'address'> {
   readonly sessionTimeoutMs?: number;
   /** Of `joinCluster`. Default: 30 s. */
   readonly patienceMs?: number;
+  /** Both of `joinCluster`, with its defaults. */
+  readonly leaseMs?: number | undefined;
+  readonly strictLease?: boolean;
 }
 
 export function drawSettings(random: RandomSource, replicas: number): DeploymentSettings {
@@ -44,7 +47,14 @@ export function drawSettings(random: RandomSource, replicas: number): Deployment
     recoverAfterMs: isDurable || random.chance(0.8) ? undefined : RECOVER_AFTER_MS,
     dnsLagMsMax: random.pick([0, 0, 500, 500, 3_000, 8_000]),
     hasWrongClocks: random.chance(0.3),
+    ...drawLease(random.fork('lease')),
   };
+}
+
+/** A long lease is still running when its holder loses its vote. */
+function drawLease(random: RandomSource): Partial<DeploymentSettings> {
+  if (!random.chance(0.35)) return {};
+  return { strictLease: true, leaseMs: random.pick([undefined, undefined, 3_000]) };
 }
 
 /** With a witness, no replica needs `recoverAfterMs`. */
@@ -75,4 +85,6 @@ export const PLAIN_PODS: Partial<DeploymentSettings> = {
   hasWrongClocks: true,
   hasQueues: false,
   patienceMs: 5_000,
+  leaseMs: undefined,
+  strictLease: false,
 };

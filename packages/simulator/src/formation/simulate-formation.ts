@@ -20,7 +20,7 @@ import {
   drawWitnessSettings,
   PLAIN_PODS,
 } from './settings.ts';
-import { BAD_JOB_STEPS, type Step, STEPS } from './steps.ts';
+import { BAD_JOB_STEPS, type Step, STEPS, strictOutage } from './steps.ts';
 import { type Script, untilSettled } from './waits.ts';
 import { confuseStart, interruptFounder } from './witness/founding-steps.ts';
 import { WITNESS_STEPS } from './witness/witness-steps.ts';
@@ -156,7 +156,7 @@ class Scenario {
   }
 
   *#named(name: string, random: RandomSource): Script {
-    const step = [...WITNESS_STEPS, ...STEPS].find((it) => it.name === name);
+    const step = [...WITNESS_STEPS, ...STEPS, strictOutage].find((it) => it.name === name);
     assert(step?.isPossible(this.deployment) === true, `the step ${name} is possible`);
     yield* this.#perform({ ...step, allowsFault: false }, random);
   }

@@ -249,6 +249,13 @@ const splitStart: Step = {
   run: split,
 };
 
+/** Only a test names it, because it needs a lease and a session of several seconds. */
+export const strictOutage: Step = {
+  name: 'strict-outage',
+  isPossible: (it) => it.settings.strictLease === true && it.workload.outlastLease !== undefined,
+  run: ({ workload }) => workload.outlastLease!(),
+};
+
 /** A simulated crash gives no sign, so a singleton is held back only after its second. */
 export const BAD_JOB_STEPS = BAD_JOBS.map((name): Step => ({
   name,

@@ -34,6 +34,8 @@ export interface Workload {
   expectTakeover?(): void;
   /** Adds the job, and waits until it does no more harm. */
   runBadJob?(kind: BadJob): Script;
+  /** Silences a holder for half of its strict lease, and then until another has taken over. */
+  outlastLease?(): Script;
   /** Waits for the work that is left after the last step, and checks its outcome. */
   finish?(): Script;
   /** Returns a function that says what has not made progress since this call, if anything. */

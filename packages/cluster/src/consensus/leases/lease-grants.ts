@@ -1,5 +1,6 @@
 import type { Membership, NodeId, Term } from '@bellwether/raft';
 import type { LeasingNode } from './lease-holder.ts';
+import { RecentMemberships } from './recent-memberships.ts';
 import type { ServicePort } from '../driver/service-port.ts';
 import { allVoters, shareOf } from '../../shared/membership/members.ts';
 import type { LeaseQuery, LeaseRenewal, LeaseReport } from '../../shared/wire/peer-message.ts';
@@ -10,8 +11,11 @@ import { stampOf } from '../../shared/witness/claims.ts';
 interface Query {
   readonly sentMs: number;
   readonly term: Term;
-  readonly membership: Membership;
+  /** Those in force during the silence. Each needs a majority of confirmers. */
+  readonly memberships: readonly Membership[];
   readonly confirmers: Set<NodeId>;
+  /** When to ask again. */
+  endMs: number;
 }
 
 /** The latest renewal of one lease. */
@@ -30,8 +34,9 @@ interface Grant {
 }
 
 /**
- * A voter's side of the members' leases. A closed connection only makes the leader ask. A lease
- * expires when a majority of the voters has granted no renewal for its whole duration.
+ * A voter's side of the members' leases. A closed connection only makes the leader ask, and a
+ * leader with a strict lease asks without one. A lease expires when a majority of the voters has
+ * granted no renewal for its whole duration.
  */
 export class LeaseGrants {
   readonly #owner: LeasingNode;
@@ -41,8 +46,7 @@ export class LeaseGrants {
   readonly #startedMs: number;
   readonly #grants = new Map<number, Grant>();
   #membership: Membership | undefined;
-  /** The latest membership that was seen committed, and since when. */
-  #settled: { readonly membership: Membership; readonly sinceMs: number } | undefined;
+  readonly #recent = new RecentMemberships();
 
   /** Since when this node has led, and a holder with a witness has needed it for every renewal. */
   #neededSinceMs = Infinity;
@@ -75,6 +79,7 @@ export class LeaseGrants {
   /** A renewal may arrive before the entry with its membership. */
   checkMembership(): void {
     if (this.#owner.witness?.isConfigured === true) this.#checkIfNeeded();
+    this.#recent.observe(this.#owner.core, this.#nowMs);
     const { membership } = this.#owner.core;
     if (membership === this.#membership) return;
     this.#membership = membership;
@@ -91,7 +96,9 @@ export class LeaseGrants {
     const grant = this.#grants.get(key);
     if (grant?.query?.sentMs !== sentMs || term !== grant.query.term) return;
     // Only the silence before the question counts, so that all answers speak of the same time.
-    if (silentMs - (this.#nowMs() - sentMs) < grant.waitMs) return void (grant.query = undefined);
+    // The others may still confirm it, since a voter that has just started never can.
+    if (silentMs - (this.#nowMs() - sentMs) < grant.waitMs)
+      return void (grant.query.endMs = sentMs);
     grant.query.confirmers.add(from);
     this.#decide(key, grant, grant.query);
   }
@@ -105,14 +112,10 @@ export class LeaseGrants {
 
   tick({ expiresOnSilence }: { readonly expiresOnSilence: boolean }): void {
     if (this.#grants.size === 0) return;
-    const { role, term, membership, membershipIndex, commitIndex } = this.#owner.core;
+    const { role, term, membership } = this.#owner.core;
     if (this.#neededSinceMs < Infinity) this.#checkIfNeeded();
+    this.#recent.observe(this.#owner.core, this.#nowMs);
     const nowMs = this.#nowMs();
-    if (this.#settled?.membership !== membership) {
-      this.#settled = membershipIndex <= commitIndex ? { membership, sinceMs: nowMs } : undefined;
-    }
-    // The holder may have renewed with the voters of an earlier membership.
-    const settledMs = this.#settled?.sinceMs ?? nowMs;
     for (const [key, grant] of this.#grants) {
       if (nowMs - grant.renewedMs > 2 * LEASE_LIMITS.durationMsMax) this.#grants.delete(key);
       grant.isSuspected ||= expiresOnSilence;
@@ -123,9 +126,7 @@ export class LeaseGrants {
         this.#expire(key, grant, term);
         continue;
       }
-      const isSilent = nowMs - Math.max(grant.renewedMs, settledMs) >= grant.waitMs;
-      const isAsking = nowMs - (grant.query?.sentMs ?? -Infinity) < grant.waitMs;
-      if (isSilent && !isAsking) this.#ask(key, grant, nowMs);
+      if (nowMs - grant.renewedMs >= grant.waitMs) this.#ask(key, grant, nowMs);
     }
   }
 
@@ -152,17 +153,23 @@ export class LeaseGrants {
 
   #ask(key: number, grant: Grant, sentMs: number): void {
     const { id: from, core, transport } = this.#owner;
-    const { term, membership } = core;
-    grant.query = { sentMs, term, membership, confirmers: new Set([from]) };
-    for (const to of allVoters(membership)) {
+    // The holder may have renewed with the voters of an earlier membership.
+    const memberships = this.#recent.since(sentMs - grant.waitMs);
+    if (memberships === undefined) return;
+    const last = grant.query;
+    if (last !== undefined && sentMs < last.endMs && last.memberships[0] === memberships[0]) return;
+    const endMs = sentMs + LEASE_LIMITS.queryMsMax;
+    grant.query = { sentMs, term: core.term, memberships, confirmers: new Set([from]), endMs };
+    for (const to of new Set(memberships.flatMap((it) => allVoters(it)))) {
       if (to === from || to === grant.holder) continue;
       transport.send({ type: 'LeaseQuery', from, to, key, sentMs });
     }
     this.#decide(key, grant, grant.query);
   }
 
-  #decide(key: number, grant: Grant, { term, confirmers, membership }: Query): void {
-    if (grant.expiredIn === term || shareOf(confirmers, membership) <= 0.5) return;
+  #decide(key: number, grant: Grant, { term, confirmers, memberships }: Query): void {
+    if (grant.expiredIn === term) return;
+    if (memberships.some((membership) => shareOf(confirmers, membership) <= 0.5)) return;
     this.#expire(key, grant, term);
   }
 

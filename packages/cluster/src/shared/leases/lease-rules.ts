@@ -16,6 +16,10 @@ export const LEASE_LIMITS = {
   driftFactor: 1.07,
   /** A connection that closes later than this after a renewal has only timed out. */
   closedWithinMs: 2_500,
+  /** The leader repeats a question about a lease that has decided nothing in this time. */
+  queryMsMax: 1_200,
+  /** The wait for an expiry outlasts fewer changes of the membership than this. */
+  membershipsKept: 32,
   /** A leader without leases takes a member for crashed after 900 ms. */
   olderLeaderMsMax: 800,
   /** A voter without leases counts as granting them for this long after its vitals. */

@@ -21,7 +21,7 @@ export interface AppProgramParts extends QueueProgramParts {
   readonly promises: Promises;
   readonly settings: Pick<
     DeploymentSettings,
-    'hasQueues' | 'hasWitness' | 'sessionTimeoutMs' | 'patienceMs'
+    'hasQueues' | 'hasWitness' | 'sessionTimeoutMs' | 'patienceMs' | 'leaseMs' | 'strictLease'
   >;
   /** False once the queues are to run empty. */
   readonly isProducing: () => boolean;
@@ -71,11 +71,14 @@ export class AppProgram implements Program {
       hasWitness = false,
       sessionTimeoutMs = SESSION_TIMEOUT_MS,
       patienceMs = PATIENCE_MS,
+      leaseMs,
+      strictLease,
     } = this.#parts.settings;
     const note = (line: string): void => replica.note(line.split(' {')[0]!);
     const log = loggerFor({ info: () => undefined, warn: note, error: note });
     const { signal } = this.#stopping;
-    const settings = { name: NAME, discovery: NAME, sessionTimeoutMs, patienceMs, signal };
+    const timing = { sessionTimeoutMs, patienceMs, leaseMs, strictLease };
+    const settings = { name: NAME, discovery: NAME, ...timing, signal };
     const identity = { id: this.#id, name: replica.name };
     const backend = await EmbeddedBackend.start(settings, identity, log, {
       ...simulatedPlatform(replica),

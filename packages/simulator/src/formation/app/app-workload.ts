@@ -1,6 +1,8 @@
+import { LEASE_LIMITS } from '@bellwether/cluster/internal';
 import type { Deployment } from '../deployment.ts';
+import { drawOutage } from '../faults.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
-import { type Script, until } from '../waits.ts';
+import { type Script, until, untilSettled } from '../waits.ts';
 import type { BadJob, Program, Workload } from '../workload.ts';
 import { AppProgram, RESTART_TIMEOUT_MS } from './app-program.ts';
 import { BadJobs } from './bad-jobs.ts';
@@ -10,7 +12,11 @@ import { Promises } from './promises.ts';
 import type { QueueProgram } from './queue-program.ts';
 import { SimulatedProcess } from './simulated-process.ts';
 
+/** The default of `leaseMs`, and the time within which a singleton moves with it. */
+const LEASE_MS = 1_100;
 const TAKEOVER_MS = 1_500;
+/** The survivor of two voters counts from its takeover. */
+const WITNESS_TAKEOVER_MS = 1_000;
 const TAKEOVER_ROUND_TRIPS = 10;
 /** After its second crash, an item may wait five times the restart timeout. */
 const SUSPECT_MS_MAX = 8 * RESTART_TIMEOUT_MS;
@@ -59,10 +65,34 @@ export class AppWorkload implements Workload {
     const before = starts();
     if (this.#promises.isHeldAmong(spared, 'singleton') || this.#promises.isSingletonOnTrial)
       return;
-    world.after(TAKEOVER_MS + TAKEOVER_ROUND_TRIPS * world.conditions.roundTripMs, () => {
+    world.after(this.#takeoverMs, () => {
       if (starts() === before)
         this.#promises.fail('progress', 'the singleton has not moved in time');
     });
+  }
+
+  *outlastLease(): Script {
+    const deployment = this.#deployment;
+    const { leaseMs = LEASE_MS } = deployment.settings;
+    const holder = this.#promises.holderOf('singleton')!;
+    const { replica } = holder;
+    const fault = drawOutage(deployment);
+    replica.note(`fault: ${fault.name}, for half of the lease`);
+    const endShort = fault.begin(deployment, replica.pod);
+    yield leaseMs / 2;
+    endShort();
+    yield leaseMs;
+    yield* untilSettled(deployment);
+    if (holder.signal.aborted)
+      this.#promises.fail('sessionKept', `the singleton has not outlasted a short ${fault.name}`);
+    replica.note(`fault: ${fault.name}`);
+    const waitMs = this.#takeoverMs + (deployment.isArmed ? WITNESS_TAKEOVER_MS : 0);
+    const end = fault.begin(deployment, replica.pod);
+    const others = deployment.pods.map((it) => it.replica).filter((it) => it !== replica);
+    const obstacle = () =>
+      this.#promises.isHeldAmong(others, 'singleton') ? undefined : 'the singleton has not moved';
+    yield* until(deployment, obstacle, 'progress', waitMs);
+    end();
   }
 
   *runBadJob(kind: BadJob): Script {
@@ -117,6 +147,12 @@ export class AppWorkload implements Workload {
       if (this.#promises.isHeldAmong(replicas, 'singleton')) return undefined;
       return 'no replica runs the singleton with the highest token';
     };
+  }
+
+  get #takeoverMs(): number {
+    const { world, settings } = this.#deployment;
+    const longerMs = ((settings.leaseMs ?? LEASE_MS) - LEASE_MS) * LEASE_LIMITS.driftFactor;
+    return TAKEOVER_MS + longerMs + TAKEOVER_ROUND_TRIPS * world.conditions.roundTripMs;
   }
 
   *#troubleBystander(kind: 'crashing-route' | 'silent-holder'): Script {

@@ -87,6 +87,11 @@ export class Promises {
     );
   }
 
+  /** The latest holder of the object that has not stopped. */
+  holderOf(object: ObjectName): Holder | undefined {
+    return [...this.#holders].findLast((it) => it.object === object);
+  }
+
   /** True if the singleton has crashed, and has only just started again. */
   get isSingletonOnTrial(): boolean {
     const holders = [...this.#unreleased];
