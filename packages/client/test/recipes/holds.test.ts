@@ -92,6 +92,38 @@ describe('a holder', () => {
     expect(tree.has(hold.path)).toBe(false);
   });
 
+  it('is valid until its session may expire, and for longer after each confirmation', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    await world.advance(30_000);
+    const validForMs = client.sessionSafeUntilMs - world.nowMs();
+    expect(hold.validForMs).toBe(validForMs);
+    expect(validForMs).toBeGreaterThan(3_000);
+    tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
+    await world.advance(validForMs - 1);
+    expect([hold.isHeld, hold.validForMs]).toEqual([true, 1]);
+    await world.advance(1);
+    expect([hold.isHeld, hold.validForMs]).toEqual([false, 0]);
+  });
+
+  it('is not valid for longer once it has been told to stop, even if the session survives', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
+    await world.advance(hold.validForMs - 800);
+    expect(hold.signal.aborted).toBe(true);
+    tree.afterExecution = () => 'answer';
+    server.disconnect();
+    await world.advance(700);
+    expect(client.sessionSafeUntilMs).toBeGreaterThan(world.nowMs() + 5_000);
+    expect(hold.validForMs).toBe(100);
+  });
+
+  it('is not valid from the start of its release', async () => {
+    const hold = await new Lock(client, '/lock').acquire();
+    const released = hold.release();
+    expect(hold.validForMs).toBe(0);
+    await released;
+  });
+
   it('gets an aborted signal with the first reason if it accesses the signal late', async () => {
     const hold = await new Lock(client, '/lock').acquire();
     tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');

@@ -52,6 +52,8 @@ export class Hold {
   readonly #stopListening: () => void;
   #isOver = false;
   #timer: unknown;
+  /** Set with the notice. The hold then ends at this time, even if it is renewed meanwhile. */
+  #endMs = Infinity;
   #stopConfirming: (() => void) | undefined;
   #stopWatchingLease: (() => void) | undefined;
   /** The znode's state when the hold ended. If ours is gone, another client's may have its path. */
@@ -115,11 +117,13 @@ export class Hold {
   }
 
   /**
-   * The time from now for which no other client can hold it, whatever happens; 0 once `isHeld` is
-   * false. It rises with each renewal. Use it as the deadline of work that no signal can reach.
+   * The time from now in which no pause, outage or kill lets another client hold it; 0 once `isHeld`
+   * is false. It rises with each renewal. Use it as the deadline of work that no signal can reach.
+   * A release, a closed session (as at an exit) or a deleted znode ends the hold sooner.
    */
   get validForMs(): number {
-    return this.#isOver ? 0 : Math.max(0, this.#safeMs);
+    if (this.#isOver) return 0;
+    return Math.max(0, Math.min(this.#safeMs, this.#endMs - this.#client.runtime.nowMs()));
   }
 
   /** A `lost` error if the hold was lost; undefined while it is held or after a normal release. */
@@ -244,7 +248,9 @@ export class Hold {
     }
     // Even after a reconnect, keep the znode for the notice period so the holder can stop.
     const end = (): void => this.lose('the session may have expired');
-    this.#timer = runtime.setTimer(end, Math.max(0, this.#safeMs));
+    const leftMs = Math.max(0, this.#safeMs);
+    this.#endMs = runtime.nowMs() + leftMs;
+    this.#timer = runtime.setTimer(end, leftMs);
     const isLease = this.#lease.leftMs() <= LEASE_NOTICE_MS;
     this.#abortSignal(isLease ? 'its lease was not renewed' : 'the session may expire soon');
   }
