@@ -330,28 +330,28 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
    * Accepts connections from `connect` on other replicas. They use the discovery port and its
    * encryption, and need no majority. Tell the others the listener's address, as in `metadata`.
    *
-   * @param onConnection receives a paused socket
+   * @param onConnection receives a paused socket, which is destroyed if it throws or rejects
    * @throws ClusterError BAD_OPTIONS without `discovery` and `secret` or `tls`; NO_MAJORITY before
    *   this replica has joined
    */
   listen(onConnection: (socket: Socket) => void): StreamListener {
     checkFunction(onConnection, 'listen()');
     this.#context.outages.checkJoined('listen');
+    const serve = async (socket: Socket): Promise<void> => onConnection(socket);
     return this.#streams('listen').listen((socket) => {
-      try {
-        onConnection(socket);
-      } catch (error) {
+      serve(socket).catch((error: unknown) => {
         socket.destroy();
         this.#context.reportError(error, 'a listener of streams');
-      }
+      });
     });
   }
 
   /**
    * Opens an encrypted connection to a replica's `listen`, and resolves with a paused socket.
-   * `close` ends the connections at both ends.
+   * `close` destroys a replica's connections. The default `timeoutMs` is 30,000.
    *
-   * @throws ClusterError BAD_OPTIONS, UNREACHABLE, WRONG_SECRET, ABORTED, TIMED_OUT
+   * @throws ClusterError BAD_OPTIONS, UNREACHABLE, WRONG_SECRET, OVERLOADED, STOPPED, ABORTED or
+   *   TIMED_OUT
    */
   async connect(address: string, options: CallOptions = NO_OPTIONS): Promise<Socket> {
     return this.#streams('connect').connect(address, options);

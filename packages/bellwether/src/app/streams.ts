@@ -1,11 +1,18 @@
 /* The program's own connections between its replicas. They arrive as those of scripts do. */
 import type { Socket } from 'node:net';
-import type { CallOptions } from '@bellwether/basics';
-import { type Address, ClusterError, withSteps } from '@bellwether/cluster/internal';
+import { type CallOptions, onceAborted } from '@bellwether/basics';
+import {
+  type Address,
+  ClusterError,
+  type SecureSockets,
+  withSteps,
+} from '@bellwether/cluster/internal';
+import type { ProcessLimits } from '../node/resources/budgets.ts';
+import { DialTurns } from './dial-turns.ts';
 import type { AppSettings } from './options.ts';
 import { SCRIPT_LIMITS } from './scripts/limits.ts';
 import type { Refusal } from './scripts/protocol.ts';
-import type { Replicas } from './scripts/script/replicas.ts';
+import type { Accepted, Replicas } from './scripts/script/replicas.ts';
 
 /** Accepts connections from other replicas, from `app.listen`. */
 export interface StreamListener {
@@ -16,8 +23,10 @@ export interface StreamListener {
 }
 
 interface StreamHost {
-  /** With the latest certificates. */
-  readonly settings: () => AppSettings;
+  readonly settings: AppSettings;
+  /** The node's own, which keeps the old certificate until a renewed one is valid. */
+  readonly security: () => SecureSockets | undefined;
+  readonly processLimits: (() => ProcessLimits) | undefined;
   /** Of this replica's discovery port. */
   readonly address: () => Address | undefined;
 }
@@ -32,7 +41,11 @@ export class Streams {
   readonly #listeners = new Map<string, OnConnection>();
   readonly #accepted = new Set<Socket>();
   readonly #opened = new Set<Socket>();
-  #dialler: { readonly settings: AppSettings; readonly replicas: Replicas } | undefined;
+  /** Each aborts one call of `connect`. */
+  readonly #dials = new Set<AbortController>();
+  readonly #turns = new DialTurns();
+  #dialler: Replicas | undefined;
+  #knownMax: number | undefined;
   #listenerCount = 0;
   #isClosed = false;
 
@@ -42,7 +55,7 @@ export class Streams {
   }
 
   get isUsable(): boolean {
-    const { discovery, secret, tls } = this.#host.settings();
+    const { discovery, secret, tls } = this.#host.settings;
     return discovery !== undefined && (secret ?? tls) !== undefined;
   }
 
@@ -65,54 +78,78 @@ export class Streams {
     if (onConnection === undefined) {
       return { code: 'UNREACHABLE', message: 'that listener has closed' };
     }
-    if (this.accepted >= SCRIPT_LIMITS.streamsMax) {
+    if (this.accepted >= this.#max) {
       return { code: 'UNREACHABLE', message: `it has ${this.accepted} streams, its limit` };
     }
     return (socket) => onConnection(tracked(socket, this.#accepted));
   }
 
   async connect(address: string, options: CallOptions): Promise<Socket> {
-    const { listener, host, port } = ADDRESS.exec(String(address))?.groups ?? {};
+    const { listener, host, port } = ADDRESS.exec(address)?.groups ?? {};
     if (listener === undefined || host === undefined || Number(port) > 65_535) {
       throw new ClusterError('BAD_OPTIONS', 'connect: the address must come from app.listen()');
     }
-    const call = { what: `connecting to ${host}:${port}`, afterwards: 'nothingHappens' } as const;
+    const what = `connecting to ${host}:${port}`;
     this.#checkOpen();
+    if (this.#opened.size + this.#dials.size >= this.#max) {
+      const message = `${what}: this replica has opened ${this.#max} streams, its limit: close some`;
+      throw new ClusterError('OVERLOADED', message);
+    }
+    const call = {
+      what,
+      afterwards: 'nothingHappens',
+      timeoutMs: SCRIPT_LIMITS.connectMs,
+    } as const;
     return await withSteps(call, options, async (signal) => {
-      const replicas = await this.#replicas();
-      const service = { service: 'stream', listener } as const;
-      const outcome = await replicas.dial({ host, port: Number(port) }, service, signal);
-      if (!('socket' in outcome)) {
-        throw new ClusterError(outcome.code, `${call.what}: ${outcome.message}`);
+      const dial = new AbortController();
+      const stopListening = onceAborted(signal, () => dial.abort());
+      this.#dials.add(dial);
+      try {
+        const to = { host, port: Number(port) };
+        const outcome = await this.#dial(to, listener, dial.signal);
+        if (dial.signal.aborted && 'socket' in outcome) outcome.socket.destroy();
+        this.#checkOpen();
+        if ('socket' in outcome) return tracked(outcome.socket, this.#opened);
+        throw new ClusterError(outcome.code, `${what}: ${outcome.message}`);
+      } finally {
+        stopListening();
+        this.#dials.delete(dial);
       }
-      if (this.#isClosed || signal.aborted) outcome.socket.destroy();
-      this.#checkOpen();
-      return tracked(outcome.socket, this.#opened);
     });
   }
 
   close(): void {
     this.#isClosed = true;
     this.#listeners.clear();
+    for (const dial of this.#dials) dial.abort();
     for (const socket of [...this.#accepted, ...this.#opened]) socket.destroy();
+  }
+
+  /** Streams must leave descriptors for the log and the peers. */
+  get #max(): number {
+    if (this.#knownMax !== undefined) return this.#knownMax;
+    const { descriptors = Infinity } = this.#host.processLimits?.() ?? {};
+    const { streamsMax, descriptorShare } = SCRIPT_LIMITS;
+    return (this.#knownMax = Math.min(streamsMax, Math.floor(descriptors * descriptorShare)));
   }
 
   #checkOpen(): void {
     if (this.#isClosed) throw new ClusterError('STOPPED', 'the application is closed');
   }
 
-  async #replicas(): Promise<Replicas> {
+  async #dial(to: Address, listener: string, signal: AbortSignal): Promise<Accepted | Refusal> {
     const { Replicas } = await import('./scripts/script/replicas.ts');
-    const settings = this.#host.settings();
-    if (this.#dialler?.settings !== settings) {
-      const replicas = new Replicas({ ...settings, connectTimeoutMs: SCRIPT_LIMITS.connectMs });
-      this.#dialler = { settings, replicas };
-    }
-    return this.#dialler.replicas;
+    const { settings, security } = this.#host;
+    const connectTimeoutMs = SCRIPT_LIMITS.connectMs;
+    const dialler = (this.#dialler ??= new Replicas({ ...settings, connectTimeoutMs }, security()));
+    const dial = () => dialler.dial(to, { service: 'stream', listener }, signal);
+    const outcome = await this.#turns.run(`${to.host}:${to.port}`, signal, dial);
+    return outcome ?? { code: 'UNREACHABLE', message: 'it was aborted' };
   }
 }
 
 function tracked(socket: Socket, sockets: Set<Socket>): Socket {
   sockets.add(socket);
+  socket.setKeepAlive(true, SCRIPT_LIMITS.streamKeepAliveMs);
   return socket.once('close', () => sockets.delete(socket));
 }

@@ -58,3 +58,6 @@ export const WORK_METRICS_LIMITS = {
   /** It then uses the previous reading, up to this age. */
   ageMsMax: 90_000,
 } as const;
+
+/** The `details` of the option `report`, as JSON. Each probe encodes them. */
+export const REPORT_DETAILS_BYTES_MAX = 1024 * 1024;

@@ -96,11 +96,13 @@ export class EmbeddedBackend implements Backend {
         : new AppGroups(log, (error, source) => this.#report(error, source));
     this.#leaseMs = settings.leaseMs ?? LEASE_MS;
     this.#lease = new SessionLease(
-      { durationMs: this.#leaseMs, expiresOnSilence: settings.strictLease },
+      { durationMs: this.#leaseMs, expiresOnSilence: Boolean(settings.strictLease) },
       platform.processNowMs,
     );
     this.streams = new Streams(replica.id, {
-      settings: () => this.#settings,
+      settings,
+      security: () => this.#node.security,
+      processLimits: platform.processLimits,
       address: () => this.#server?.discoveryAddress,
     });
     this.#scripts = new ScriptGate(

@@ -18,7 +18,7 @@ export type ReplicaNode = Pick<
   DiscoveredNode,
   'start' | 'leave' | 'fail' | 'releaseDirectory' | 'renewCertificates' | 'problem' | 'failure'
 > &
-  Partial<Pick<DiscoveredNode, 'isLeftOut' | 'leaveAtExit'>>;
+  Partial<Pick<DiscoveredNode, 'isLeftOut' | 'leaveAtExit' | 'security'>>;
 
 /** The parts of a replica that use the network, the disk or threads. The simulator has its own. */
 export interface Platform {

@@ -1,5 +1,7 @@
 /* The program's own part of its replica's health, probes and metrics. */
-import { messageOf } from '../../objects/json.ts';
+import { kindOf } from '@bellwether/basics';
+import { encodeJson, messageOf } from '../../objects/json.ts';
+import { REPORT_DETAILS_BYTES_MAX } from '../../objects/limits.ts';
 import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
 import type { Problem } from '../../remote/cluster-check/problem.ts';
 
@@ -19,7 +21,7 @@ export interface ProgramProblem {
 export interface ProgramReport {
   /** One line for `bellwether health` and the dashboard. */
   readonly summary?: string | undefined;
-  /** A JSON value for `bellwether health --json`. */
+  /** A JSON value for `bellwether health --json`, of up to 1 MiB. */
   readonly details?: unknown;
   /** Each makes the application degraded or down. */
   readonly problems?: readonly ProgramProblem[] | undefined;
@@ -34,12 +36,51 @@ export interface ProgramReport {
 /** A report that fails becomes a problem, so that it cannot hide the state of the cluster. */
 export function readReport(report: (() => ProgramReport) | undefined): ProgramReport {
   try {
-    const { problems = [], ...rest } = report?.() ?? {};
-    return { ...rest, problems: problems.map((problem) => ({ ...problem })) };
+    return checked(report?.() ?? {});
   } catch (error) {
     const what = `the function "report" has failed: ${messageOf(error)}`;
     return { problems: [{ name: 'reportFailed', what, advice: 'correct the program' }] };
   }
+}
+
+/** Returns a copy that the health check, the probes and a scrape can all use. */
+function checked(report: ProgramReport): ProgramReport {
+  if (report instanceof Promise) {
+    report.catch(() => undefined);
+    throw new TypeError('it must not be async');
+  }
+  if (typeof report !== 'object')
+    throw new TypeError(`it must return an object, not ${kindOf(report)}`);
+  const problems = report.problems ?? [];
+  if (!Array.isArray(problems))
+    throw new TypeError(`problems must be an array, not ${kindOf(problems)}`);
+  const optional = (field: 'summary' | 'whyNotReady' | 'whyNotServing' | 'metrics') =>
+    textOf(report[field] ?? '', field) || undefined;
+  const metrics = optional('metrics');
+  return {
+    summary: optional('summary'),
+    details:
+      report.details === undefined
+        ? undefined
+        : JSON.parse(encodeJson(report.details, 'details', REPORT_DETAILS_BYTES_MAX).toString()),
+    problems: problems.map(checkedProblem),
+    whyNotReady: optional('whyNotReady'),
+    whyNotServing: optional('whyNotServing'),
+    // Prometheus rejects a whole scrape whose last line has no end.
+    metrics: metrics?.endsWith('\n') === false ? `${metrics}\n` : metrics,
+  };
+}
+
+const checkedProblem = ({ name, what, advice, isOutage }: ProgramProblem): ProgramProblem => ({
+  name: textOf(name, "a problem's name"),
+  what: textOf(what, "a problem's what"),
+  advice: textOf(advice, "a problem's advice"),
+  isOutage,
+});
+
+function textOf(value: unknown, field: string): string {
+  if (typeof value === 'string') return value;
+  throw new TypeError(`${field} must be a string, not ${kindOf(value)}`);
 }
 
 export function withReport(health: ClusterHealth, report: ProgramReport): ClusterHealth {

@@ -12,8 +12,12 @@ export const SCRIPT_LIMITS = {
   descriptorShare: 1 / 4,
   /** Further connections, which keep the command line working on a full replica. */
   adminConnections: 8,
-  /** The connections from `app.connect` that a replica accepts. */
+  /** The streams that a replica accepts, within `descriptorShare`, and likewise those it opens. */
   streamsMax: 20_000,
+  /** The handshakes of streams to one replica that run at once. Its port drops a larger burst. */
+  streamDialsMax: 32,
+  /** TCP checks a stream that has been idle for this long, so one to a lost machine closes. */
+  streamKeepAliveMs: 30_000,
   /** They fit the largest write and the largest result of a database, as text. */
   requestBytesMax: 8 * MIB,
   replyBytesMax: 400 * MIB,

@@ -27,6 +27,17 @@ export const get = (handler: RequestListener, path: string): Promise<string> =>
 export const api = (handler: RequestListener, name: string): Promise<unknown> =>
   call(handler, `dashboard/api/${name}`, (response) => response.json());
 
+/** The first result of the cluster check in the dashboard's stream of events. */
+export const clusterSeenBy = (handler: RequestListener): Promise<unknown> =>
+  call(handler, 'dashboard/api/live', async ({ body }) => {
+    let text = '';
+    for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+      const data = /^event: cluster\ndata: (.*)\n/m.exec((text += chunk))?.[1];
+      if (data !== undefined) return JSON.parse(data) as unknown;
+    }
+    return undefined;
+  });
+
 /** The values by series, without the prefix `bellwether_`. */
 export async function metricsOf(handler: RequestListener): Promise<Record<string, number>> {
   const lines = (await get(handler, 'metrics')).matchAll(/^bellwether_(.*) (\S+)$/gm);

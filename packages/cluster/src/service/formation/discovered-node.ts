@@ -94,6 +94,8 @@ const ALONE: Address = { host: '127.0.0.1', port: 0 };
 
 /** Runs a `Formation` with the real network, clock and disk. */
 export class DiscoveredNode {
+  /** That of the discovery port, with the latest certificates. */
+  readonly security: SecureSockets;
   readonly #options: DiscoveredNodeOptions;
   readonly #discovery: Discovery | undefined;
   readonly #port: DiscoveryPort;
@@ -130,8 +132,9 @@ export class DiscoveredNode {
     this.#witness = parsed && witness && witnessOf(witness, { name: options.name, discovery });
     const isSecured = secret !== undefined || tls !== undefined;
     const onWarning = (text: string): void => options.onEvent(text, 'warn');
+    this.security = new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) });
     this.#port = new DiscoveryPort(
-      new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) }),
+      this.security,
       parsed?.kind === 'local'
         ? new LocalApplication({ ...options, isSecured, onWarning })
         : undefined,

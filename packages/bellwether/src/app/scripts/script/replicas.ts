@@ -69,9 +69,10 @@ export class Replicas {
 
   /**
    * @param options must have passed `problemsInDiscovery`
+   * @param security a replica's own, in place of one made from the options
    * @throws ClusterError BAD_OPTIONS
    */
-  constructor(options: ReplicasOptions) {
+  constructor(options: ReplicasOptions, security?: SecureSockets) {
     // Under pm2 and node:cluster, the replicas have this default too.
     const { discovery = 'local', port, secret, tls } = options;
     if (secret === undefined && tls === undefined) {
@@ -85,7 +86,8 @@ export class Replicas {
     assert(typeof parsed !== 'string', 'the options have been checked');
     this.options = options;
     this.discovery = parsed;
-    this.#security = new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) });
+    this.#security =
+      security ?? new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) });
   }
 
   /** Why there are no addresses. */
