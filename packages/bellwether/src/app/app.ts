@@ -207,6 +207,11 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.context.outages.hasJoined;
   }
 
+  /** The error after which this replica never serves again, so that its process should restart. */
+  get failure(): Error | undefined {
+    return this.#startFailure ?? this.#backend.failure;
+  }
+
   /**
    * With `startWaitMs`, resolves when this replica has joined and its databases are open. Without,
    * it resolves at once.

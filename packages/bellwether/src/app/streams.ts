@@ -8,7 +8,7 @@ import {
   withSteps,
 } from '@bellwether/cluster/internal';
 import type { ProcessLimits } from '../node/resources/budgets.ts';
-import { DialTurns } from './dial-turns.ts';
+import { DialTurns } from '../common/dial-turns.ts';
 import type { AppSettings } from './options.ts';
 import { SCRIPT_LIMITS } from './scripts/limits.ts';
 import type { Refusal } from './scripts/protocol.ts';
@@ -43,7 +43,7 @@ export class Streams {
   readonly #opened = new Set<Socket>();
   /** Each aborts one call of `connect`. */
   readonly #dials = new Set<AbortController>();
-  readonly #turns = new DialTurns();
+  readonly #turns = new DialTurns(SCRIPT_LIMITS.streamDialsMax);
   #dialler: Replicas | undefined;
   #knownMax: number | undefined;
   #listenerCount = 0;

@@ -19,6 +19,8 @@ export const RUN_DEFAULTS = {
 export const DECISION_LIMITS = {
   /** The next candidate steps in if the one before it has not taken the program by then. */
   rankMs: 500,
+  /** A standby waits this long after its stop signal to learn whether the active one has one too. */
+  togetherMs: 500,
   /** Failures in a row after which the program moves, or a lone supervisor gives up. */
   failuresMax: 3,
   /** The wait after the second failure in a row. It doubles with each further one. */

@@ -44,7 +44,7 @@ export class Run {
     const { command, drainTimeoutMs } = this.#settings;
     ignoreClosedOutput();
     handleSignals({
-      onStop: (type, signal) => this.stop(type, `received ${signal}`),
+      onStop: (type, signal) => this.stop(type, signal),
       onOther: (signal) => this.#joined?.supervisor.forward(signal),
     });
     const warning = warningOfCommand(command);
@@ -63,8 +63,8 @@ export class Run {
     this.#joined?.app.renewCertificates(material);
   }
 
-  stop(type: 'stop' | 'force', reason: string): void {
-    this.#log.info(`${type === 'stop' ? 'stopping' : 'stopping at once'}: ${reason}`);
+  stop(type: 'stop' | 'force', because: string): void {
+    this.#log.event('stopping', type === 'stop' ? 'stopping' : 'stopping at once', { because });
     (type === 'stop' ? this.#stopped : this.#forced).abort();
     this.#joined?.supervisor.stop(type);
   }
@@ -126,11 +126,12 @@ export class Run {
     };
     app.on('error', (error, source) => {
       log.error(`${source} failed`, { error });
-      if (Reflect.get(app, 'failure') !== undefined) onFatal('this replica cannot continue');
+      if (app.failure !== undefined) onFatal('this replica cannot continue');
     });
-    app.once('close', () => this.#stopped.signal.aborted || onFatal('this replica has left'));
+    const onClose = (): void => onFatal('this replica has left its cluster');
+    app.once('close', onClose);
     supervisor.start();
-    return supervisor.exited;
+    return supervisor.exited.finally(() => app.off('close', onClose));
   }
 
   /** A standby's log says where its clients go. */
@@ -138,7 +139,10 @@ export class Run {
     const holder = holderAmong(replicas);
     const place = holder?.stage === 'running' ? holder.id : undefined;
     if (place !== this.#announced && place !== undefined && place !== own.id)
-      this.#log.info(`the program runs on ${holder!.name}, and this replica forwards to it`);
+      this.#log.event(
+        'programElsewhere',
+        `the program runs on ${holder!.name}, and this replica forwards to it`,
+      );
     this.#announced = place;
   }
 

@@ -150,16 +150,21 @@ export class Supervisor {
       case 'start':
         return this.#start(effect.timeoutMs);
       case 'backOff':
-        return void (
-          effect.delayMs > 0 && log.info(`next start in ${formatDuration(effect.delayMs)}`)
-        );
+        if (effect.delayMs === 0) return;
+        return log.event('programWaits', `next start in ${formatDuration(effect.delayMs)}`);
       case 'drain':
-        log.info(`the program is finishing its requests, because ${this.#reasonOf(effect.cause)}`);
+        log.event(
+          'programDraining',
+          `the program is finishing its requests, because ${this.#reasonOf(effect.cause)}`,
+        );
         return void this.#tenure!.drain();
       case 'terminate':
         return this.#terminate(effect.cause);
       case 'kill':
-        log.warn(`the program is killed, because it has not stopped on ${settings.stopSignal}`);
+        log.event(
+          'programKilled',
+          `the program is killed: it has not stopped on ${settings.stopSignal}`,
+        );
         return this.#tenure!.kill();
       case 'release':
         return void this.#release(effect.cause);
@@ -195,10 +200,8 @@ export class Supervisor {
     const place = placeOf({ address });
     const start = { tenure, replica, place, atMs: Date.now(), reason: this.#restartReason };
     if (this.own.isFallback) {
-      const remedy = 'start a replica with a release that works, or send the signal again';
-      this.#parts.log.error(
-        `this replica does not stop, since no other runs the program: ${remedy}`,
-      );
+      const text = 'this replica does not stop, because no other can run the program';
+      this.#parts.log.event('stopPostponed', text);
     }
     this.#tenure!.start(timeoutMs);
     void this.#write((record) => afterStart(record, start));
@@ -208,10 +211,11 @@ export class Supervisor {
     const { log } = this.#parts;
     const unfinished = this.ports?.unfinished ?? 0;
     this.#restartReason = this.#reasonOf(cause);
-    if (cause.type === 'failed') log.error(`the program ${cause.failure.message}`);
-    else if (cause.type === 'expiring') log.error(`the program is stopped: ${this.#restartReason}`);
-    else if (unfinished === 0) log.info('the program is stopping');
-    else log.warn(`the program is stopping with ${unfinished} requests open: see --drain-timeout`);
+    if (cause.type === 'failed') log.event('programFailed', `the program ${cause.failure.message}`);
+    else if (cause.type === 'expiring')
+      log.event('programLostLease', `the program is stopped: ${this.#restartReason}`);
+    else if (unfinished === 0) log.event('programStopping', 'the program is stopping');
+    else log.event('requestsOpen', `the program is stopping with ${unfinished} requests open`);
     void this.#tenure!.terminate();
   }
 

@@ -18,6 +18,8 @@ export interface TenureParts {
   readonly onEvent: (event: RunEvent) => void;
 }
 
+const LAST_EVENTS = ['exit', 'uncaughtExceptionMonitor'];
+
 /** Starts, watches and stops the program while this replica has the lock. */
 export class Tenure {
   readonly hold: Hold;
@@ -33,6 +35,9 @@ export class Tenure {
     this.#parts = parts;
     this.#timer = setInterval(() => this.#renew(), PROCESS_LIMITS.renewMs);
     hold.signal.addEventListener('abort', this.#renew);
+    // A process that ends gives up its locks, without waiting for its guard.
+    for (const event of LAST_EVENTS)
+      (process as NodeJS.EventEmitter).prependListener(event, this.kill);
   }
 
   /** Defined from the moment that the program is ready. */
@@ -68,9 +73,7 @@ export class Tenure {
     this.#parts.onEvent({ type: 'ended', exitCode });
   }
 
-  kill(): void {
-    this.#instance?.kill();
-  }
+  readonly kill = (): void => this.#instance?.kill();
 
   forward(signal: NodeJS.Signals): void {
     this.#instance?.forward(signal);
@@ -80,6 +83,7 @@ export class Tenure {
   close(): void {
     clearInterval(this.#timer);
     this.hold.signal.removeEventListener('abort', this.#renew);
+    for (const event of LAST_EVENTS) process.off(event, this.kill);
   }
 
   /** Resolves with the failure of a check. */
@@ -105,15 +109,15 @@ export class Tenure {
       onFailed,
     });
     this.#instance = instance;
-    log.info('the program is starting', { pid: instance.pid, token });
+    log.event('programStarting', 'the program is starting', { pid: instance.pid, token });
     report({ type: 'started', token });
     const checks = new Checks(settings, instance, signal);
-    const warn = (text: string): void => log.warn(`the program ${text}`);
+    const warn = (text: string): void => log.event('programNotReady', `the program ${text}`);
     const failure = await checks.untilReady(timeoutMs, warn);
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
     this.#ports = new ProgramPorts(token, settings.ports, 2 * clientsMax(), log);
-    log.info('the program is ready');
+    log.event('programReady', 'the program is ready');
     report({ type: 'ready' });
     return checks.untilUnhealthy(warn);
   }
@@ -137,7 +141,8 @@ export class Tenure {
   /** No other instance can follow one that runs alone. */
   #deadlineMs(): number | undefined {
     if (this.#parts.settings.cluster.discovery === undefined) return undefined;
-    return monotonicMs() + this.hold.validForMs - PROCESS_LIMITS.killMs;
+    const { signal } = this.hold;
+    return monotonicMs() + (signal.aborted ? 0 : this.hold.validForMs) - PROCESS_LIMITS.killMs;
   }
 
   readonly #renew = (): void => {

@@ -253,9 +253,30 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   zoneRecorded: STEP,
 };
 
-export type LogEvent = keyof typeof OWN_EVENTS | LogNoteEvent;
+/** Those of `bellwether run`. */
+const RUN_EVENTS = {
+  programStarting: STEP,
+  programReady: STEP,
+  programElsewhere: STEP,
+  programNotReady: { level: 'warn', repeats: 'none' },
+  programFailed: { level: 'error', repeats: 'none' },
+  programWaits: STEP,
+  programDraining: STEP,
+  programStopping: STEP,
+  programLostLease: { level: 'error', repeats: 'none' },
+  programKilled: { level: 'warn', repeats: 'none' },
+  requestsOpen: { level: 'warn', repeats: 'none', advice: 'raise --drain-timeout' },
+  stopPostponed: {
+    level: 'error',
+    repeats: 'none',
+    advice: 'start a replica with a release that works, or send the signal again',
+  },
+} as const;
+
+export type LogEvent = keyof typeof OWN_EVENTS | keyof typeof RUN_EVENTS | LogNoteEvent;
 
 export const LOG_EVENTS: Readonly<Record<LogEvent, LogRule>> = {
   ...OWN_EVENTS,
+  ...RUN_EVENTS,
   ...CONSENSUS_EVENTS,
 };

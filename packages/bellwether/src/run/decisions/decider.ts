@@ -45,6 +45,7 @@ export class Decider {
   #failed: { readonly last: Failure; readonly count: number; readonly atMs: number } | undefined;
   #timeouts = 0;
   #stop: 'none' | 'asked' | 'forced' = 'none';
+  #askedMs = 0;
   #isFallback = false;
   /** As a fallback, it has the program again, and waits for a sound successor. */
   #hasTakenBack = false;
@@ -132,6 +133,7 @@ export class Decider {
       const { name } = this.#phase;
       this.#isFallback = name === 'running' || name === 'draining';
       this.#stop = 'asked';
+      this.#askedMs = this.#nowMs;
     }
     if (type === 'stop') return;
     // The program that was taken back has not had its chance to stop in order.
@@ -166,7 +168,7 @@ export class Decider {
     if (cause.type !== 'failed') return this.#release(cause);
     if (this.#settings.isAlone && !this.#hasRun && failures >= failuresMax) {
       this.#stop = 'asked';
-      this.#exitCode = cause.failure.exitCode;
+      this.#exitCode = cause.failure.exitCode || 1;
     }
     const hasAlternative = this.#others().some((it) => !it.isLeaving || it.isFallback);
     const shouldMove = hasAlternative && (!hasRun || failures >= failuresMax);
@@ -188,8 +190,10 @@ export class Decider {
       case 'starting':
         return cause && this.#terminate(cause);
       case 'running':
-        if (this.#failed && this.#isDue(phase.sinceMs + DECISION_LIMITS.stableMs))
+        if (this.#failed && this.#isDue(phase.sinceMs + DECISION_LIMITS.stableMs)) {
           this.#failed = undefined;
+          this.#tenure!.failures = 0;
+        }
         return cause && this.#drain(cause);
       case 'draining':
         if (cause?.type === 'expiring' || this.#stop === 'forced' || this.#isDue(phase.untilMs))
@@ -209,26 +213,34 @@ export class Decider {
   }
 
   #advanceStandby(phase: Extract<Phase, { name: 'standby' }>): void {
-    const { forgetMs, rankMs } = DECISION_LIMITS;
+    const { forgetMs, rankMs, backOffMsMax } = DECISION_LIMITS;
     if (this.#failed && this.#hasRun && this.#isDue(this.#failed.atMs + forgetMs))
       this.#failed = undefined;
     const others = this.#others();
     const isRelieved = others.some((it) => it.stage === 'running');
     if (isRelieved || !this.#hasStayingPeer()) this.#isFallback = false;
-    const isVacant = this.#view !== undefined && others.every((it) => it.stage === undefined);
+    // Its own entry counts too, so that a replica that has just yielded has no head start.
+    const isVacant = this.#view?.candidates.every((it) => it.stage === undefined) === true;
     phase.vacantSinceMs = isVacant ? (phase.vacantSinceMs ?? this.#nowMs) : undefined;
     const rank = isVacant ? this.#rank() : -1;
-    const isWanted = rank >= 0 && this.#isDue(phase.vacantSinceMs! + rank * rankMs);
+    // In a slow cluster, one that keeps failing must not keep overtaking the others.
+    const waitMs = rank * Math.min(rankMs * (1 + (this.#failed?.count ?? 0)), backOffMsMax);
+    const isWanted = rank >= 0 && this.#isDue(phase.vacantSinceMs! + waitMs);
     if (isWanted !== phase.isQueued)
       this.#effects.push({ type: isWanted ? 'acquire' : 'withdraw' });
     phase.isQueued = isWanted;
     if (this.#stop === 'none' || this.#isFallback) return;
-    // When all stop together, the program needs a majority until it has ended.
-    const isNeeded = others.some((it) => it.isLeaving && it.stage !== undefined);
-    const isLast = !this.#hasStayingPeer() && this.#view?.isConnected === true;
-    if (isNeeded && isLast && this.#stop === 'asked') return;
+    if (this.#stop === 'asked' && this.#isNeeded()) return;
     this.#phase = { name: 'exited' };
     this.#effects.push({ type: 'exit', exitCode: this.#exitCode });
+  }
+
+  /** When all stop together, the program needs a majority until it has ended. */
+  #isNeeded(): boolean {
+    const holder = this.#others().find((it) => it.stage !== undefined);
+    if (holder === undefined) return false;
+    const isEnding = holder.isLeaving && ['draining', 'stopping'].includes(holder.stage!);
+    return isEnding || !this.#isDue(this.#askedMs + DECISION_LIMITS.togetherMs);
   }
 
   #causeToStop(): Cause | undefined {

@@ -3,7 +3,7 @@ import type { Candidate } from './standing.ts';
 
 /** The cluster as one replica sees it. It may be stale. */
 export interface View {
-  /** Oldest first. The entry of this replica only gives its place. */
+  /** Oldest first. It includes this replica, as the others see it. */
   readonly candidates: readonly Candidate[];
   /** A request to move the program from the holder of `tenure` to the replica `to`. */
   readonly switchover?: { readonly tenure: number; readonly to: string } | undefined;

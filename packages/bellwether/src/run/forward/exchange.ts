@@ -36,13 +36,17 @@ export class Exchange implements Traveller {
   #attempt: ClientRequest | undefined;
   #stopListening: (() => void) | undefined;
   #sends = 0;
+  #hasClientEnded = false;
 
   constructor(request: IncomingMessage, response: ServerResponse, parts: ExchangeParts) {
     this.#request = request;
     this.#response = response;
     this.#parts = parts;
     response.sendDate = false;
+    const { socket } = request;
+    if (parts.upgrading === undefined) socket.once('end', this.#onClientEnd);
     response.once('close', () => {
+      socket.off('end', this.#onClientEnd);
       parts.router.forget(this);
       if (!response.writableFinished || !request.complete) this.#cancel();
     });
@@ -70,6 +74,7 @@ export class Exchange implements Traveller {
       if (this.#attempt !== attempt || this.#response.headersSent) return;
       this.#cancel();
       if (isSent) this.#onLost(error);
+      else if (this.#hasClientEnded) this.#response.destroy();
       else router.wait(this, error.message);
     });
     if (this.#parts.upgrading === undefined) return;
@@ -84,6 +89,18 @@ export class Exchange implements Traveller {
   get #isSafe(): boolean {
     return SAFE_METHODS.has(this.#request.method!) && !hasBody(this.#request);
   }
+
+  /**
+   * The client has either left, or waits with one direction closed. The program decides which, as it
+   * would alone. But a request that has had to wait must not be executed after its client gave up.
+   */
+  readonly #onClientEnd = (): void => {
+    const attempt = this.#attempt;
+    this.#hasClientEnded = true;
+    if (attempt === undefined || this.#parts.router.isHolding(this)) this.#response.destroy();
+    else if (attempt.writableFinished) attempt.socket?.end();
+    else attempt.once('finish', () => attempt.socket?.end());
+  };
 
   #onSent(attempt: ClientRequest, route: Route): void {
     this.#parts.router.forget(this);
@@ -108,6 +125,7 @@ export class Exchange implements Traveller {
   #onLost({ code, message }: NodeJS.ErrnoException): void {
     const { router } = this.#parts;
     const isMalformed = code?.startsWith('HPE_') === true;
+    if (this.#hasClientEnded) return void this.#response.destroy();
     if (this.#isSafe && !isMalformed && this.#sends < FORWARD_LIMITS.sendsMax) {
       router.counts.repeated += 1;
       return router.wait(this, 'the program has closed the connection');

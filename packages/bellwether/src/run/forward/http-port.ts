@@ -43,6 +43,8 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     },
     forward,
   );
+  // Otherwise Node.js drops a request whose client has closed only its own direction.
+  Object.assign(server, { httpAllowHalfOpen: true });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     socket.on('error', () => undefined);
     if (head.length > 0) socket.unshift(head);

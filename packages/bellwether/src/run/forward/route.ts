@@ -2,6 +2,7 @@ import { Agent, type ClientRequest, type ClientRequestArgs } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
+import { DialTurns } from '../../common/dial-turns.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ProgramPorts } from './program-ports.ts';
 import { reset } from './splice.ts';
@@ -41,8 +42,8 @@ export class Route {
   readonly #moved = new AbortController();
   readonly #connections = new Set<Duplex>();
   readonly #endless = new WeakSet<Duplex>();
-  /** By port: the number of dials under way, and the calls that wait for their turn. */
-  readonly #dials = new Map<number, { running: number; readonly next: Set<() => void> }>();
+  /** All waiting requests arrive together, and would overflow the program's backlog. */
+  readonly #turns = new DialTurns(FORWARD_LIMITS.dialsMax);
 
   constructor(token: number, path: Path) {
     this.token = token;
@@ -61,20 +62,15 @@ export class Route {
 
   /** If this rejects, nothing has reached the program. */
   async connect(port: number): Promise<Duplex> {
-    const dials = this.#dials.get(port) ?? { running: 0, next: new Set() };
-    this.#dials.set(port, dials);
-    // All waiting requests arrive together, and would overflow the program's backlog.
-    if (dials.running < FORWARD_LIMITS.dialsMax) dials.running += 1;
-    else await new Promise<void>((resolve) => dials.next.add(resolve));
-    try {
-      const connection = await this.#dial(port);
-      this.#connections.add(connection);
-      return connection.once('close', () => this.#connections.delete(connection));
-    } finally {
-      const [next] = dials.next;
-      if (next === undefined) dials.running -= 1;
-      else if (dials.next.delete(next)) next();
+    const connection = await this.#turns.run(`${port}`, this.#closed.signal, () =>
+      this.#dial(port),
+    );
+    if (connection === undefined || this.isClosed) {
+      connection?.destroy();
+      throw new Error('the program is stopping');
     }
+    this.#connections.add(connection);
+    return connection.once('close', () => this.#connections.delete(connection));
   }
 
   /** No drain waits for this connection any more, so it must not carry another request. */
@@ -106,10 +102,7 @@ export class Route {
     const timer = setTimeout(() => cancel.abort(), FORWARD_LIMITS.dialMsMax);
     const stopListening = onceAborted(this.#closed.signal, () => cancel.abort());
     try {
-      const connection = this.isClosed ? undefined : await this.#path.connect(port, cancel.signal);
-      if (connection !== undefined && !this.isClosed) return connection;
-      connection?.destroy();
-      throw new Error('the program is stopping');
+      return await this.#path.connect(port, cancel.signal);
     } finally {
       clearTimeout(timer);
       stopListening();
@@ -138,7 +131,7 @@ class RouteAgent extends Agent {
   }
 
   override keepSocketAlive(connection: Duplex): boolean {
-    if (!this.#mayReuse(connection)) return false;
+    if (!connection.writable || !this.#mayReuse(connection)) return false;
     this.#timers.set(
       connection,
       setTimeout(() => connection.destroy(), FORWARD_LIMITS.reuseMs).unref(),

@@ -47,6 +47,10 @@ export class Router {
     return this.#tickets.size;
   }
 
+  isHolding(traveller: Traveller): boolean {
+    return this.#tickets.has(traveller);
+  }
+
   update(whereabouts: Whereabouts): void {
     const old = this.#route;
     const isRunning = whereabouts.type === 'running';
@@ -56,7 +60,7 @@ export class Router {
     this.#isMoving = whereabouts.type === 'moving';
     if (!isRunning) return;
     this.#route = new Route(whereabouts.token, whereabouts.path());
-    for (const [traveller, ticket] of [...this.#tickets]) this.#try(traveller, ticket);
+    for (const [traveller, ticket] of this.#tickets) this.#try(traveller, ticket);
   }
 
   /** Calls `onRoute`, at once if the program runs. */
@@ -94,7 +98,7 @@ export class Router {
   /** Refuses what waits, now and later. */
   stopWaiting(reason: string): void {
     this.#closedReason = reason;
-    for (const [traveller, { isOnItsWay }] of [...this.#tickets]) {
+    for (const [traveller, { isOnItsWay }] of this.#tickets) {
       if (!isOnItsWay) this.#refuse(traveller, reason);
     }
   }
@@ -109,7 +113,8 @@ export class Router {
     const { waitTimeoutMs, waitingMax } = this.#settings;
     if (this.#closedReason !== undefined || this.#tickets.size >= waitingMax) {
       const full = `the program is not ready, and ${waitingMax} requests are waiting for it`;
-      return void this.#refuse(traveller, this.#closedReason ?? full);
+      this.#refuse(traveller, this.#closedReason ?? full);
+      return undefined;
     }
     const expire = (): void => {
       const late = `the program was not ready within ${formatDuration(waitTimeoutMs)}`;

@@ -63,13 +63,15 @@ export class Instance {
   }
 
   pids(): readonly number[] {
-    return this.#tree.find(this.#marks);
+    const pids = this.#tree.find(this.#marks);
+    this.#instructGuard();
+    return pids;
   }
 
   /** A deadline that has passed is final. */
   renew(deadlineMs: number | undefined): void {
     if (!this.isOverdue) this.#deadlineMs = deadlineMs;
-    this.#guard.update({ ...this.#marks, deadlineMs: this.#deadlineMs });
+    this.#instructGuard();
     if (this.isOverdue && !this.#isKilled) this.kill();
   }
 
@@ -98,6 +100,10 @@ export class Instance {
     this.#guard.dismiss();
     const { exitCode = 0, signalCode = null } = this.#child ?? {};
     return signalCode === signal ? 0 : codeOf(exitCode, signalCode);
+  }
+
+  #instructGuard(): void {
+    this.#guard.update({ ...this.#marks, seen: this.#tree.seen(), deadlineMs: this.#deadlineMs });
   }
 
   #spawn(command: RunSettings['command'], env: NodeJS.ProcessEnv): Promise<Failure> {

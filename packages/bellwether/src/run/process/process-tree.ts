@@ -1,5 +1,7 @@
 import type * as FileSystem from 'node:fs';
 
+type Sighting = readonly [pid: number, started: number];
+
 /** What identifies the processes of one start. */
 export interface TreeMarks {
   /** In their environment, and in the name of a file that they inherit at `descriptor`. */
@@ -9,6 +11,8 @@ export interface TreeMarks {
   readonly supervisor: number;
   /** The first process, which leads their session and group. Absent until it has been started. */
   readonly leader?: number | undefined;
+  /** Another process's `seen`. One without marks cannot be found anew once its parent has ended. */
+  readonly seen?: readonly Sighting[] | undefined;
 }
 
 export interface ProcessTree {
@@ -16,6 +20,8 @@ export interface ProcessTree {
   find(marks: TreeMarks): number[];
   /** Those that an earlier scan has found, and their states, such as T for stopped. */
   known(): { readonly pid: number; readonly state: string }[];
+  /** The result of the latest scan. */
+  seen(): Sighting[];
   /** Returns the pids that it has found. */
   signal(marks: TreeMarks, signal: NodeJS.Signals): number[];
 }
@@ -55,6 +61,7 @@ export function processTree(fs: typeof FileSystem): ProcessTree {
     read(pid, 'environ').includes(`BELLWETHER_RUN_ID=${id}`);
   const find = (marks: TreeMarks): number[] => {
     oldest ??= statOf(marks.supervisor).started || 0;
+    for (const [pid, started] of marks.seen ?? []) if (!found.has(pid)) found.set(pid, started);
     const pids = fs.readdirSync('/proc').map(Number).filter(Boolean);
     const all = pids.map(statOf).filter((it) => it.isAlive && it.started >= oldest!);
     const tree = new Set(
@@ -70,6 +77,7 @@ export function processTree(fs: typeof FileSystem): ProcessTree {
   };
   return {
     find,
+    seen: () => [...found],
     known: () =>
       [...found.keys()].map(statOf).filter((it) => it.isAlive && it.started === found.get(it.pid)),
     signal(marks, signal) {

@@ -1,5 +1,4 @@
 import { onceAborted } from '@bellwether/basics';
-import { SCRIPT_LIMITS } from './scripts/limits.ts';
 
 interface Line {
   running: number;
@@ -7,16 +6,21 @@ interface Line {
   readonly waiting: Set<() => void>;
 }
 
-/** Limits the handshakes with each replica, so that one that is down delays no dial to another. */
+/** Limits the dials to each destination, so that one that is down delays no dial to another. */
 export class DialTurns {
   readonly #lines = new Map<string, Line>();
+  readonly #runningMax: number;
+
+  constructor(runningMax: number) {
+    this.#runningMax = runningMax;
+  }
 
   /** Runs `dial` in its turn. Resolves with undefined if the signal aborts before that. */
   async run<T>(to: string, signal: AbortSignal, dial: () => Promise<T>): Promise<T | undefined> {
     if (signal.aborted) return undefined;
     const line = this.#lines.get(to) ?? { running: 0, waiting: new Set() };
     this.#lines.set(to, line);
-    if (line.running < SCRIPT_LIMITS.streamDialsMax) line.running += 1;
+    if (line.running < this.#runningMax) line.running += 1;
     else if (!(await turnIn(line, signal))) return undefined;
     try {
       return await dial();

@@ -1,0 +1,194 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { DECISION_LIMITS } from '../../src/run/limits.ts';
+import { type Release, World } from './world.ts';
+
+const GOOD: readonly Release[] = ['good', 'good', 'good'];
+const MINUTE_MS = 60_000;
+
+/** A cluster whose program runs on node 0, whatever the releases of the others. */
+function runningOnFirst(releases = GOOD): World {
+  const world = new World(['good', 'good']).run(1_000);
+  world.switchOver(0);
+  world.run(1_000).signal(1);
+  world.run(1_000);
+  releases.forEach((release, index) => world.join(index, release));
+  world.run(1_000).starts.length = 0;
+  expect(world.active?.index).toBe(0);
+  return world;
+}
+
+const startsOf = ({ starts }: World): readonly number[] => starts.map(({ node }) => node);
+
+describe('a crashing program', () => {
+  it('restarts at once, then after a wait, then elsewhere, and does not move back', () => {
+    const world = runningOnFirst();
+    const waitsMs = [0, 1, 2].map(() => {
+      const crashedMs = world.nowMs;
+      world.crashProgram(0);
+      return world.run(2_000).starts.at(-1)!.atMs - crashedMs;
+    });
+    expect(waitsMs).toEqual([15, DECISION_LIMITS.backOffMs + 5, expect.any(Number)]);
+    expect(startsOf(world.run(60 * MINUTE_MS))).toEqual([0, 0, 2]);
+    expect(world.nodes[0]!.decider.standing.failure).toBeUndefined();
+  });
+
+  it('stays on its replica if it runs for a minute between the crashes', () => {
+    const world = runningOnFirst();
+    for (let crashes = 0; crashes < 5; crashes++) world.run(2 * MINUTE_MS).crashProgram(0);
+    expect(startsOf(world.run(1_000))).toEqual([0, 0, 0, 0, 0]);
+  });
+
+  it('is tried by turns, at a bounded rate, if it starts nowhere', () => {
+    const world = new World(['crashes', 'crashes', 'crashes']).run(10 * MINUTE_MS);
+    const lastMinute = world.starts.filter(({ atMs }) => atMs > 9 * MINUTE_MS);
+    expect(new Set(lastMinute.map(({ node }) => node)).size).toBe(3);
+    expect(lastMinute.length).toBeLessThanOrEqual(18);
+  });
+
+  it('ends a lone supervisor with its code if it has never been ready', () => {
+    const world = new World(['crashes']).run(MINUTE_MS);
+    expect([world.starts.length, world.nodes[0]!.exitCode]).toEqual([3, 3]);
+  });
+
+  it('keeps restarting alone once it has been ready', () => {
+    const world = new World(['good']);
+    for (let crashes = 0; crashes < 10; crashes++) world.run(15_000).crashProgram(0);
+    expect(world.run(15_000).active).toBeDefined();
+  });
+
+  it('gets twice the time after each start that was too slow', () => {
+    const { starts } = new World(['hangs']).run(10 * MINUTE_MS);
+    expect(starts.map(({ atMs }) => Math.floor(atMs / 1_000))).toEqual([0, 20, 60]);
+  });
+});
+
+describe('a planned move', () => {
+  it('goes to the target of a switchover', () => {
+    const world = runningOnFirst();
+    world.switchOver(1);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([1]);
+  });
+
+  it('returns at once if the target cannot start the program', () => {
+    const world = runningOnFirst(['good', 'crashes', 'crashes']);
+    world.switchOver(1);
+    expect(startsOf(world.run(60 * MINUTE_MS))).toEqual([1, 0]);
+    expect(world.nodes[1]!.decider.standing.failure).toBe('crashed');
+  });
+
+  it('passes over a successor that has just been killed', () => {
+    const world = runningOnFirst();
+    world.kill(2);
+    world.signal(0);
+    expect(startsOf(world.run(1_000))).toEqual([1]);
+  });
+
+  it('prefers the newest replica in a deploy, and then ends the old one', () => {
+    const world = runningOnFirst();
+    world.signal(0);
+    expect(startsOf(world.run(1_000))).toEqual([2]);
+    expect(world.nodes[0]!.exitCode).toBe(0);
+  });
+
+  it('keeps the last good release running until another works', () => {
+    const world = runningOnFirst(['good', 'hangs', 'crashes']);
+    world.signal(0);
+    expect(startsOf(world.run(60 * MINUTE_MS))).toEqual([2, 1, 0]);
+    world.signal(1);
+    world.run(1_000).join(1, 'good');
+    expect(startsOf(world.run(1_000))).toEqual([2, 1, 0, 1]);
+    expect(world.nodes[0]!.exitCode).toBe(0);
+  });
+
+  it('stops the last good release in order on a second signal', () => {
+    const world = runningOnFirst(['good', 'crashes', 'crashes']);
+    world.signal(0);
+    world.run(MINUTE_MS).signal(0);
+    expect(world.run(1_000).nodes[0]!.exitCode).toBe(0);
+  });
+
+  it('keeps a majority for a slow stop when all replicas stop together', () => {
+    const world = new World(['stubborn', 'stubborn', 'stubborn']).run(1_000);
+    const { index } = world.active!;
+    world.signal(index);
+    world.run(20);
+    for (const other of [0, 1, 2]) if (other !== index) world.signal(other);
+    expect(world.run(24_000).nodes.filter(({ isEnded }) => isEnded)).toEqual([]);
+    expect(world.run(2_000).nodes.every(({ isEnded }) => isEnded)).toBe(true);
+    expect(world.nodes[index]!.exitCode).toBe(137);
+  });
+});
+
+const release = fc.constantFrom<Release>('good', 'good', 'crashes', 'hangs', 'stubborn');
+const delays = fc.array(fc.constantFrom(1, 5, 30, 200, 700), { minLength: 1, maxLength: 7 });
+const stepsOf = <Kind extends string>(kinds: readonly Kind[], cutMsMax: number) =>
+  fc.array(
+    fc.record({
+      kind: fc.constantFrom(...kinds),
+      node: fc.nat(4),
+      release,
+      cutMs: fc.integer({ min: 1, max: cutMsMax }),
+      thenMs: fc.constantFrom(0, 3, 20, 120, 600, 3_000, 8_000, 40_000),
+    }),
+    { maxLength: 40, size: 'max' },
+  );
+const anySteps = stepsOf(['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch'], 15_000);
+const anyReleases = fc.array(release, { minLength: 2, maxLength: 5 });
+type Step = typeof anySteps extends fc.Arbitrary<(infer One)[]> ? One : never;
+
+function worldOf(releases: readonly Release[], delaysMs: readonly number[]): World {
+  let next = 0;
+  return new World(releases, () => delaysMs[next++ % delaysMs.length]!);
+}
+
+function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void {
+  const index = node % world.nodes.length;
+  if (kind === 'signal') world.signal(index);
+  else if (kind === 'kill') world.kill(index);
+  else if (kind === 'join') world.join(index, release);
+  else if (kind === 'crash') world.crashProgram(index);
+  else if (kind === 'cut') world.cut(index, cutMs);
+  else world.switchOver(index);
+  world.run(thenMs);
+}
+
+// The world checks in every step that no second instance starts, and that no replica exits unasked.
+describe('under random events', () => {
+  it('the program ends up on one replica where it works, and stays there', () => {
+    const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
+      const world = worldOf(releases, delaysMs);
+      for (const step of steps) apply(world, step);
+      world.run(120 * MINUTE_MS);
+      const works = ({ release }: { release: Release }) => ['good', 'stubborn'].includes(release);
+      if (!world.nodes.some((it) => !it.isEnded && !it.isAsked && works(it))) return;
+      const [{ active }, { length }] = [world, world.starts];
+      expect(active).toMatchObject({ isAsked: false });
+      expect(world.run(60 * MINUTE_MS).starts).toHaveLength(length);
+      expect(world.nodes.filter((it) => it.isAsked && !it.isEnded)).toEqual([]);
+    });
+    fc.assert(property, { numRuns: 300 });
+  });
+
+  it('every replica ends once all have been told to stop', () => {
+    const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
+      const world = worldOf(releases, delaysMs);
+      for (const step of steps) apply(world, step);
+      for (const { index, isAsked } of world.nodes) if (!isAsked) world.signal(index);
+      expect(world.run(MINUTE_MS).nodes.filter((it) => !it.isEnded)).toEqual([]);
+    });
+    fc.assert(property, { numRuns: 300 });
+  });
+
+  it('short breaks, and whatever happens to the standbys, restart nothing', () => {
+    const steps = stepsOf(['signal', 'kill', 'join', 'cut'], 3_000);
+    const property = fc.property(delays, steps, (delaysMs, given) => {
+      const world = worldOf(GOOD, delaysMs).run(MINUTE_MS);
+      const { index } = world.active!;
+      for (const step of given)
+        if (step.kind === 'cut' || step.node % 3 !== index) apply(world, step);
+      expect(startsOf(world.run(MINUTE_MS))).toEqual([index]);
+    });
+    fc.assert(property, { numRuns: 300 });
+  });
+});

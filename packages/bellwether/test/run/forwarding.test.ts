@@ -1,0 +1,168 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { Agent, get, type IncomingMessage } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { titled } from '@bellwether/testbed';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { call, type Supervisor, Supervisors, WAIT, WHY_NO_RUN } from './supervisors.ts';
+
+const MIB = 2 ** 20;
+const UPGRADE = 'Host: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n';
+
+function open(port: number, localAddress = '127.0.0.1'): Socket {
+  const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true });
+  onTestFinished(() => void socket.destroy());
+  return socket;
+}
+
+function received(socket: Socket): () => string {
+  let all = '';
+  socket.on('data', (chunk: Buffer) => (all += String(chunk)));
+  return () => all;
+}
+
+describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
+  let group: Supervisors;
+  beforeAll(async () => {
+    group = await Supervisors.create({ flags: ['--trust-proxy', '127.0.0.8/29'] });
+    await group.start();
+  });
+  afterAll(() => group.destroy());
+
+  describe.each(['active', 'standby'] as const)('of the %s replica', (role) => {
+    let ports: Supervisor['ports'];
+    beforeAll(async () => void ({ ports } = (await group.roles())[role]));
+    const headersOf = async (options: object) =>
+      JSON.parse((await call(ports.http, '/headers', options)).body) as Record<string, string>;
+
+    it('pass the status, its text and repeated fields unchanged', async () => {
+      const { status, message, rawHeaders } = await call(ports.http, '/cookies');
+      expect([status, message]).toEqual([201, 'Made']);
+      expect(rawHeaders.slice(0, 4)).toEqual(['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2']);
+    });
+
+    it.each([{}, { 'Transfer-Encoding': 'chunked' }, { Expect: '100-continue' }])(
+      'carry an upload of 20 MB with the fields %j',
+      async (headers) => {
+        const body = randomBytes(20 * MIB);
+        const answer = await call(ports.http, '/digest', { method: 'PUT', headers }, body);
+        expect(answer.body).toBe(createHash('sha256').update(body).digest('hex'));
+      },
+    );
+
+    it("state the client's address, whatever the client claims", async () => {
+      const claims = ['X-Forwarded-For', 'X_Forwarded_For', 'X-Real-IP', 'Forwarded'];
+      const headers = Object.fromEntries(claims.map((name) => [name, '203.0.113.9']));
+      const seen = await headersOf({
+        localAddress: '127.0.0.5',
+        headers: { ...headers, Connection: 'x-forwarded-for, x-real-ip, host', Host: 'shop' },
+      });
+      expect(JSON.stringify(seen)).not.toContain('203.0.113.9');
+      expect(seen).toMatchObject({ 'x-forwarded-for': '127.0.0.5', 'x-real-ip': '127.0.0.5' });
+      expect(seen['host']).toBe('shop');
+    });
+
+    it('extend what a trusted proxy states', async () => {
+      const headers = { 'X-Forwarded-For': '203.0.113.9', 'X-Forwarded-Proto': 'https' };
+      expect(await headersOf({ localAddress: '127.0.0.9', headers })).toMatchObject({
+        'x-forwarded-for': '203.0.113.9, 127.0.0.9',
+        'x-real-ip': '203.0.113.9',
+        'x-forwarded-proto': 'https',
+      });
+    });
+
+    it('serve HTTP/1.0, and give a POST without a body its length', async () => {
+      const socket = open(ports.http);
+      socket.write('POST /headers HTTP/1.0\r\n\r\n');
+      expect(await text(socket)).toMatch(/^HTTP\/1.1 200 [^]*"content-length":"0"/);
+    });
+
+    it('answer a client that closes its side after the request', async () => {
+      const socket = open(ports.http).end('GET /close HTTP/1.1\r\nHost: x\r\n\r\n');
+      expect(await text(socket)).toMatch(/^HTTP\/1.1 200 [^]*bye/);
+    });
+
+    it('keep the connection of a client, although the program closes its own', async () => {
+      const agent = new Agent({ keepAlive: true, maxSockets: 4 });
+      onTestFinished(() => agent.destroy());
+      const calls = Array.from({ length: 200 }, () => call(ports.http, '/close', { agent }));
+      expect(new Set((await Promise.all(calls)).map(({ body }) => body))).toEqual(new Set(['bye']));
+      await expect.poll(() => Object.values(agent.freeSockets).flat().length).toBe(4);
+    });
+
+    it('do not let a truncated response look complete', async () => {
+      await expect(call(ports.http, '/truncated')).rejects.toMatchObject({ code: 'ECONNRESET' });
+    });
+
+    it('deliver the refusal of an upload that has not ended', async () => {
+      const socket = open(ports.http);
+      const answer = received(socket);
+      socket.write('PUT /refuse HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000\r\n\r\nstart');
+      await expect.poll(answer, WAIT).toMatch(/^HTTP\/1.1 413 [^]*large/);
+    });
+
+    it('stream events as they are written, until the client leaves', async () => {
+      const request = get({ host: '127.0.0.1', port: ports.http, path: '/events', agent: false });
+      const [response] = (await once(request, 'response')) as [IncomingMessage];
+      expect(String((await once(response, 'data'))[0])).toBe('data: first\n\n');
+      request.destroy();
+      const streams = async () => (await call(ports.http, '/streams')).body;
+      await expect.poll(streams, WAIT).toBe('0');
+    });
+
+    it('carry a WebSocket, with the bytes that came with its handshake', async () => {
+      const socket = open(ports.http);
+      const answer = received(socket);
+      socket.write(`GET /chat HTTP/1.1\r\n${UPGRADE} early`);
+      await expect.poll(answer, WAIT).toMatch(/^HTTP\/1.1 101 [^]*\r\n\r\nhello early$/);
+      socket.write(' late');
+      await expect.poll(answer, WAIT).toMatch(/early late$/);
+    });
+
+    it('end a connection whose upgrade is declined, so that no request follows unseen', async () => {
+      const socket = open(ports.http);
+      socket.write(`GET /declined HTTP/1.1\r\n${UPGRADE}GET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n`);
+      expect(await text(socket)).toMatch(/^HTTP\/1.1 403 [^]*\r\n\r\nno$/);
+      expect(group.executions('GET /smuggled')).toBe(0);
+    });
+
+    it('ignore an upgrade to HTTP/2, and keep the body of its request', async () => {
+      const headers = { Connection: 'Upgrade', Upgrade: 'h2c' };
+      const body = randomBytes(MIB);
+      const answer = await call(ports.http, '/digest', { method: 'POST', headers }, body);
+      expect(answer.body).toBe(createHash('sha256').update(body).digest('hex'));
+    });
+
+    it('carry TCP in both directions, after one has been closed', async () => {
+      const data = randomBytes(5 * MIB).toString('hex');
+      expect((await text(open(ports.tcp).end(data))) === `hello ${data}`).toBe(true);
+    });
+
+    it("begin with the client's address if the port has the PROXY protocol", async () => {
+      const socket = open(ports.proxy, '127.0.0.5');
+      await once(socket, 'connect');
+      const line = `PROXY TCP4 127.0.0.5 127.0.0.1 ${socket.localPort} ${ports.proxy}\r\n`;
+      expect(await text(socket.end('data'))).toBe(`hello ${line}data`);
+    });
+
+    it('make the program wait for a client that does not read', async () => {
+      const written = async () => Number((await call(ports.http, '/written')).body);
+      const before = await written();
+      open(ports.http).write('GET /flood HTTP/1.1\r\nHost: x\r\n\r\n');
+      let last = before;
+      const hasStalled = async () => last === (last = await written()) && last > before;
+      await expect.poll(hasStalled, WAIT).toBe(true);
+      // The kernel's buffers of up to three connections.
+      expect(last - before).toBeLessThan(64 * MIB);
+    });
+  });
+
+  it('advise /tcp when a client does not speak HTTP', async () => {
+    const { standby } = await group.roles();
+    const socket = open(standby.ports.http);
+    socket.write('*1\r\n$4\r\nPING\r\n');
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 400/);
+    await standby.said(new RegExp(`use --port ${standby.ports.http}:${group.programPort}/tcp`));
+  });
+});

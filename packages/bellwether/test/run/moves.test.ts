@@ -1,0 +1,164 @@
+import { once } from 'node:events';
+import { rmSync, writeFileSync } from 'node:fs';
+import { Agent, get, type IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { isAlive, nodeProcesses, titled } from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import {
+  call,
+  type Options,
+  type Supervisor,
+  Supervisors,
+  WAIT,
+  WHY_NO_RUN,
+} from './supervisors.ts';
+
+const POST = { method: 'POST' };
+const SHORT_LEASE = ['--lease', '2s'];
+
+async function started(options?: Options): Promise<Supervisors> {
+  const group = await Supervisors.create(options);
+  onTestFinished(() => group.destroy());
+  return group.start();
+}
+
+/** Sends writes without a pause. The result ends that, and resolves with the statuses other than 200. */
+function writing(...through: readonly Supervisor[]): () => Promise<readonly unknown[]> {
+  const agent = new Agent({ keepAlive: true });
+  const failures: unknown[] = [];
+  const over = new AbortController();
+  const loops = [...through, ...through].map(async ({ ports }) => {
+    while (!over.signal.aborted) {
+      const answer = await call(ports.http, '/', { ...POST, agent }, Buffer.from('x')).catch(
+        String,
+      );
+      if (typeof answer === 'string' || answer.status !== 200) failures.push(answer);
+    }
+  });
+  return async () => {
+    over.abort();
+    await Promise.all(loops);
+    agent.destroy();
+    return failures;
+  };
+}
+
+describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN), () => {
+  it('moves on switchover and SIGTERM without a failed request, and is reported', async () => {
+    const group = await started({ flags: ['--ready', '/healthz'] });
+    const { instance, active, standby, other } = await group.roles();
+    const stopWriting = writing(active, other);
+    expect(await group.command('switchover', standby.name)).toMatchObject({ code: 0 });
+    const health = await group.command('health', '--json');
+    expect(JSON.parse(health.output)).toMatchObject({
+      program: {
+        details: {
+          state: 'running',
+          replica: standby.name,
+          moves: 1,
+          lastMove: { from: active.name, reason: 'a switchover was requested' },
+        },
+      },
+    });
+    expect([await active.probe('active'), await standby.probe('active')]).toEqual([503, 200]);
+    await standby.stop();
+    expect([standby.exitCode, await stopWriting()]).toEqual([0, []]);
+    expect((await other.instance()).token).toBeGreaterThan(instance.token);
+    await expect.poll(() => other.metric('run_moves_total'), WAIT).toBe(2);
+    expect((await group.command('health')).output).toMatch(
+      new RegExp(`running on . since 20.* moved from ${standby.name} because . was told to stop`),
+    );
+  });
+
+  it('finishes a slow write before it moves, but no event stream or long poll', async () => {
+    const group = await started({ flags: ['--drain-timeout', '1h', '--stop-timeout', '1h'] });
+    const { instance, active, standby } = await group.roles();
+    const { http: port } = standby.ports;
+    const hold = `/hold?token=${instance.token}`;
+    const events = get({ host: '127.0.0.1', port, path: '/events', agent: false });
+    const [stream] = (await once(events, 'response')) as [IncomingMessage];
+    const [write, poll] = [call(port, hold, POST), call(port, hold)];
+    await active.said(/holding 2/);
+    const moved = group.command('switchover', standby.name);
+    await expect.poll(() => standby.metric('run_waiting'), WAIT).toBe(1);
+    active.process!.child.kill('SIGUSR2');
+    expect(JSON.parse((await write).body)).toEqual(instance);
+    expect(JSON.parse((await poll).body)).toMatchObject({ replica: standby.name });
+    expect([await text(stream), (await moved).code]).toEqual(['data: first\n\n', 0]);
+  });
+
+  it('stays where it works while the other replicas have a release that cannot start', async () => {
+    const group = await started();
+    const { active, standby, other } = await group.roles();
+    const brokenFile = ({ name }: Supervisor) => join(group.directory, `broken-${name}`);
+    for (const it of [standby, other]) writeFileSync(brokenFile(it), '');
+    const stopWriting = writing(other);
+    const { code, output } = await group.command('switchover', standby.name);
+    expect([code, output]).toEqual([1, expect.stringContaining('exited with code 5. It runs on')]);
+    expect([await standby.probe('ready'), await standby.probe('serving')]).toEqual([503, 200]);
+    active.signal('SIGTERM', 'main');
+    await active.said(/stopPostponed[^]*programReady/);
+    expect((await other.instance()).replica).toBe(active.name);
+    expect(await group.command('health')).toMatchObject({
+      code: 1,
+      output: expect.stringContaining(`on ${other.name}, the program exited with code 5`) as string,
+    });
+    await standby.stop();
+    rmSync(brokenFile(standby));
+    standby.start();
+    await active.process!.waitForEnd();
+    expect((await other.instance()).replica).toBe(standby.name);
+    expect([active.exitCode, await stopWriting()]).toEqual([0, []]);
+  });
+
+  it('restarts after a crash and then moves; only a safe request is repeated, once', async () => {
+    const group = await started();
+    const { active, standby } = await group.roles();
+    expect((await call(standby.ports.http, '/crash', POST)).status).toBe(502);
+    expect((await standby.instance()).replica).toBe(active.name);
+    expect((await call(standby.ports.http, '/crash')).status).toBe(502);
+    expect((await standby.instance()).replica).not.toBe(active.name);
+    expect([group.executions('POST /crash'), group.executions('GET /crash')]).toEqual([1, 2]);
+    expect((await group.command('health')).output).toContain('3 of 3 voters up');
+  });
+
+  it.each(['SIGKILL', 'SIGSTOP'] as const)(
+    'has ended, with its daemon, before it starts elsewhere after %s to its supervisor',
+    async (signal) => {
+      const group = await started({ flags: SHORT_LEASE });
+      const { instance, active, standby } = await group.roles();
+      const daemon = Number((await call(standby.ports.http, '/daemon')).body);
+      expect(isAlive(daemon)).toBe(true);
+      expect(nodeProcesses(active.pid!)).not.toContain(daemon);
+      active.signal(signal, 'main');
+      expect((await standby.instance()).pid).toBeGreaterThan(0);
+      await expect.poll(async () => (await standby.instance()).replica, WAIT).not.toBe(active.name);
+      expect([instance.pid, daemon].filter(isAlive)).toEqual([]);
+      const successor = await standby.instance();
+      if (signal === 'SIGSTOP') active.signal('SIGCONT', 'main');
+      else await active.restart();
+      expect(await active.instance()).toEqual(successor);
+    },
+  );
+
+  it('comes back with a higher token after all replicas were killed', async () => {
+    const group = await started({ flags: SHORT_LEASE });
+    const { instance } = await group.roles();
+    await Promise.all(group.all.map((it) => it.kill()));
+    const [first, second] = group.all as [Supervisor, Supervisor];
+    first.start();
+    await expect.poll(() => first.probe('serving').catch(String), WAIT).toBe(503);
+    expect(first.output).not.toMatch(/restart ---[^]*programStarting/);
+    second.start();
+    expect((await first.instance()).token).toBeGreaterThan(instance.token);
+  });
+
+  it('gets its whole time to stop when all replicas stop together', async () => {
+    const group = await started({ environment: { STOP_CODE: '7' } });
+    const { active } = await group.roles();
+    await Promise.all(group.all.map((it) => it.stop()));
+    expect(active.exitCode).toBe(7);
+    expect(group.all.map(({ output }) => output).join()).not.toMatch(/programKilled|LostLease/);
+  });
+});

@@ -1,0 +1,95 @@
+// An ordinary server, which knows nothing of its supervisor. Its routes provoke what tests need.
+import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { appendFileSync, existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
+
+const { PORT, TCP_PORT, PROXY_PORT, JOURNAL, BROKEN_IF, BELLWETHER_REPLICA } = process.env;
+if (BROKEN_IF && existsSync(BROKEN_IF)) process.exit(5);
+
+const self = {
+  replica: BELLWETHER_REPLICA,
+  token: Number(process.env.BELLWETHER_FENCING_TOKEN),
+  pid: process.pid,
+};
+const CHUNK = Buffer.alloc(64 * 1024, 'x');
+const held = [];
+let isHealthy = true;
+let written = 0;
+let streams = 0;
+
+const routes = {
+  '/healthz': (_request, response) => response.writeHead(isHealthy ? 200 : 500).end(),
+  '/sicken': (_request, response) => response.end(String((isHealthy = false))),
+  '/environment': (_request, response) => response.end(JSON.stringify(process.env)),
+  '/headers': (request, response) => response.end(JSON.stringify(request.headers)),
+  '/crash': () => process.exit(3),
+  '/close': (_request, response) => response.writeHead(200, { Connection: 'close' }).end('bye'),
+  '/cookies': (_request, response) =>
+    response.writeHead(201, 'Made', ['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2']).end(),
+  '/truncated': (request, response) => response.write('part', () => request.socket.destroy()),
+  '/refuse': (_request, response) => response.writeHead(413, { Connection: 'close' }).end('large'),
+  '/streams': (_request, response) => response.end(`${streams}`),
+  '/events': (_request, response) => {
+    streams += 1;
+    response.on('close', () => (streams -= 1));
+    response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write('data: first\n\n');
+  },
+  // Answered on SIGUSR2, or by a successor.
+  '/hold': (request, response) => {
+    if (request.url.endsWith(`=${self.token}`)) held.push(response);
+    else response.end(JSON.stringify(self));
+    console.log(`holding ${held.length}`);
+  },
+  '/digest': async (request, response) => {
+    const hash = createHash('sha256');
+    for await (const chunk of request) hash.update(chunk);
+    response.end(hash.digest('hex'));
+  },
+  '/flood': (_request, response) => {
+    const write = () => {
+      do written += CHUNK.length;
+      while (response.write(CHUNK));
+    };
+    response.on('drain', write);
+    write();
+  },
+  '/written': (_request, response) => response.end(`${written}`),
+  // The child leaves the session, its parent and the environment, and ignores SIGTERM.
+  '/daemon': (_request, response) => {
+    const script = `(trap '' TERM; exec env -i setsid sleep 1000 >/dev/null) & echo $!`;
+    const stdio = Array.from({ length: 20 }, (_, at) => (at === 19 ? 19 : 'ignore'));
+    spawn('sh', ['-c', script], { stdio: stdio.with(1, 'pipe') }).stdout.pipe(response);
+  },
+};
+
+const server = createServer((request, response) => {
+  if (JOURNAL && request.url !== '/healthz')
+    appendFileSync(JOURNAL, `${request.method} ${request.url}\n`);
+  const route = routes[request.url.replace(/\?.*/, '')];
+  if (route) route(request, response);
+  else request.resume().on('end', () => response.end(JSON.stringify(self)));
+}).listen(PORT);
+
+server.on('upgrade', (request, socket) => {
+  socket.on('error', () => {});
+  if (request.url === '/declined')
+    return socket.end('HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno');
+  socket.write('HTTP/1.1 101 Switching\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nhello');
+  socket.pipe(socket);
+});
+
+// Both speak first, and echo until the client's end.
+for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
+  createTcpServer({ allowHalfOpen: true }, (socket) => {
+    socket.on('error', () => {}).write('hello ');
+    socket.pipe(socket);
+  })
+    .listen(port)
+    .unref();
+}
+
+process.on('SIGHUP', () => console.log('the server got SIGHUP'));
+process.on('SIGUSR2', () => held.splice(0).forEach((it) => it.end(JSON.stringify(self))));
+process.on('SIGTERM', () => server.close(() => process.exit(Number(process.env.STOP_CODE ?? 0))));

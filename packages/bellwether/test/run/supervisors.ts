@@ -1,0 +1,166 @@
+/* Real supervisors on loopback, with the server of programs/server.mjs. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { request as sendRequest, type RequestOptions } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import {
+  BUILT_COMMAND,
+  findFreePortBlock,
+  ManagedProcess,
+  poll,
+  ServerProcess,
+  whyNoLinux,
+} from '@bellwether/testbed';
+
+export const WHY_NO_RUN = whyNoLinux('the process table that `bellwether run` reads');
+export const SERVER = [
+  process.execPath,
+  fileURLToPath(new URL('programs/server.mjs', import.meta.url)),
+] as const;
+export const SECRET = 'the secret of these supervisors';
+export const WAIT = { timeout: 30_000 };
+
+const PORTS_EACH = 6;
+
+/** The answer of the server's default route. */
+export interface Instance {
+  readonly replica: string;
+  readonly token: number;
+  readonly pid: number;
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly message: string;
+  readonly rawHeaders: readonly string[];
+  readonly body: string;
+}
+
+export function call(port: number, path: string, options: RequestOptions = {}, body?: Buffer) {
+  return new Promise<Answer>((resolve, reject) => {
+    sendRequest({ host: '127.0.0.1', port, path, agent: false, ...options }, (response) => {
+      const { statusCode: status = 0, statusMessage: message = '', rawHeaders } = response;
+      let text = '';
+      response.on('data', (chunk: Buffer) => (text += String(chunk))).on('error', reject);
+      response.on('end', () => resolve({ status, message, rawHeaders, body: text }));
+    })
+      .on('error', reject)
+      .end(body);
+  });
+}
+
+export class Supervisor extends ManagedProcess {
+  readonly ports: Readonly<Record<'http' | 'tcp' | 'proxy' | 'admin' | 'cluster', number>>;
+
+  constructor(name: string, first: number, group: Supervisors, options: Options) {
+    const [http, tcp, proxy, admin, cluster] = [first, first + 1, first + 2, first + 3, first + 4];
+    const { programPort: own, directory } = group;
+    const mappings = [`${http}:${own}`, `${tcp}:${own + 1}/tcp`, `${proxy}:${own + 2}/proxy`];
+    const flags = mappings.flatMap((it) => ['--port', `127.0.0.1:${it}`]);
+    flags.push('--admin', `${admin}`, '--replica-name', name, ...(options.flags ?? []));
+    const environment = {
+      ...(options.count !== 1 && { ...group.environment, BELLWETHER_PORT: `${cluster}` }),
+      XDG_STATE_HOME: directory,
+      TCP_PORT: `${own + 1}`,
+      PROXY_PORT: `${own + 2}`,
+      JOURNAL: join(directory, 'journal'),
+      BROKEN_IF: join(directory, `broken-${name}`),
+      ...options.environment,
+    };
+    const program = options.program ?? SERVER;
+    super([process.execPath, BUILT_COMMAND, 'run', ...flags, '--', ...program], {
+      name,
+      environment,
+    });
+    this.ports = { http, tcp, proxy, admin, cluster };
+  }
+
+  /** Waits for the program, as any request does. */
+  async instance(): Promise<Instance> {
+    const ask = async () => {
+      this.assertRunning();
+      return call(this.ports.http, '/').catch(() => undefined);
+    };
+    return JSON.parse((await poll('its port', WAIT.timeout, ask)).body) as Instance;
+  }
+
+  async probe(name: string): Promise<number> {
+    return (await call(this.ports.admin, `/${name}`)).status;
+  }
+
+  async metric(name: string): Promise<number> {
+    const { body } = await call(this.ports.admin, '/metrics');
+    return Number(new RegExp(`^bellwether_${name} (.*)`, 'm').exec(body)?.[1]);
+  }
+
+  async said(pattern: RegExp): Promise<void> {
+    await this.process!.waitForOutput(pattern);
+  }
+}
+
+export interface Options {
+  /** Default: 3. One runs alone. */
+  readonly count?: number;
+  readonly flags?: readonly string[];
+  readonly program?: readonly string[];
+  readonly environment?: NodeJS.ProcessEnv;
+}
+
+export class Supervisors {
+  readonly directory = mkdtempSync(join(tmpdir(), 'bellwether-run-test-'));
+  readonly programPort: number;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly all: readonly Supervisor[];
+
+  private constructor(first: number, options: Options) {
+    const names = ['a', 'b', 'c'].slice(0, options.count ?? 3);
+    const firstOf = (at: number): number => first + 3 + at * PORTS_EACH;
+    this.programPort = first;
+    this.environment = {
+      BELLWETHER_DISCOVERY: names.map((_, at) => `127.0.0.1:${firstOf(at) + 4}`).join(),
+      BELLWETHER_SECRET: SECRET,
+    };
+    this.all = names.map((name, at) => new Supervisor(name, firstOf(at), this, options));
+  }
+
+  static async create(options: Options = {}): Promise<Supervisors> {
+    return new Supervisors(await findFreePortBlock(3 + 3 * PORTS_EACH), options);
+  }
+
+  /** Resolves when all forward to the program. */
+  async start(): Promise<this> {
+    for (const it of this.all) it.start();
+    await Promise.all(this.all.map((it) => it.instance()));
+    return this;
+  }
+
+  async roles() {
+    const instance = await this.all.find((it) => it.shouldRun && !it.isPaused)!.instance();
+    const active = this.all.find(({ name }) => name === instance.replica)!;
+    const [standby, other] = this.all.filter((it) => it !== active) as [Supervisor, Supervisor];
+    return { instance, active, standby, other };
+  }
+
+  /** How often the program has received this request line. */
+  executions(line: string): number {
+    const file = join(this.directory, 'journal');
+    const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+    return lines.filter((it) => it === line).length;
+  }
+
+  command(...args: readonly string[]) {
+    return bellwether(args, this.environment);
+  }
+
+  async destroy(): Promise<void> {
+    await Promise.all(this.all.map((it) => it.kill()));
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
+
+export async function bellwether(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+  const running = new ServerProcess([process.execPath, BUILT_COMMAND, ...args], environment);
+  await running.waitForEnd();
+  return { code: running.exitCode, output: running.output };
+}
