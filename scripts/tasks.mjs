@@ -59,6 +59,7 @@ const GROUPS = {
       'bench/dist/witness/run.js',
     ),
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
+    run: task('a program under "bellwether run"', [BUNDLE], 'bench/dist/supervisor/run.js'),
   },
   proof: {
     integration: tests(
