@@ -81,7 +81,7 @@ function noteIgnoredDiscovery(_: Command, command: Command): void {
   if (!isDefault || !process.env['BELLWETHER_DISCOVERY']?.trim()) return;
   process.stderr.write(
     'bellwether: this command line is for servers, and ignores BELLWETHER_DISCOVERY. An ' +
-      'application takes health, status, failovers, locks, queues, backup, keep and sql, ' +
+      'application takes health, status, failovers, locks, queues, backup, keep, sql and switchover, ' +
       'without --group or --word, history --database, and restore --to DIR\n',
   );
 }

@@ -19,6 +19,7 @@ const HELP: Readonly<Record<string, string>> = {
   'bench alarms': 'bench/src/alarms/run.ts',
   'bench locks': 'bench/src/locks/run.ts',
   'bench repair': 'bench/src/repair/run.ts',
+  'bench run': 'bench/src/supervisor/run.ts',
   'bench size': 'bench/src/size/run.ts',
   'bench sqlite': 'bench/src/sqlite/run.ts',
   'bench warm-up': 'bench/src/warm-up/run.ts',
