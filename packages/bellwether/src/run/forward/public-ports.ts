@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { Server as HttpServer } from 'node:http';
 import { Server, type Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { sleep } from '@bellwether/basics';
 import type { ListenConfig } from '../../common/addresses.ts';
 import type { Logger } from '../../common/log/logger.ts';
@@ -16,6 +17,9 @@ const BACKLOG = 4_096;
 const CLOSE_POLL_MS = 10;
 /** A busy client sends its next request within this time, and is then told to close. */
 const QUIET_MS = 250;
+/** Hardly any client connects during a turn of the event loop that is this short. */
+const SHORT_TURN_MS = 0.5;
+const BACKLOG_MS_MAX = 1_000;
 
 /** The clients must leave memory and descriptors for the consensus. */
 export function clientsMax(): number {
@@ -35,6 +39,7 @@ export class PublicPorts {
   readonly #clients = new Map<Socket, boolean>();
   readonly #clientsMax = clientsMax();
   readonly #log: Logger;
+  #accepted = 0;
   #isClosing = false;
 
   constructor({ ports, trustedProxies }: RunSettings, router: Router, log: Logger) {
@@ -64,6 +69,7 @@ export class PublicPorts {
 
   /** Accepts no more clients, and resolves when the HTTP requests of the others have ended. */
   async close(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    await this.#acceptBacklog(signal);
     this.#isClosing = true;
     const startMs = performance.now();
     // That of an HTTP server would also close the idle connections, into which requests are running.
@@ -76,11 +82,27 @@ export class PublicPorts {
     }
   }
 
+  /**
+   * A port that closes resets the connections in its backlog, with their requests. Each turn accepts
+   * only one, and the turns after a move are long, because all waiting requests leave together.
+   */
+  async #acceptBacklog(signal: AbortSignal): Promise<void> {
+    const endMs = performance.now() + BACKLOG_MS_MAX;
+    // This turn may be past its poll for connections.
+    await nextTurn();
+    for (let isEmpty = false; !isEmpty && performance.now() < endMs && !signal.aborted;) {
+      const [accepted, startMs] = [this.#accepted, performance.now()];
+      await nextTurn();
+      isEmpty = this.#accepted === accepted && performance.now() - startMs < SHORT_TURN_MS;
+    }
+  }
+
   #hasRequests(): boolean {
     return [...this.#clients.values()].includes(true);
   }
 
   #onClient(client: Socket, isHttp: boolean): void {
+    this.#accepted += 1;
     this.#clients.set(client, isHttp);
     client.once('close', () => this.#clients.delete(client));
   }

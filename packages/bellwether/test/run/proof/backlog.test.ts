@@ -1,0 +1,33 @@
+import { BlockList, connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { findFreePorts } from '@bellwether/testbed';
+import { expect, it } from 'vitest';
+import { createLogger } from '../../../src/common/log/logger.ts';
+import { PublicPorts } from '../../../src/run/forward/public-ports.ts';
+import { Router } from '../../../src/run/forward/router.ts';
+import type { RunSettings } from '../../../src/run/settings.ts';
+
+const CLIENTS = 10;
+
+it('a port that closes answers the clients in its backlog', async () => {
+  const [port] = await findFreePorts(1);
+  const listen = { address: '127.0.0.1', port: port! };
+  const settings: Partial<RunSettings> = {
+    ports: [{ kind: 'http', listen, target: 1 }],
+    trustedProxies: new BlockList(),
+  };
+  const router = new Router({ waitTimeoutMs: 1_000, waitingMax: CLIENTS });
+  const log = createLogger({ level: 'error', format: 'text' }, 'test');
+  const ports = new PublicPorts(settings as RunSettings, router, log);
+  await ports.listen();
+  router.stopWaiting('this replica is stopping');
+  const answers = Array.from({ length: CLIENTS }, () => {
+    const client = connect(listen.port, listen.address);
+    client.write('GET / HTTP/1.0\r\n\r\n');
+    return text(client).catch((error: Error) => error.message);
+  });
+  // The kernel has now completed the connections, and the event loop has accepted none.
+  await new Promise((resolve) => process.nextTick(resolve));
+  await ports.close(10_000, new AbortController().signal);
+  for (const answer of await Promise.all(answers)) expect(answer).toMatch(/^HTTP\/1.1 503/);
+});
