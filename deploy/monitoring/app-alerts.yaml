@@ -17,6 +17,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} of {{ $labels.job }} is not ready; its readiness probe says why'
+      - alert: BellwetherProgramDown
+        expr: max by (job) (bellwether_run_up) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'no replica of {{ $labels.job }} runs the program of "bellwether run"'
       - alert: BellwetherNoFailureTolerated
         # A program that runs alone has no peers.
         expr: >-

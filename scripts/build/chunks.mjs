@@ -5,6 +5,7 @@
 const USES = {
   ahead: /bellwether\/dist\/(cli\/start-node|common\/hangups)\.js$/,
   server: /bellwether\/dist\/cli\/serve\/serve(-program)?\.js$/,
+  run: /bellwether\/dist\/cli\/run\/(start-supervisor|supervise)\.js$/,
   config: /bellwether\/dist\/config\/.*\/(yaml-config|zoo-cfg)\.js$/,
   cli: /bellwether\/dist\/cli\/run\.js$/,
   admin: /bellwether\/dist\/cli\/(run\.js$|status\/|cluster\/)/,
@@ -34,6 +35,7 @@ const CHUNKS = {
   commander: ['server', 'admin'],
   reports: ['server', 'handler'],
   service: ['server', 'library'],
+  signals: ['server', 'run'],
   server: ['server'],
   client: ['client'],
   cluster: ['cluster'],
@@ -42,6 +44,7 @@ const CHUNKS = {
   defaults: ['config', 'app'],
   values: ['config', 'cli'],
   helpers: ['cli', 'library'],
+  flags: ['cli', 'run'],
   commands: ['cli'],
   app: ['app'],
 };

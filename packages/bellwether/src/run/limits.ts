@@ -59,6 +59,8 @@ export const FORWARD_LIMITS = {
   memoryBytesPerClient: 256 * KIB,
   descriptorsPerClient: 8,
   headerBytesMax: 64 * KIB,
+  /** Requests that a client has sent ahead on one connection. */
+  pipelinedMax: 128,
   /** Above the idle timeouts of the usual load balancers, which should close first. */
   keepAliveMs: 75_000,
   /** Below those of the usual programs, so that no request meets a closing connection. */

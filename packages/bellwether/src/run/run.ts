@@ -35,7 +35,7 @@ export class Run {
   constructor(settings: RunSettings, log: Logger) {
     this.#settings = settings;
     this.#log = log;
-    this.#router = new Router(settings);
+    this.#router = new Router(settings, log);
     this.#ports = new PublicPorts(settings, this.#router, this.#log);
   }
 
@@ -103,7 +103,8 @@ export class Run {
     } catch (error) {
       if (!isClusterError(error)) throw error;
       if (error.code === 'BAD_OPTIONS') throw new UserError(error.message, EXIT_USAGE);
-      if (error.code !== 'ABORTED') throw new UserError(error.message);
+      const hint = error.code === 'DATA_DIR_FAILED' ? ' (the flag for dataDir is --state-dir)' : '';
+      if (error.code !== 'ABORTED') throw new UserError(error.message + hint);
     }
     return undefined;
   }

@@ -83,6 +83,18 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       expect(await text(socket)).toMatch(/^HTTP\/1.1 200 [^]*bye/);
     });
 
+    it('answer pipelined requests in order, and disconnect a client that is far ahead', async () => {
+      const request = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
+      const socket = open(ports.http).end(['/cookies', '/close', '/healthz'].map(request).join(''));
+      expect((await text(socket)).match(/HTTP\/1.1 \d+|bye/g)?.join()).toBe(
+        'HTTP/1.1 201,HTTP/1.1 200,bye,HTTP/1.1 200',
+      );
+      const flood = open(ports.http).on('error', () => undefined);
+      flood.write(request(`/ahead-${role}`).repeat(1_000));
+      await text(flood).catch(() => undefined);
+      expect(group.executions(`GET /ahead-${role}`)).toBeLessThanOrEqual(1);
+    });
+
     it('keep the connection of a client, although the program closes its own', async () => {
       const agent = new Agent({ keepAlive: true, maxSockets: 4 });
       onTestFinished(() => agent.destroy());

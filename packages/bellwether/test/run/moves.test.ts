@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { Agent, get, type IncomingMessage } from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { isAlive, nodeProcesses, titled } from '@bellwether/testbed';
@@ -61,6 +62,7 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
         },
       },
     });
+    await expect.poll(() => other.metric('run_up'), WAIT).toBe(1);
     expect([await active.probe('active'), await standby.probe('active')]).toEqual([503, 200]);
     await standby.stop();
     expect([standby.exitCode, await stopWriting()]).toEqual([0, []]);
@@ -152,6 +154,22 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
     expect(first.output).not.toMatch(/restart ---[^]*programStarting/);
     second.start();
     expect((await first.instance()).token).toBeGreaterThan(instance.token);
+  });
+
+  it('keeps running while a standby stops, which waits for a TCP client but no stream', async () => {
+    const group = await started({ flags: ['--drain-timeout', '1h'] });
+    const { instance, standby, other } = await group.roles();
+    const { http, tcp } = standby.ports;
+    const events = get({ host: '127.0.0.1', port: http, path: '/events', agent: false });
+    const [stream] = (await once(events, 'response')) as [IncomingMessage];
+    const socket = connect({ host: '127.0.0.1', port: tcp });
+    await once(socket, 'readable');
+    stream.on('error', () => undefined).resume();
+    standby.signal('SIGTERM', 'main');
+    await expect.poll(() => call(http, '/').catch(String), WAIT).toMatch(/ECONNREFUSED/);
+    expect(await text(socket.end('still'))).toBe('hello still');
+    await standby.process!.waitForEnd();
+    expect([standby.exitCode, await other.instance()]).toEqual([0, instance]);
   });
 
   it('gets its whole time to stop when all replicas stop together', async () => {

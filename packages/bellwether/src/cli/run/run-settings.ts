@@ -1,5 +1,5 @@
 import { BlockList } from 'node:net';
-import { homedir } from 'node:os';
+import { homedir, hostname } from 'node:os';
 import { join } from 'node:path';
 import { optionsFromEnvironment } from '@bellwether/cluster';
 import { parseDiscovery } from '@bellwether/cluster/internal';
@@ -103,7 +103,8 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
   const isOpen = typeof parsed !== 'string' && parsed.kind === 'name' && !given.witness;
   return {
     name,
-    replicaName,
+    // Replicas on one machine differ in their ports.
+    replicaName: replicaName ?? [hostname(), given.port].filter(Boolean).join(':'),
     discovery,
     dataDir: flags.stateDir || stateDirectory(flags, given.port, environment),
     expectedReplicas: given.expectedReplicas ?? (isOpen ? EXPECTED_REPLICAS : undefined),
@@ -121,7 +122,17 @@ function variablesOf(environment: NodeJS.ProcessEnv): ReturnType<typeof optionsF
 /** Not the working directory, which a deploy replaces and the program may serve. */
 function stateDirectory(flags: RunFlags, port: number | undefined, environment: NodeJS.ProcessEnv) {
   const { STATE_DIRECTORY: ofUnit, XDG_STATE_HOME: ofUser } = environment;
-  const base = ofUnit?.split(':')[0] || ofUser || join(homedir(), '.local', 'state');
+  const base = ofUnit?.split(':')[0] || ofUser || join(homeDirectory(), '.local', 'state');
   const folder = [flags.name ?? 'app', port, flags.replicaName].filter(Boolean).join('-');
   return join(base, 'bellwether', encodeURIComponent(folder));
+}
+
+function homeDirectory(): string {
+  try {
+    return homedir();
+  } catch {
+    throw refusal(
+      "this user has no home directory: choose one for the replica's state with --state-dir",
+    );
+  }
 }

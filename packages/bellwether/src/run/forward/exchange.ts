@@ -4,6 +4,7 @@ import {
   request as sendRequest,
   type ServerResponse,
 } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
 import { FORWARD_LIMITS } from '../limits.ts';
@@ -25,6 +26,7 @@ export interface ExchangeParts {
   readonly upgrading?: Duplex | undefined;
   /** True once the port is closing, so that the client should not send another request. */
   readonly isClosing: () => boolean;
+  readonly onEndless: (client: Socket) => void;
 }
 
 /** Forwards one HTTP request and its response. The body stays with the client until it can leave. */
@@ -44,7 +46,8 @@ export class Exchange implements Traveller {
     this.#parts = parts;
     response.sendDate = false;
     const { socket } = request;
-    if (parts.upgrading === undefined) socket.once('end', this.#onClientEnd);
+    if (socket.readableEnded) queueMicrotask(this.#onClientEnd);
+    else if (parts.upgrading === undefined) socket.once('end', this.#onClientEnd);
     response.once('close', () => {
       socket.off('end', this.#onClientEnd);
       parts.router.forget(this);
@@ -140,7 +143,7 @@ export class Exchange implements Traveller {
     this.#stopListening?.();
     const hasLength = answer.headers['content-length'] !== undefined;
     const isEndless = !hasLength && ENDLESS_TYPES.test(answer.headers['content-type'] ?? '');
-    if (isEndless) route.markEndless(answer.socket);
+    if (isEndless) this.#markEndless(answer.socket, route);
     if (this.#parts.isClosing()) response.shouldKeepAlive = false;
     try {
       response.writeHead(answer.statusCode!, answer.statusMessage, responseHeaders(answer));
@@ -168,10 +171,15 @@ export class Exchange implements Traveller {
     const client = this.#parts.upgrading!;
     this.#stopListening?.();
     this.#attempt = undefined;
-    route.markEndless(program);
+    this.#markEndless(program, route);
     client.write(headOf(`HTTP/1.1 101 ${answer.statusMessage}`, answer.rawHeaders));
     if (head.length > 0) client.write(head);
     splice(client, program);
+  }
+
+  #markEndless(program: Duplex, route: Route): void {
+    route.markEndless(program);
+    this.#parts.onEndless(this.#request.socket);
   }
 
   #cancel(): void {

@@ -1,4 +1,10 @@
-import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+  ServerResponse,
+} from 'node:http';
 import type { BlockList, Socket } from 'node:net';
 import type { Logger } from '../../common/log/logger.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
@@ -12,12 +18,14 @@ export interface PortParts {
   readonly trustedProxies: BlockList;
   readonly log: Logger;
   readonly isClosing: () => boolean;
+  /** Called when a client's connection has become a WebSocket or an event stream. */
+  readonly onEndless: (client: Socket) => void;
 }
 
 const HEADERS_MS_MAX = 60_000;
 
 export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
-  const { router, trustedProxies, log, isClosing } = parts;
+  const { router, trustedProxies, log, isClosing, onEndless } = parts;
   const hints = new Set<string>();
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
@@ -27,7 +35,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
       hint(
         'a client has sent X-Forwarded-For, which is replaced: name your proxy in --trust-proxy',
       );
-    const exchange = { router, port: port.target, headers, upgrading, isClosing };
+    const exchange = { router, port: port.target, headers, upgrading, isClosing, onEndless };
     router.send(new Exchange(request, response, exchange));
   };
   const server = createServer(
@@ -41,7 +49,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
       keepAlive: true,
       keepAliveInitialDelay: FORWARD_LIMITS.keepAliveMs,
     },
-    forward,
+    oneAtATime(forward),
   );
   // Otherwise Node.js drops a request whose client has closed only its own direction.
   Object.assign(server, { httpAllowHalfOpen: true });
@@ -67,6 +75,21 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     socket.destroy();
   });
   return server;
+}
+
+/** Node.js reads all requests that a client pipelines, and would forward them side by side. */
+function oneAtATime(forward: RequestListener): RequestListener {
+  const queued = new WeakMap<Socket, number>();
+  return (request, response) => {
+    if (response.socket) return forward(request, response);
+    const { socket } = request;
+    const count = (change: number) => queued.set(socket, (queued.get(socket) ?? 0) + change);
+    if (count(1).get(socket)! > FORWARD_LIMITS.pipelinedMax) return void socket.destroy();
+    response.once('socket', () => {
+      count(-1);
+      forward(request, response);
+    });
+  };
 }
 
 const NOT_HTTP = ['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_PAUSED_H2_UPGRADE'];

@@ -35,7 +35,7 @@ export function clientsMax(): number {
 /** The ports on which this replica accepts clients. */
 export class PublicPorts {
   readonly #servers: readonly { readonly server: Server; readonly listen: ListenConfig }[];
-  /** Each with true if it is on an HTTP port. */
+  /** Each with true if `close` waits for it. */
   readonly #clients = new Map<Socket, boolean>();
   readonly #clientsMax = clientsMax();
   readonly #log: Logger;
@@ -43,12 +43,14 @@ export class PublicPorts {
   #isClosing = false;
 
   constructor({ ports, trustedProxies }: RunSettings, router: Router, log: Logger) {
-    const parts = { router, trustedProxies, log, isClosing: () => this.#isClosing };
+    const onEndless = (client: Socket) =>
+      this.#clients.has(client) && this.#clients.set(client, false);
+    const parts = { router, trustedProxies, log, onEndless, isClosing: () => this.#isClosing };
     this.#log = log;
     this.#servers = ports.map((port) => {
-      const isHttp = port.kind === 'http';
-      const server = isHttp ? createHttpPort(port, parts) : createTcpPort(port, router);
-      server.on('connection', (client: Socket) => this.#onClient(client, isHttp));
+      const server =
+        port.kind === 'http' ? createHttpPort(port, parts) : createTcpPort(port, router);
+      server.on('connection', (client: Socket) => this.#onClient(client));
       server.on('drop', () => this.#onFull());
       server.maxConnections = Math.max(1, Math.floor(this.#clientsMax / ports.length));
       return { server, listen: port.listen };
@@ -67,7 +69,7 @@ export class PublicPorts {
     }
   }
 
-  /** Accepts no more clients, and resolves when the HTTP requests of the others have ended. */
+  /** Accepts no more clients, and resolves when all requests and TCP connections have ended. */
   async close(timeoutMs: number, signal: AbortSignal): Promise<void> {
     await this.#acceptBacklog(signal);
     this.#isClosing = true;
@@ -101,9 +103,9 @@ export class PublicPorts {
     return [...this.#clients.values()].includes(true);
   }
 
-  #onClient(client: Socket, isHttp: boolean): void {
+  #onClient(client: Socket): void {
     this.#accepted += 1;
-    this.#clients.set(client, isHttp);
+    this.#clients.set(client, true);
     client.once('close', () => this.#clients.delete(client));
   }
 

@@ -1,3 +1,4 @@
+import type { Logger } from '../../common/log/logger.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { RunSettings } from '../settings.ts';
@@ -33,14 +34,16 @@ export class Router {
   /** Since this supervisor's start. */
   readonly counts = { refused: 0, repeated: 0, failed: 0 };
   readonly #settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>;
+  readonly #log: Logger;
   /** In order of arrival. */
   readonly #tickets = new Map<Traveller, Ticket>();
   #route: Route | undefined;
   #isMoving = false;
   #closedReason: string | undefined;
 
-  constructor(settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>) {
+  constructor(settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>, log: Logger) {
     this.#settings = settings;
+    this.#log = log;
   }
 
   get waiting(): number {
@@ -118,7 +121,7 @@ export class Router {
     }
     const expire = (): void => {
       const late = `the program was not ready within ${formatDuration(waitTimeoutMs)}`;
-      this.#refuse(traveller, ticket.reason ? `${late}: ${ticket.reason}` : late);
+      this.#refuse(traveller, late, ticket.reason);
     };
     const ticket: Ticket = { expiry: setTimeout(expire, waitTimeoutMs), isOnItsWay: false };
     this.#tickets.set(traveller, ticket);
@@ -132,7 +135,9 @@ export class Router {
     traveller.onRoute(this.#route);
   }
 
-  #refuse(traveller: Traveller, reason: string): void {
+  /** @param cause for the log alone, because it may name addresses inside the cluster */
+  #refuse(traveller: Traveller, reason: string, cause?: string): void {
+    this.#log.warn(`a client was refused: ${reason}`, { cause });
     this.counts.refused += 1;
     this.forget(traveller);
     traveller.onRefused(reason);
