@@ -4,7 +4,7 @@ import { Decider } from '../../src/run/decisions/decider.ts';
 import type { Effect, RunEvent, View } from '../../src/run/decisions/events.ts';
 import type { Standing } from '../../src/run/decisions/standing.ts';
 
-export const LEASE_MS = 6_000;
+const LEASE_MS = 6_000;
 const TIMES = { startTimeoutMs: 20_000, drainTimeoutMs: 15_000, stopTimeoutMs: 10_000 };
 
 /** `stubborn` works, but ignores its stop signal and never finishes its requests. */

@@ -95,7 +95,7 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
   if (!cert && given.secret === undefined) {
     throw refusal(
       'replicas forward requests only over encrypted connections: give all of them the same ' +
-        'BELLWETHER_SECRET, such as one from "openssl rand -hex 32", or use --cert and --ca',
+        'BELLWETHER_SECRET, which "openssl rand -hex 32" generates, or use --cert and --ca',
     );
   }
   if (cert && !ca) throw refusal("--cert needs --ca, the authority of the replicas' certificates");
