@@ -68,6 +68,11 @@ export const FORWARD_LIMITS = {
   /** Connections to one port of the program that are being opened at once. */
   dialsMax: 32,
   dialMsMax: 3_000,
+  /**
+   * Tunnels that a standby opens at once. Their handshakes share the active replica's CPU, so too
+   * many would all time out together, again and again.
+   */
+  handshakesMax: 8,
   /** A replica then also tries to reach the active one through the others. */
   relayAfterMs: 1_000,
   /** The pause before a further attempt. It lets the remains of a crashed program disappear. */

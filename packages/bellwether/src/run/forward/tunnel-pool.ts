@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { onceAborted } from '@bellwether/basics';
+import { DialTurns } from '../../common/dial-turns.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import { FRAME, Tunnel, type TunnelStream } from './tunnel.ts';
 import type { OpenRequest } from './tunnel-server.ts';
@@ -22,7 +23,8 @@ export class TunnelPool {
   /** Each with the timer that closes it. The newest is last. */
   #idle: { readonly tunnel: Tunnel; readonly timer: NodeJS.Timeout }[] = [];
   #relayedMs = -Infinity;
-  #isClosed = false;
+  readonly #turns = new DialTurns(FORWARD_LIMITS.handshakesMax);
+  readonly #closed = new AbortController();
 
   constructor(address: string, network: Network) {
     this.#address = address;
@@ -31,8 +33,7 @@ export class TunnelPool {
 
   /** Opens a tunnel ahead of the first request. */
   prepare(): void {
-    const signal = AbortSignal.timeout(FORWARD_LIMITS.dialMsMax);
-    this.#dial(signal).then(
+    this.#dial().then(
       (tunnel) => this.#keep(tunnel),
       () => undefined,
     );
@@ -40,7 +41,7 @@ export class TunnelPool {
 
   /** If this rejects, nothing has reached the program. */
   async open(request: OpenRequest, signal: AbortSignal): Promise<TunnelStream> {
-    const tunnel = this.#take() ?? (await this.#dial(signal));
+    const tunnel = this.#take() ?? (await this.#obtain(signal));
     try {
       tunnel.onIdle = () => this.#keep(tunnel);
       return await ask(tunnel, FRAME.open, JSON.stringify(request), signal, () => tunnel.begin());
@@ -57,8 +58,17 @@ export class TunnelPool {
 
   /** The tunnels in use close when their connections have ended. */
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.#dropIdle();
+  }
+
+  /** A dial outlasts a caller that has waited long for its turn, so that no handshake is wasted. */
+  async #obtain(signal: AbortSignal): Promise<Tunnel> {
+    const next = async (): Promise<Tunnel> => this.#take() ?? this.#dial();
+    const tunnel = await this.#turns.run(this.#address, signal, next);
+    if (tunnel !== undefined && !signal.aborted) return tunnel;
+    if (tunnel !== undefined) this.#keep(tunnel);
+    throw new Error('the active replica does not answer');
   }
 
   #take(): Tunnel | undefined {
@@ -70,7 +80,7 @@ export class TunnelPool {
   }
 
   #keep(tunnel: Tunnel): void {
-    if (this.#isClosed) return void tunnel.socket.end();
+    if (this.#closed.signal.aborted) return void tunnel.socket.end();
     const expire = (): void => {
       // The last one stays, for the first request after a quiet time.
       if (this.#idle.length === 1) return void timer.refresh();
@@ -86,10 +96,11 @@ export class TunnelPool {
   }
 
   /** While only the link between two replicas is bad, the consensus is relayed, and so is this. */
-  async #dial(signal: AbortSignal): Promise<Tunnel> {
-    const { relayAfterMs, idleTunnelMs } = FORWARD_LIMITS;
+  async #dial(): Promise<Tunnel> {
+    const { dialMsMax, relayAfterMs, idleTunnelMs } = FORWARD_LIMITS;
     const over = new AbortController();
-    const stopListening = onceAborted(signal, () => over.abort());
+    const timer = setTimeout(() => over.abort(), dialMsMax);
+    const stopListening = onceAborted(this.#closed.signal, () => over.abort());
     const waitMs = performance.now() - this.#relayedMs < idleTunnelMs ? 0 : relayAfterMs;
     const direct = this.#network.connect(this.#address, over.signal).then((it) => new Tunnel(it));
     const relays = this.#network.peers().filter((it) => it !== this.#address);
@@ -107,6 +118,7 @@ export class TunnelPool {
       const [{ message }] = (error as AggregateError).errors as [Error];
       throw new Error(`the active replica cannot be reached: ${message}`, { cause: error });
     } finally {
+      clearTimeout(timer);
       stopListening();
       over.abort();
     }
