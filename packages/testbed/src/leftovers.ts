@@ -37,12 +37,14 @@ export function removeLeftovers(): void {
   for (const { source, target } of mounts()) if (isOrphan(source)) unmount(target);
 }
 
+export function processesIn(namespace: string): readonly number[] {
+  return run('ip', ['netns', 'pids', namespace]).split('\n').filter(Boolean).map(Number);
+}
+
 /** Kills the processes in a namespace and deletes it. */
 export function removeNamespace(name: string): void {
   attempt(() => {
-    for (const pid of run('ip', ['netns', 'pids', name]).split('\n').filter(Boolean)) {
-      attempt(() => void process.kill(Number(pid), 'SIGKILL'));
-    }
+    for (const pid of processesIn(name)) attempt(() => void process.kill(pid, 'SIGKILL'));
   });
   attempt(() => void run('ip', ['netns', 'del', name]));
 }

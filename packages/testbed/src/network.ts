@@ -1,6 +1,6 @@
 import { run, runLater } from './commands.ts';
 import { DelayLine, type Delay } from './delay-line.ts';
-import { onExit, removeLeftovers } from './leftovers.ts';
+import { onExit, processesIn, removeLeftovers } from './leftovers.ts';
 import { firewallFor, type Loss, type Place } from './loss.ts';
 import { HOSTS_MAX, Topology } from './topology.ts';
 
@@ -67,12 +67,17 @@ export class Network {
     return ['ip', 'netns', 'exec', this.#topology.namespaceOf(host), ...command];
   }
 
+  /** The pids of all processes on a host, including daemons that have left their parents. */
+  processesOn(host: number): readonly number[] {
+    return processesIn(this.#topology.namespaceOf(host));
+  }
+
   /** The mechanism that `slow` uses; undefined if the kernel has none. */
   get slowing(): Slowing | undefined {
     return this.#slowing;
   }
 
-  /** Starts dropping packets silently. */
+  /** Starts dropping or rejecting packets. */
   async lose(losses: readonly Loss[]): Promise<Heal> {
     const own = [...losses];
     this.#losses.add(own);

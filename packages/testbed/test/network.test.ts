@@ -88,6 +88,18 @@ describe.skipIf(reason !== undefined)(title, () => {
     expect(await askFrom(1, 2)).toBe('hello');
   });
 
+  it('resets the connections of a link that rejects', async () => {
+    const heal = await network.lose([{ from: 1, to: 2, isRejected: true }]);
+    expect(await askFrom(1, 2)).toBe('ECONNREFUSED');
+    expect(await ask(network.addressOf(2))).toBe('hello');
+    await heal();
+    expect(await askFrom(1, 2)).toBe('hello');
+  });
+
+  it('lists the processes of a host', () => {
+    expect(network.processesOn(2)).toEqual([servers[1]?.pid]);
+  });
+
   it('isolates a host while other partitions start and end', async () => {
     const heal = await network.lose(bothWays(1, 'everywhere'));
     const healOther = await network.lose([{ from: 2, to: 'clients' }]);
