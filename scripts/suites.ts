@@ -16,7 +16,7 @@ export const TESTS = [
 /** Pure logic, a part of the quick tests. */
 const UNIT = [
   'packages/{availability,coordination,protocol,raft,zookeeper-files}/test/**/*.test.ts',
-  ...tests('bellwether', 'config/* health/* metrics/* report/*'),
+  ...tests('bellwether', 'config/* health/* metrics/* report/* run/tunnel'),
   ...tests('client', 'recipes/* session/*'),
   ...tests('cluster', 'detection/*'),
   ...tests('dashboard', 'unit/*'),
@@ -41,7 +41,8 @@ const INTEGRATION = [
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start e2e/* interop/**/* moving/backup
-     moving/import node/* plan/plan security/both-port security/check-keys security/renewed-keys
+     moving/import node/* plan/plan run/alone run/forwarding run/moves
+     security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
      security/following-keys witnesses/options`,
   ),
@@ -90,7 +91,7 @@ const LONG = [
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
      interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
      interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover
-     e2e/backup-disasters witnesses/real-*`,
+     e2e/backup-disasters run/proof/* witnesses/real-*`,
   ),
   ...tests('client', 'servers/curator'),
   ...tests('cluster', 'backup/library witness/nodes'),

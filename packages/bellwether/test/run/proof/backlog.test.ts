@@ -16,8 +16,8 @@ it('a port that closes answers the clients in its backlog', async () => {
     ports: [{ kind: 'http', listen, target: 1 }],
     trustedProxies: new BlockList(),
   };
-  const router = new Router({ waitTimeoutMs: 1_000, waitingMax: CLIENTS });
   const log = createLogger({ level: 'error', format: 'text' }, 'test');
+  const router = new Router({ waitTimeoutMs: 1_000, waitingMax: CLIENTS }, log);
   const ports = new PublicPorts(settings as RunSettings, router, log);
   await ports.listen();
   router.stopWaiting('this replica is stopping');

@@ -1,0 +1,3 @@
+import { describePatience } from './patience.ts';
+
+describePatience('two replicas and a witness');

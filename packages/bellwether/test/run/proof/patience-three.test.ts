@@ -1,0 +1,3 @@
+import { describePatience } from './patience.ts';
+
+describePatience('three replicas');
