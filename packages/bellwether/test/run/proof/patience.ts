@@ -143,6 +143,8 @@ function defineMoves(siteOf: () => Site): void {
     let lostMs = 0;
     const requests = await requestsDuring(site, async () => {
       await site.powerOff([active]);
+      // A request is new once its replica has seen the loss. An earlier one may get 502.
+      await site.leaderAmong(site.others(active));
       lostMs = Date.now();
       await site.untilMovedFrom(active);
     });
