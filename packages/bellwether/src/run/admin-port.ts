@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { DashboardOptions } from '../app/index.ts';
 import { send, TEXT } from '../node/http/bodies.ts';
 import { isLocal } from '../node/http/origin-rule.ts';
+import type { Balancers } from './balancers.ts';
 import type { RunApp } from './shared-state.ts';
 
 const CONNECTIONS_MAX = 64;
@@ -11,12 +12,14 @@ const CONNECTIONS_MAX = 64;
 /** @param current undefined until the replica has joined its cluster */
 export function createAdminPort(
   current: () => { readonly app: RunApp; readonly isActive: boolean } | undefined,
+  balancers: Balancers,
 ): Server {
   const server = createServer((request, response) => {
     const replica = current();
     const path = request.url!.replace(/\?.*/, '');
     const answer = (isYes: boolean, text: string): void =>
       send(response, isYes ? 200 : 503, TEXT, `${isYes ? 'yes' : 'no'}: ${text}\n`);
+    if (path === '/serving' || path === '/ready') balancers.onProbe(request.socket.remoteAddress);
     if (replica === undefined) answer(path === '/live', 'this replica is waiting for its cluster');
     else if (path === '/') response.writeHead(302, { Location: 'dashboard/' }).end();
     else if (path !== '/active') replica.app.handler(request, response);

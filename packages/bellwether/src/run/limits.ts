@@ -8,8 +8,10 @@ export const RUN_DEFAULTS = {
   leaseMs: 6_000,
   startTimeoutMs: 120_000,
   unhealthyMs: 30_000,
-  /** Together, these two stay below the 30 s after which Kubernetes kills a container. */
-  drainTimeoutMs: 15_000,
+  /** A program that does not answer at all may be busy with one long request. */
+  unansweredMs: 120_000,
+  /** Below the 30 s after which Kubernetes kills a container. */
+  drainTimeoutMs: 20_000,
   stopTimeoutMs: 10_000,
   waitTimeoutMs: 60_000,
   waitingMax: 5_000,
@@ -21,6 +23,10 @@ export const DECISION_LIMITS = {
   rankMs: 500,
   /** A standby waits this long after its stop signal to learn whether the active one has one too. */
   togetherMs: 500,
+  /** The program serves again if its requests have not ended by then, and moves when they have. */
+  firstDrainMs: 400,
+  /** The least time for the requests that have begun meanwhile. */
+  lastDrainMs: 5_000,
   /** Failures in a row after which the program moves, or a lone supervisor gives up. */
   failuresMax: 3,
   /** The wait after the second failure in a row. It doubles with each further one. */
@@ -46,6 +52,8 @@ export const PROCESS_LIMITS = {
   healthPollMs: 2_000,
   /** The time for one attempt of a check. */
   checkMsMax: 10_000,
+  /** Without `--ready`, a program is asked whether it lives after it has left requests unanswered. */
+  silenceMs: 10_000,
   /** A program without a port is ready once it has run for this long. */
   portlessMs: 1_000,
   /** The log says why the program is not ready at this interval. */
@@ -54,16 +62,16 @@ export const PROCESS_LIMITS = {
 
 /** Limits of the forwarded ports. */
 export const FORWARD_LIMITS = {
-  /** Clients per replica. A small one accepts one for this much memory and this many descriptors. */
-  clientsMax: 10_000,
-  memoryBytesPerClient: 256 * KIB,
-  descriptorsPerClient: 8,
+  /** Clients per replica. A small one accepts one for this much memory, and keeps these descriptors. */
+  clientsMax: 20_000,
+  memoryBytesPerClient: 128 * KIB,
+  ownDescriptors: 160,
   headerBytesMax: 64 * KIB,
   /** Requests that a client has sent ahead on one connection. */
   pipelinedMax: 128,
   /** Above the idle timeouts of the usual load balancers, which should close first. */
   keepAliveMs: 75_000,
-  /** Below those of the usual programs, so that no request meets a closing connection. */
+  /** Below those of the usual programs, so that few requests meet a closing connection. */
   reuseMs: 1_000,
   /** Connections to one port of the program that are being opened at once. */
   dialsMax: 32,
@@ -75,6 +83,9 @@ export const FORWARD_LIMITS = {
   handshakesMax: 8,
   /** A replica then also tries to reach the active one through the others. */
   relayAfterMs: 1_000,
+  /** Tunnels are reset after this long without an answer. TCP takes 6.2 s to outlast a break of 3. */
+  pingMs: 1_000,
+  silenceMsMax: 8_000,
   /** The pause before a further attempt. It lets the remains of a crashed program disappear. */
   retryMs: 50,
   /** A safe request may be sent this many times, since it may be what crashes the program. */
@@ -91,5 +102,6 @@ export const FORWARD_LIMITS = {
 } as const;
 
 assert(FORWARD_LIMITS.relayAfterMs < FORWARD_LIMITS.dialMsMax, 'a relay gets its chance');
-assert(FORWARD_LIMITS.longPollMs < RUN_DEFAULTS.drainTimeoutMs, 'a long poll does not use it up');
+assert(DECISION_LIMITS.firstDrainMs < FORWARD_LIMITS.longPollMs, 'a slow GET is not sent twice');
+assert(FORWARD_LIMITS.longPollMs < DECISION_LIMITS.lastDrainMs, 'a long poll does not use it up');
 assert(DECISION_LIMITS.backOffMsMax < DECISION_LIMITS.stableMs, 'a crash loop is never stable');

@@ -12,6 +12,8 @@ export interface Situation {
   readonly own: Replica;
   /** With `own`. */
   readonly replicas: readonly Replica[];
+  /** The number of replicas that `discovery` lists. */
+  readonly listed: number;
   readonly record: ProgramRecord | undefined;
   readonly isConnected: boolean;
   readonly traffic: Router['counts'] & { readonly waiting: number; readonly clients: number };
@@ -20,7 +22,7 @@ export interface Situation {
 
 export function reportOf(situation: Situation): ProgramReport {
   const { own, isConnected } = situation;
-  const leaving = own.isLeaving && !(own.isFallback && own.stage === 'running');
+  const leaving = own.isLeaving && !hasTakenBack(own);
   const whyNotServing = leaving
     ? 'this replica is stopping'
     : isConnected
@@ -35,6 +37,9 @@ export function reportOf(situation: Situation): ProgramReport {
     metrics: prometheusText(METRICS, situation, 'bellwether_run_'),
   };
 }
+
+const hasTakenBack = (it: Replica): boolean =>
+  it.isFallback && it.stage === 'running' && !it.isSettling;
 
 const STAGES = {
   waiting: 'is waiting for its next start',
@@ -85,10 +90,19 @@ function detailsOf({ replicas, record }: Situation): object {
   };
 }
 
-function problemsOf({ replicas }: Situation): readonly ProgramProblem[] {
+function problemsOf({ replicas, listed }: Situation): readonly ProgramProblem[] {
   const holder = holderAmong(replicas);
   const problems = replicas.filter((it) => it.failure && it !== holder).map(problemOfStandby);
-  if (holder?.stage === 'running' && holder.isFallback) {
+  if (replicas.length < listed) {
+    const names = replicas
+      .map(({ name }) => name)
+      .sort()
+      .join(', ');
+    const what = `only ${replicas.length} of the ${listed} listed replicas are there: ${names}`;
+    const advice = 'start the others, or remove them from BELLWETHER_DISCOVERY';
+    problems.push({ name: 'replicasMissing', what, advice });
+  }
+  if (holder !== undefined && hasTakenBack(holder)) {
     const what = `${holder.name} was told to stop, but no other replica can run the program`;
     const advice = `start a replica with a release that works, or signal ${holder.name} again`;
     problems.unshift({ name: 'stopPostponed', what, advice });

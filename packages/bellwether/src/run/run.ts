@@ -7,10 +7,13 @@ import type { Logger } from '../common/log/logger.ts';
 import { ignoreClosedOutput } from '../common/stop-signals.ts';
 import { UserError } from '../common/user-error.ts';
 import { createAdminPort, dashboardAccess } from './admin-port.ts';
+import { Balancers } from './balancers.ts';
+import { clusterLog, inRunTerms } from './cluster-log.ts';
 import { listenOn, PublicPorts } from './forward/public-ports.ts';
 import { Router } from './forward/router.ts';
 import { Forwarding } from './forwarding.ts';
 import { warningOfCommand } from './process/command.ts';
+import { killOrphans } from './process/orphans.ts';
 import { reportOf } from './report.ts';
 import type { RunSettings } from './settings.ts';
 import { holderAmong, type Metadata, type RunApp } from './shared-state.ts';
@@ -26,6 +29,7 @@ export class Run {
   readonly #log: Logger;
   readonly #router: Router;
   readonly #ports: PublicPorts;
+  readonly #balancers = new Balancers();
   readonly #stopped = new AbortController();
   readonly #forced = new AbortController();
   #joined: { readonly app: RunApp; readonly supervisor: Supervisor } | undefined;
@@ -41,7 +45,7 @@ export class Run {
 
   /** Resolves with the exit code. @throws UserError */
   async untilStopped(onJoined?: () => void): Promise<number> {
-    const { command, drainTimeoutMs } = this.#settings;
+    const { command, cluster, drainTimeoutMs } = this.#settings;
     ignoreClosedOutput();
     handleSignals({
       onStop: (type, signal) => this.stop(type, signal),
@@ -49,10 +53,18 @@ export class Run {
     });
     const warning = warningOfCommand(command);
     if (warning !== undefined) this.#log.warn(warning);
+    if (cluster.discovery === undefined)
+      this.#log.info('the program runs alone, without failover: BELLWETHER_DISCOVERY is not set');
+    const pids = await killOrphans();
+    if (pids.length > 0)
+      this.#log.event('orphansKilled', 'killed a program that had lost its supervisor', { pids });
     await this.#listen();
     const app = await this.#join();
     onJoined?.();
     const exitCode = app === undefined ? EXIT_DONE : await this.#supervise(app);
+    const replicas = this.#joined?.supervisor.replicas ?? [];
+    if (replicas.some((it) => !it.isLeaving))
+      await this.#balancers.untilInformed(this.#forced.signal);
     this.#router.stopWaiting('this replica is stopping');
     await this.#ports.close(drainTimeoutMs, this.#forced.signal);
     await app?.close();
@@ -65,6 +77,7 @@ export class Run {
 
   stop(type: 'stop' | 'force', because: string): void {
     this.#log.event('stopping', type === 'stop' ? 'stopping' : 'stopping at once', { because });
+    this.#balancers.onStopping();
     (type === 'stop' ? this.#stopped : this.#forced).abort();
     this.#joined?.supervisor.stop(type);
   }
@@ -78,7 +91,7 @@ export class Run {
         ...this.#joined,
         isActive: this.#joined.supervisor.own.stage === 'running',
       };
-    await listenOn(createAdminPort(current), admin, '--admin');
+    await listenOn(createAdminPort(current, this.#balancers), admin, '--admin');
   }
 
   /** Undefined if a signal has ended the wait. */
@@ -92,7 +105,7 @@ export class Run {
       sessionTimeoutMs: Math.max(SESSION_MS_MIN, Math.ceil(SESSION_LEASES * leaseMs)),
       dashboard: admin && dashboardAccess(password),
       report: () => this.#report(),
-      log: this.#clusterLog(),
+      log: clusterLog(this.#log),
       closeOnSignals: false,
       signal: this.#stopped.signal,
     };
@@ -102,9 +115,10 @@ export class Run {
       await app.close();
     } catch (error) {
       if (!isClusterError(error)) throw error;
-      if (error.code === 'BAD_OPTIONS') throw new UserError(error.message, EXIT_USAGE);
-      const hint = error.code === 'DATA_DIR_FAILED' ? ' (the flag for dataDir is --state-dir)' : '';
-      if (error.code !== 'ABORTED') throw new UserError(error.message + hint);
+      if (error.code === 'BAD_OPTIONS') throw new UserError(inRunTerms(error.message), EXIT_USAGE);
+      const isUnnamed = error.code === 'DATA_DIR_FAILED' && !error.message.includes('dataDir');
+      const hint = isUnnamed ? '. Choose another directory with --state-dir' : '';
+      if (error.code !== 'ABORTED') throw new UserError(inRunTerms(error.message) + hint);
     }
     return undefined;
   }
@@ -118,7 +132,7 @@ export class Run {
     };
     const address = listener ? listener.address : undefined;
     const supervisor = new Supervisor({ app, settings, log, address, onChange });
-    const forwarding = new Forwarding(app, this.#router, supervisor);
+    const forwarding = new Forwarding(app, this.#router, supervisor, this.#ports.budget);
     this.#joined = { app, supervisor };
     // Only a restart repairs a replica whose node has stopped.
     const onFatal = (reason: string): void => {
@@ -152,13 +166,7 @@ export class Run {
     const { own, replicas, record, isConnected } = this.#joined.supervisor;
     const { counts, waiting } = this.#router;
     const traffic = { ...counts, waiting, clients: this.#ports.clients };
-    return reportOf({ own, replicas, record, isConnected, traffic, nowMs: Date.now() });
-  }
-
-  /** The cluster's ordinary events would bury the program's output. */
-  #clusterLog(): JoinOptions['log'] {
-    const as = (level: 'debug' | 'warn' | 'error') => (line: string) =>
-      this.#log[level](line.replace(/^bellwether: /, ''));
-    return { info: as('debug'), warn: as('warn'), error: as('error') };
+    const listed = this.#settings.listedReplicas;
+    return reportOf({ own, listed, replicas, record, isConnected, traffic, nowMs: Date.now() });
   }
 }

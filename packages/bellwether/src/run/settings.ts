@@ -23,6 +23,8 @@ export interface ReadyCheck {
 /** The settings of one supervisor, with the defaults applied. */
 export interface RunSettings {
   readonly command: readonly [program: string, ...args: string[]];
+  /** As the shell has named it, so that a start follows a link to the current release. */
+  readonly workingDirectory: string | undefined;
   readonly ports: readonly ForwardedPort[];
   readonly ready: ReadyCheck | undefined;
   /** The clients whose headers about the original client are kept. */
@@ -30,7 +32,9 @@ export interface RunSettings {
   readonly stopSignal: NodeJS.Signals;
   readonly leaseMs: number;
   readonly startTimeoutMs: number;
+  /** The times for which its checks may fail, and may get no answer. */
   readonly unhealthyMs: number;
+  readonly unansweredMs: number;
   readonly drainTimeoutMs: number;
   readonly stopTimeoutMs: number;
   readonly waitTimeoutMs: number;
@@ -38,6 +42,8 @@ export interface RunSettings {
   /** The port for probes, metrics and the dashboard. */
   readonly admin: ListenConfig | undefined;
   readonly log: LogSettings;
+  /** The replicas that a list in `discovery` names. */
+  readonly listedReplicas: number;
   /** Without `discovery`, the program runs alone. */
   readonly cluster: Pick<
     JoinOptions,

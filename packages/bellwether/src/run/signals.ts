@@ -4,6 +4,7 @@ import { onStopSignals } from '../common/stop-signals.ts';
 const FORWARDED = ['SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 /** The terminal and a parent such as npm both pass on one Ctrl-C. */
 const ECHO_MS = 1_000;
+const PARENT_POLL_MS = 200;
 
 export interface SignalHandlers {
   /** @param type `force` for each stop signal after the first */
@@ -23,6 +24,16 @@ export function handleSignals({ onStop, onOther }: SignalHandlers): void {
   };
   onStopSignals(onStopSignal);
   process.on('SIGQUIT', onStopSignal);
+  if (isRunByNpm()) onParentEnded(() => lastMs === undefined && onStopSignal('SIGTERM'));
   // The SIGHUP of a closed terminal has just been taken for a stop.
   for (const signal of FORWARDED) process.on(signal, () => isEcho() || onOther(signal));
+}
+
+/** npm and npx pass a stop signal to a shell, which dies of it and leaves this process behind. */
+const isRunByNpm = (): boolean =>
+  /^"?bellwether\b[^&]*$/.test(process.env['npm_lifecycle_script'] ?? '');
+
+function onParentEnded(listener: () => void): void {
+  const parent = process.ppid;
+  setInterval(() => process.ppid === parent || listener(), PARENT_POLL_MS).unref();
 }

@@ -6,6 +6,7 @@ import { settlesWithin } from '../objects/within.ts';
 import { Decider } from './decisions/decider.ts';
 import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import type { Standing } from './decisions/standing.ts';
+import { watchDisk } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
 import type { RunSettings } from './settings.ts';
 import {
@@ -68,6 +69,8 @@ export class Supervisor {
     recordsOf(app).on('change', () => this.#look());
     app.client.on('state', (state) => this.#onSession(state === 'connected'));
     this.#look();
+    const { dataDir } = this.#parts.settings.cluster;
+    if (dataDir) void watchDisk(dataDir, (isFull) => this.#onEvent({ type: 'disk', isFull }));
   }
 
   /** False after a whole lease without a majority. */
@@ -157,7 +160,13 @@ export class Supervisor {
           'programDraining',
           `the program is finishing its requests, because ${this.#reasonOf(effect.cause)}`,
         );
-        return void this.#tenure!.drain();
+        return void this.#tenure!.wait('drain');
+      case 'settle':
+        log.event(
+          'programSettling',
+          'the program serves again, until its long requests have ended',
+        );
+        return void this.#tenure!.wait('settle');
       case 'terminate':
         return this.#terminate(effect.cause);
       case 'kill':
@@ -237,6 +246,7 @@ export class Supervisor {
     const { name } = this.#parts.app.replica;
     if (cause.type === 'failed') return `on ${name} it ${cause.failure.message}`;
     if (cause.type === 'expiring') return `${name} was paused or had no majority`;
+    if (cause.type === 'diskFull') return `the disk of ${name} was full`;
     return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
   }
 

@@ -3,9 +3,9 @@ import type { Hold } from '@bellwether/client/recipes';
 import type { Logger } from '../common/log/logger.ts';
 import type { Failure, RunEvent } from './decisions/events.ts';
 import { ProgramPorts } from './forward/program-ports.ts';
-import { clientsMax } from './forward/public-ports.ts';
 import { PROCESS_LIMITS } from './limits.ts';
 import { Checks, takenPort } from './process/checks.ts';
+import { deletedDirectory } from './process/command.ts';
 import { monotonicMs } from './process/guard.ts';
 import { Instance } from './process/instance.ts';
 import type { RunSettings } from './settings.ts';
@@ -27,6 +27,7 @@ export class Tenure {
   readonly #timer: NodeJS.Timeout;
   /** Aborts when the current start is stopped. */
   #stopped = new AbortController();
+  #waits = 0;
   #instance: Instance | undefined;
   #ports: ProgramPorts | undefined;
 
@@ -59,10 +60,11 @@ export class Tenure {
     );
   }
 
-  async drain(): Promise<void> {
+  async wait(how: 'drain' | 'settle'): Promise<void> {
     const { signal } = this.#stopped;
-    await this.#ports!.drain();
-    if (!signal.aborted) this.#parts.onEvent({ type: 'drained' });
+    const turn = (this.#waits += 1);
+    await this.#ports![how]();
+    if (!signal.aborted && turn === this.#waits) this.#parts.onEvent({ type: 'drained' });
   }
 
   async terminate(): Promise<void> {
@@ -94,9 +96,10 @@ export class Tenure {
     onFailed: (failure: Failure) => void,
   ): Promise<Failure> {
     const { app, settings, log } = this.#parts;
-    const [token, obstacle] = await Promise.all([this.#newToken(signal), takenPort(settings)]);
+    const [token, taken] = await Promise.all([this.#newToken(signal), takenPort(settings)]);
     this.#renew();
     signal.throwIfAborted();
+    const obstacle = taken ?? deletedDirectory(settings);
     if (obstacle !== undefined) return obstacle;
     const variables = {
       BELLWETHER_FENCING_TOKEN: `${token}`,
@@ -116,10 +119,10 @@ export class Tenure {
     const failure = await checks.untilReady(timeoutMs, warn);
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
-    this.#ports = new ProgramPorts(token, settings.ports, 2 * clientsMax(), log);
+    this.#ports = new ProgramPorts(token, settings.ports, log);
     log.event('programReady', 'the program is ready');
     report({ type: 'ready' });
-    return checks.untilUnhealthy(warn);
+    return checks.untilUnhealthy(this.#ports, warn);
   }
 
   /**

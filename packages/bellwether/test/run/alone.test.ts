@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import {
@@ -8,6 +8,7 @@ import {
   nodeProcesses,
   ServerProcess,
   signalNode,
+  signalProcess,
   titled,
 } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -55,7 +56,7 @@ const guardsOf = (pid: number): readonly number[] =>
 
 describe.skipIf(WHY_NO_RUN)(titled('a program that runs alone', WHY_NO_RUN), () => {
   it('gets a token and its port, but no variable of the cluster', async () => {
-    const environment = { BELLWETHER_SECRET: SECRET, BELLWETHER_DASHBOARD_PASSWORD: 'x', OWN: '1' };
+    const environment = { BELLWETHER_DASHBOARD_PASSWORD: 'x', OWN: '1' };
     const { group, one } = await running({ environment });
     const seen = JSON.parse((await call(one.ports.http, '/environment')).body) as object;
     expect(seen).toMatchObject({ OWN: '1', PORT: `${group.programPort}` });
@@ -84,6 +85,68 @@ describe.skipIf(WHY_NO_RUN)(titled('a program that runs alone', WHY_NO_RUN), () 
     await expect.poll(() => isAlive(instance.pid), WAIT).toBe(false);
     await one.process!.waitForEnd();
     expect([isAlive(daemon), one.output]).toEqual([false, expect.stringMatching(/programKilled/)]);
+  });
+
+  it('gets its stop signal once, and may let its children finish', async () => {
+    const script = `trap 'echo stopping; echo go >&3; wait $job; echo job ended with $?; exit' TERM
+      mkfifo "$0"; exec 3<>"$0"; (trap 'exit 9' TERM; echo begun; read go <&3) & job=$!; wait`;
+    const { one } = await alone({
+      program: ['sh', '-c', `cd "$XDG_STATE_HOME"; ${script}`, 'pipe'],
+    });
+    one.start();
+    await one.said(/begun/);
+    await one.stop();
+    expect(one.output.match(/^(stopping|job ended.*)$/gm)).toEqual([
+      'stopping',
+      'job ended with 0',
+    ]);
+  });
+
+  it('restarts when it hangs with requests open, even without a health check', async () => {
+    const { one, instance } = await running({
+      flags: ['--unhealthy-after', '1s', '--stop-timeout', '0'],
+    });
+    expect((await call(one.ports.http, '/hang', { method: 'POST' })).status).toBe(502);
+    expect(one.output).toContain('was unhealthy for 1 s: OPTIONS / gets no answer');
+    expect((await one.instance()).pid).not.toBe(instance.pid);
+  });
+
+  it('is killed by the next supervisor if it has outlived its own and its guard', async () => {
+    const { one, instance } = await running();
+    const [guard] = guardsOf(one.pid!);
+    onTestFinished(() => signalProcess(instance.pid, 'SIGKILL'));
+    process.kill(guard!, 'SIGSTOP');
+    one.signal('SIGKILL', 'main');
+    process.kill(guard!, 'SIGKILL');
+    const { one: next } = await running();
+    expect([isAlive(instance.pid), next.isRunning]).toEqual([false, true]);
+  });
+
+  it('starts in the release that its link names, and stops when npx has ended', async () => {
+    const { group, one } = await alone();
+    const [link, first, second] = ['current', '1', '2'].map((it) => join(group.directory, it));
+    for (const release of [first!, second!]) mkdirSync(release);
+    symlinkSync(first!, link!);
+    const run = `"$1" "$2" run --admin ${one.ports.admin} -- sh -c 'echo "in $(pwd -P) as $$"; exec sleep 1000'`;
+    const command = [
+      'sh',
+      '-c',
+      `cd "$0"; ${run}; true`,
+      link!,
+      process.execPath,
+      BUILT_COMMAND,
+    ] as const;
+    const npx = new ServerProcess(command, { npm_lifecycle_script: 'bellwether' });
+    const [, pid] = await npx.waitForOutput(/in .*\/1 as (\d+)/);
+    const [, supervisor] = nodeProcesses(npx.pid!);
+    onTestFinished(() => signalProcess(supervisor!, 'SIGKILL'));
+    rmSync(link!);
+    symlinkSync(second!, link!);
+    rmSync(first!, { recursive: true });
+    process.kill(Number(pid), 'SIGKILL');
+    await npx.waitForOutput(/in .*\/2 as/);
+    await npx.end('SIGTERM');
+    expect(npx.output).toContain('programStopping');
   });
 
   it('restarts with a higher token when it fails its health check', async () => {
@@ -162,6 +225,25 @@ describe.skipIf(WHY_NO_RUN)(titled('a mistake names its cause', WHY_NO_RUN), () 
       code,
       output: expect.stringContaining(text) as string,
     });
+  });
+
+  it.each([{ BELLWETHER_SECRET: SECRET }, { BELLWETHER_DISCOVERY: '' }])(
+    'a cluster without its discovery: %j',
+    async (environment) => {
+      const { code, output } = await bellwether(['run', '--', 'true'], environment);
+      expect([code, output]).toEqual([2, expect.stringContaining('DISCOVERY is empty or missing')]);
+    },
+  );
+
+  it("the cluster's port is taken", async () => {
+    const group = await Supervisors.create();
+    const [first] = group.all;
+    onTestFinished(() => group.destroy());
+    occupy(first!.ports.cluster);
+    first!.start();
+    await first!.process!.waitForEnd();
+    expect([first!.exitCode, first!.output]).toEqual([1, expect.stringContaining('in use')]);
+    expect(first!.output).not.toMatch(/joinCluster|`port`|'local'/);
   });
 
   it('a public port that is taken', async () => {

@@ -70,6 +70,23 @@ describe('a planned move', () => {
     expect(startsOf(world.run(MINUTE_MS))).toEqual([1]);
   });
 
+  it('serves again while a long request holds it up, and moves after the drain timeout', () => {
+    const world = new World(['stubborn', 'stubborn']).run(1_000);
+    const { decider, index } = world.active!;
+    world.switchOver(1 - index);
+    const stages = [200, 1_000, 15_000, 5_000].map((ms) => world.run(ms) && decider.standing.stage);
+    expect(stages).toEqual(['draining', 'running', 'draining', 'stopping']);
+  });
+
+  it('leaves a full disk, unless the others are no better', () => {
+    const world = runningOnFirst();
+    for (const index of [1, 2]) world.setDiskFull(index, true);
+    world.run(1_000).setDiskFull(0, true);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([]);
+    world.setDiskFull(1, false);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([1]);
+  });
+
   it('returns at once if the target cannot start the program', () => {
     const world = runningOnFirst(['good', 'crashes', 'crashes']);
     world.switchOver(1);
@@ -114,7 +131,7 @@ describe('a planned move', () => {
     world.signal(index);
     world.run(20);
     for (const other of [0, 1, 2]) if (other !== index) world.signal(other);
-    expect(world.run(24_000).nodes.filter(({ isEnded }) => isEnded)).toEqual([]);
+    expect(world.run(29_000).nodes.filter(({ isEnded }) => isEnded)).toEqual([]);
     expect(world.run(2_000).nodes.every(({ isEnded }) => isEnded)).toBe(true);
     expect(world.nodes[index]!.exitCode).toBe(137);
   });
@@ -133,7 +150,10 @@ const stepsOf = <Kind extends string>(kinds: readonly Kind[], cutMsMax: number) 
     }),
     { maxLength: 40, size: 'max' },
   );
-const anySteps = stepsOf(['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch'], 15_000);
+const anySteps = stepsOf(
+  ['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch', 'disk'],
+  15_000,
+);
 const anyReleases = fc.array(release, { minLength: 2, maxLength: 5 });
 type Step = typeof anySteps extends fc.Arbitrary<(infer One)[]> ? One : never;
 
@@ -149,6 +169,7 @@ function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void
   else if (kind === 'join') world.join(index, release);
   else if (kind === 'crash') world.crashProgram(index);
   else if (kind === 'cut') world.cut(index, cutMs);
+  else if (kind === 'disk') world.setDiskFull(index, cutMs % 2 === 0);
   else world.switchOver(index);
   world.run(thenMs);
 }
@@ -159,6 +180,7 @@ describe('under random events', () => {
     const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
       const world = worldOf(releases, delaysMs);
       for (const step of steps) apply(world, step);
+      for (const { index } of world.nodes) world.setDiskFull(index, false);
       world.run(120 * MINUTE_MS);
       const works = ({ release }: { release: Release }) => ['good', 'stubborn'].includes(release);
       if (!world.nodes.some((it) => !it.isEnded && !it.isAsked && works(it))) return;

@@ -103,6 +103,42 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       await expect.poll(() => Object.values(agent.freeSockets).flat().length).toBe(4);
     });
 
+    it.each(['/name', '/name?length'])(
+      'keep the bytes of a file name, both ways: %s',
+      async (path) => {
+        const field = 'Content-Disposition: attachment; filename="Łódź résumé.pdf"';
+        const socket = open(ports.http);
+        socket.write(`PUT ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n${field}\r\n`);
+        socket.write('Connection: close\r\n\r\nx');
+        expect(await text(socket)).toContain(`\r\n${field}\r\n`);
+      },
+    );
+
+    it('accept a response that only browsers would, and pass early hints on', async () => {
+      expect(await call(ports.http, '/sloppy')).toMatchObject({ status: 200, body: 'ok' });
+      const socket = open(ports.http);
+      socket.write('GET /hints HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
+      expect(await text(socket)).toMatch(/^HTTP\/1.1 103 .*\r\nLink: <\/a.css>/);
+    });
+
+    it('send no write on a connection that the program may be closing as idle', async () => {
+      const answers = [];
+      for (const method of ['GET', 'POST', 'POST'])
+        answers.push((await call(ports.http, '/connection', { method })).body);
+      expect(answers.slice(1)).toEqual(['1', '1']);
+    });
+
+    it('deliver a refusal that the program follows with a reset', async () => {
+      for (let round = 0; round < 20; round++) {
+        const socket = open(ports.http).on('error', () => undefined);
+        const answer = received(socket);
+        socket.write(`PUT /slam HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n\r\n`);
+        socket.write(Buffer.alloc(4 * MIB));
+        await expect.poll(answer, { ...WAIT, interval: 5 }).toMatch(/^HTTP\/1.1 \d+/);
+        expect(answer()).toMatch(/^HTTP\/1.1 413/);
+      }
+    });
+
     it('do not let a truncated response look complete', async () => {
       await expect(call(ports.http, '/truncated')).rejects.toMatchObject({ code: 'ECONNRESET' });
     });

@@ -4,11 +4,12 @@ import { Agent, get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { isAlive, nodeProcesses, titled } from '@bellwether/testbed';
+import { findFreePortBlock, isAlive, nodeProcesses, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   call,
   type Options,
+  SECRET,
   type Supervisor,
   Supervisors,
   WAIT,
@@ -49,6 +50,7 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
   it('moves on switchover and SIGTERM without a failed request, and is reported', async () => {
     const group = await started({ flags: ['--ready', '/healthz'] });
     const { instance, active, standby, other } = await group.roles();
+    expect((await call(other.ports.http, '/environment')).body).not.toContain(SECRET);
     const stopWriting = writing(active, other);
     expect(await group.command('switchover', standby.name)).toMatchObject({ code: 0 });
     const health = await group.command('health', '--json');
@@ -73,21 +75,76 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
     );
   });
 
-  it('finishes a slow write before it moves, but no event stream or long poll', async () => {
+  it('serves others until a slow write has ended, and waits for no stream or long poll', async () => {
     const group = await started({ flags: ['--drain-timeout', '1h', '--stop-timeout', '1h'] });
     const { instance, active, standby } = await group.roles();
     const { http: port } = standby.ports;
     const hold = `/hold?token=${instance.token}`;
     const events = get({ host: '127.0.0.1', port, path: '/events', agent: false });
     const [stream] = (await once(events, 'response')) as [IncomingMessage];
-    const [write, poll] = [call(port, hold, POST), call(port, hold)];
-    await active.said(/holding 2/);
+    const write = call(port, hold, POST);
+    await active.said(/holding 1/);
     const moved = group.command('switchover', standby.name);
-    await expect.poll(() => standby.metric('run_waiting'), WAIT).toBe(1);
+    await active.said(/programSettling/);
+    const poll = call(port, hold);
+    await active.said(/holding 2/);
+    expect(await standby.instance()).toEqual(instance);
     active.process!.child.kill('SIGUSR2');
     expect(JSON.parse((await write).body)).toEqual(instance);
     expect(JSON.parse((await poll).body)).toMatchObject({ replica: standby.name });
     expect([await text(stream), (await moved).code]).toEqual(['data: first\n\n', 0]);
+  });
+
+  it('cuts off a download that outlasts the drain, and waits for no lost standby', async () => {
+    const flags = [...SHORT_LEASE, '--drain-timeout', '2s', '--stop-timeout', '1h'];
+    const group = await started({ flags });
+    const { active, standby, other } = await group.roles();
+    const downloads = [standby, other].map(({ ports }) => {
+      const request = get({ host: '127.0.0.1', port: ports.http, path: '/flood', agent: false });
+      onTestFinished(() => void request.destroy());
+      return once(
+        request.on('error', () => undefined),
+        'response',
+      );
+    });
+    await Promise.all(downloads);
+    other.signal('SIGSTOP');
+    await expect.poll(() => active.metric('app_members'), WAIT).toBe(2);
+    const stopWriting = writing(standby);
+    expect((await group.command('switchover', standby.name)).code).toBe(0);
+    expect(await stopWriting()).toEqual([]);
+    expect(active.output).toContain(': 1 requests have not ended in time');
+  });
+
+  it('is reached from all replicas after a release has changed its port', async () => {
+    const group = await started();
+    const { standby, other } = await group.roles();
+    await standby.stop();
+    const port = await findFreePortBlock(1);
+    standby.args[standby.args.findIndex((it) => it.endsWith(`:${group.programPort}`))] =
+      `127.0.0.1:${standby.ports.http}:${port}`;
+    standby.args.push('--port', `127.0.0.2:${other.ports.http}:${port}`);
+    standby.start();
+    await expect.poll(() => standby.probe('serving').catch(String), WAIT).toBe(200);
+    expect((await group.command('switchover', standby.name)).code).toBe(0);
+    expect((await other.instance()).replica).toBe(standby.name);
+  });
+
+  it('is still forwarded by a stopping replica until its load balancer has noticed', async () => {
+    const group = await started();
+    const { instance, standby, other } = await group.roles();
+    for (const _ of [1, 2]) expect(await standby.probe('serving')).toBe(200);
+    standby.signal('SIGTERM', 'main');
+    await standby.said(/event=stopping/);
+    await group.command('health');
+    for (const _ of [1, 2, 3]) {
+      expect(await standby.instance()).toEqual(instance);
+      expect(await standby.probe('serving')).toBe(503);
+    }
+    await standby.process!.waitForEnd();
+    await expect
+      .poll(async () => (await group.command('health')).output, WAIT)
+      .toMatch(new RegExp(`only 2 of the 3 listed replicas are there: .*${other.name}`));
   });
 
   it('stays where it works while the other replicas have a release that cannot start', async () => {

@@ -51,6 +51,8 @@ export function call(port: number, path: string, options: RequestOptions = {}, b
 }
 
 export class Supervisor extends ManagedProcess {
+  /** The flags of its next start. */
+  readonly args: string[];
   readonly ports: Readonly<Record<'http' | 'tcp' | 'proxy' | 'admin' | 'cluster', number>>;
 
   constructor(name: string, first: number, group: Supervisors, options: Options) {
@@ -69,10 +71,11 @@ export class Supervisor extends ManagedProcess {
       ...options.environment,
     };
     const program = options.program ?? SERVER;
-    super([process.execPath, BUILT_COMMAND, 'run', ...flags, '--', ...program], {
+    super(() => [process.execPath, BUILT_COMMAND, 'run', ...flags, '--', ...program], {
       name,
       environment,
     });
+    this.args = flags;
     this.ports = { http, tcp, proxy, admin, cluster };
   }
 

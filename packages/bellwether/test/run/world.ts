@@ -128,6 +128,10 @@ export class World {
     });
   }
 
+  setDiskFull(index: number, isFull: boolean): void {
+    this.#step(this.nodes[index]!, { type: 'disk', isFull });
+  }
+
   switchOver(index: number): void {
     const tenure = this.#granted?.tenure;
     if (tenure === undefined) return;
@@ -158,6 +162,7 @@ export class World {
       case 'start':
         return this.#start(node, effect.timeoutMs);
       case 'drain':
+      case 'settle':
         if (node.release === 'stubborn') return;
         return this.#after(20, () => node.epoch === epoch && this.#step(node, { type: 'drained' }));
       case 'terminate':

@@ -36,7 +36,12 @@ function timeOptions(): readonly Option[] {
   return [
     time('--lease', 'silence after which a replica is replaced', leaseMs, 1_000, 24_000),
     time('--start-timeout', 'time for the program to become ready', startTimeoutMs, 100),
-    time('--unhealthy-after', 'restart it when its checks fail for this long', unhealthyMs, 100),
+    time(
+      '--unhealthy-after',
+      'restart it when its checks fail for this long; 120s for no answer, unless given',
+      unhealthyMs,
+      100,
+    ),
     time('--drain-timeout', 'time for its requests to end before a stop', drainTimeoutMs),
     time('--stop-timeout', 'time between its stop signal and SIGKILL', stopTimeoutMs),
     time('--wait-timeout', 'time that a request waits for it', RUN_DEFAULTS.waitTimeoutMs),

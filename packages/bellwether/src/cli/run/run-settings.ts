@@ -1,3 +1,4 @@
+import { realpathSync } from 'node:fs';
 import { BlockList } from 'node:net';
 import { homedir, hostname } from 'node:os';
 import { join } from 'node:path';
@@ -53,6 +54,7 @@ export function runSettingsOf(
   const startTimeoutMs = cluster.discovery === undefined ? Infinity : RUN_DEFAULTS.startTimeoutMs;
   return {
     command,
+    workingDirectory: logicalDirectory(environment),
     ports,
     ready: flags.ready === undefined ? undefined : readyCheckOf(flags.ready, ports),
     trustedProxies: flags.trustProxy ?? new BlockList(),
@@ -60,12 +62,14 @@ export function runSettingsOf(
     leaseMs: flags.lease ?? RUN_DEFAULTS.leaseMs,
     startTimeoutMs: flags.startTimeout ?? startTimeoutMs,
     unhealthyMs: flags.unhealthyAfter ?? RUN_DEFAULTS.unhealthyMs,
+    unansweredMs: flags.unhealthyAfter ?? RUN_DEFAULTS.unansweredMs,
     drainTimeoutMs: flags.drainTimeout ?? RUN_DEFAULTS.drainTimeoutMs,
     stopTimeoutMs: flags.stopTimeout ?? RUN_DEFAULTS.stopTimeoutMs,
     waitTimeoutMs: flags.waitTimeout ?? RUN_DEFAULTS.waitTimeoutMs,
     waitingMax: flags.maxWaiting ?? RUN_DEFAULTS.waitingMax,
     admin: flags.admin,
     log: { level: flags.logLevel, format: flags.logFormat },
+    listedReplicas: listedIn(cluster.discovery),
     cluster,
   };
 }
@@ -91,7 +95,16 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
     throw refusal('"bellwether run" forms its own cluster: remove BELLWETHER_SERVERS');
   const given = variablesOf(environment);
   const discovery = flags.discovery?.trim() || (given.discovery as string | undefined);
-  if (discovery === undefined || local) return { name, replicaName };
+  if (local) return { name, replicaName };
+  if (discovery === undefined) {
+    // Each machine would otherwise run the program.
+    if ((flags.discovery ?? given.secret ?? given.witness ?? cert) === undefined)
+      return { name, replicaName };
+    throw refusal(
+      'BELLWETHER_DISCOVERY is empty or missing, although the settings are those of a cluster: set ' +
+        'it. To run alone, unset it, BELLWETHER_SECRET, BELLWETHER_WITNESS and --cert',
+    );
+  }
   if (!cert && given.secret === undefined) {
     throw refusal(
       'replicas forward requests only over encrypted connections: give all of them the same ' +
@@ -109,6 +122,20 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
     dataDir: flags.stateDir || stateDirectory(flags, given.port, environment),
     expectedReplicas: given.expectedReplicas ?? (isOpen ? EXPECTED_REPLICAS : undefined),
   };
+}
+
+function listedIn(discovery: RunSettings['cluster']['discovery']): number {
+  const parsed = parseDiscovery(discovery);
+  return typeof parsed !== 'string' && parsed.kind === 'list' ? parsed.entries.length : 0;
+}
+
+/** PWD may be left over from a parent in another directory. */
+function logicalDirectory({ PWD: path }: NodeJS.ProcessEnv): string | undefined {
+  try {
+    return path && realpathSync(path) === process.cwd() ? path : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function variablesOf(environment: NodeJS.ProcessEnv): ReturnType<typeof optionsFromEnvironment> {

@@ -262,6 +262,8 @@ const RUN_EVENTS = {
   programFailed: { level: 'error', repeats: 'none' },
   programWaits: STEP,
   programDraining: STEP,
+  programSettling: STEP,
+  orphansKilled: { level: 'warn', repeats: 'none' },
   programStopping: STEP,
   programLostLease: { level: 'error', repeats: 'none' },
   programKilled: { level: 'warn', repeats: 'none' },

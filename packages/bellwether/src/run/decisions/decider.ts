@@ -1,7 +1,7 @@
 import { assert } from '../../common/assert.ts';
 import { DECISION_LIMITS } from '../limits.ts';
 import type { Cause, Effect, Failure, RunEvent, View } from './events.ts';
-import { type Candidate, isSound, type Standing, succession } from './standing.ts';
+import { type Candidate, isSound, type Stage, type Standing, succession } from './standing.ts';
 
 export interface DeciderSettings {
   readonly id: string;
@@ -16,7 +16,33 @@ type Phase =
   | { readonly name: 'standby'; vacantSinceMs: number | undefined; isQueued: boolean }
   | { readonly name: 'waiting' | 'starting' | 'releasing' | 'exited' }
   | { readonly name: 'running'; readonly sinceMs: number }
-  | { readonly name: 'draining' | 'stopping'; cause: Cause; untilMs: number };
+  | Moving
+  | { readonly name: 'stopping'; readonly cause: Cause; untilMs: number };
+
+/** A planned move begins with a short drain. If that is not enough, it settles, and drains again. */
+interface Moving {
+  readonly name: 'firstDrain' | 'settling' | 'draining';
+  readonly cause: Cause;
+  readonly sinceMs: number;
+  /** The end of the drain timeout. */
+  readonly untilMs: number;
+}
+
+const STAGES: Readonly<Record<Phase['name'], Stage | undefined>> = {
+  standby: undefined,
+  waiting: 'waiting',
+  starting: 'starting',
+  running: 'running',
+  firstDrain: 'draining',
+  settling: 'running',
+  draining: 'draining',
+  stopping: 'stopping',
+  releasing: 'stopping',
+  exited: undefined,
+};
+
+const isMoving = (phase: Phase): phase is Moving =>
+  phase.name === 'firstDrain' || phase.name === 'settling' || phase.name === 'draining';
 
 /** From the acquisition of the lock to its release. */
 interface Tenure {
@@ -44,6 +70,9 @@ export class Decider {
   /** The series of failures on this replica, across tenures. */
   #failed: { readonly last: Failure; readonly count: number; readonly atMs: number } | undefined;
   #timeouts = 0;
+  /** The tenures in a row that it began while leaving, or with a full disk. */
+  #turnsUnfit = 0;
+  #isDiskFull = false;
   #stop: 'none' | 'asked' | 'forced' = 'none';
   #askedMs = 0;
   #isFallback = false;
@@ -65,9 +94,10 @@ export class Decider {
 
   get standing(): Standing {
     const { name } = this.#phase;
-    const isFree = name === 'standby' || name === 'exited';
     return {
-      stage: isFree ? undefined : name === 'releasing' ? 'stopping' : name,
+      stage: STAGES[name],
+      isSettling: name === 'settling',
+      isDiskFull: this.#isDiskFull,
       tenure: this.#tenure?.number,
       token: this.#tenure?.token,
       isLeaving: this.#stop !== 'none',
@@ -92,7 +122,7 @@ export class Decider {
 
   #record(event: RunEvent): void {
     const phase = this.#phase;
-    const isUp = phase.name === 'starting' || phase.name === 'running' || phase.name === 'draining';
+    const isUp = phase.name === 'starting' || phase.name === 'running';
     switch (event.type) {
       case 'view':
         return void (this.#view = event.view);
@@ -101,6 +131,8 @@ export class Decider {
       case 'stop':
       case 'force':
         return this.#onStop(event.type);
+      case 'disk':
+        return void (this.#isDiskFull = event.isFull);
       case 'acquired':
         return this.#onAcquired(event.tenure);
       case 'expiring':
@@ -116,10 +148,11 @@ export class Decider {
         this.#hasRun = this.#tenure!.hasRun = true;
         return void (this.#phase = { name: 'running', sinceMs: this.#nowMs });
       case 'failed':
-        if (phase.name === 'draining') return this.#terminate(phase.cause);
+        if (isMoving(phase)) return this.#terminate(phase.cause);
         return void (isUp && this.#onFailed(event.failure));
       case 'drained':
-        return void (phase.name === 'draining' && this.#terminate(phase.cause));
+        if (phase.name === 'settling') return this.#drainAgain(phase);
+        return void (isMoving(phase) && this.#terminate(phase.cause));
       case 'ended':
         assert(phase.name === 'stopping', 'an end follows a termination');
         return this.#onEnded(phase.cause, event.exitCode);
@@ -130,8 +163,7 @@ export class Decider {
 
   #onStop(type: 'stop' | 'force'): void {
     if (this.#stop === 'none') {
-      const { name } = this.#phase;
-      this.#isFallback = name === 'running' || name === 'draining';
+      this.#isFallback = this.#phase.name === 'running' || isMoving(this.#phase);
       this.#stop = 'asked';
       this.#askedMs = this.#nowMs;
     }
@@ -149,6 +181,7 @@ export class Decider {
     if (!phase.isQueued) return this.#release(undefined);
     this.#lastTenure = number;
     this.#hasTakenBack = this.#isFallback;
+    this.#turnsUnfit = this.#isFallback || this.#isDiskFull ? this.#turnsUnfit + 1 : 0;
     this.#phase = { name: 'waiting' };
   }
 
@@ -195,9 +228,11 @@ export class Decider {
           this.#tenure!.failures = 0;
         }
         return cause && this.#drain(cause);
+      case 'firstDrain':
+      case 'settling':
       case 'draining':
-        if (cause?.type === 'expiring' || this.#stop === 'forced' || this.#isDue(phase.untilMs))
-          this.#terminate(phase.cause);
+        if (cause?.type === 'expiring' || this.#stop === 'forced') this.#terminate(phase.cause);
+        else this.#advanceMove(phase);
         return;
       case 'stopping':
         if (phase.untilMs === Infinity) return;
@@ -212,19 +247,33 @@ export class Decider {
     }
   }
 
+  #advanceMove(phase: Moving): void {
+    if (phase.name === 'settling') {
+      if (this.#isDue(phase.untilMs)) this.#drainAgain(phase);
+    } else if (this.#isDue(phase.untilMs)) this.#terminate(phase.cause);
+    else if (
+      phase.name === 'firstDrain' &&
+      this.#isDue(phase.sinceMs + DECISION_LIMITS.firstDrainMs)
+    ) {
+      this.#phase = { ...phase, name: 'settling' };
+      this.#effects.push({ type: 'settle' });
+    }
+  }
+
   #advanceStandby(phase: Extract<Phase, { name: 'standby' }>): void {
     const { forgetMs, rankMs, backOffMsMax } = DECISION_LIMITS;
     if (this.#failed && this.#hasRun && this.#isDue(this.#failed.atMs + forgetMs))
       this.#failed = undefined;
     const others = this.#others();
-    const isRelieved = others.some((it) => it.stage === 'running');
+    const isRelieved = others.some((it) => it.stage === 'running' && !it.isSettling);
     if (isRelieved || !this.#hasStayingPeer()) this.#isFallback = false;
     // Its own entry counts too, so that a replica that has just yielded has no head start.
     const isVacant = this.#view?.candidates.every((it) => it.stage === undefined) === true;
     phase.vacantSinceMs = isVacant ? (phase.vacantSinceMs ?? this.#nowMs) : undefined;
     const rank = isVacant ? this.#rank() : -1;
-    // In a slow cluster, one that keeps failing must not keep overtaking the others.
-    const waitMs = rank * Math.min(rankMs * (1 + (this.#failed?.count ?? 0)), backOffMsMax);
+    // In a slow cluster, one that keeps giving the program up must not keep overtaking the others.
+    const turns = 1 + (this.#failed?.count ?? 0) + this.#turnsUnfit;
+    const waitMs = rank * Math.min(rankMs * turns, backOffMsMax);
     const isWanted = rank >= 0 && this.#isDue(phase.vacantSinceMs! + waitMs);
     if (isWanted !== phase.isQueued)
       this.#effects.push({ type: isWanted ? 'acquire' : 'withdraw' });
@@ -239,7 +288,8 @@ export class Decider {
   #isNeeded(): boolean {
     const holder = this.#others().find((it) => it.stage !== undefined);
     if (holder === undefined) return false;
-    const isEnding = holder.isLeaving && ['draining', 'stopping'].includes(holder.stage!);
+    const isEnding =
+      holder.isLeaving && (holder.isSettling || ['draining', 'stopping'].includes(holder.stage!));
     return isEnding || !this.#isDue(this.#askedMs + DECISION_LIMITS.togetherMs);
   }
 
@@ -248,6 +298,7 @@ export class Decider {
     if (this.#tenure.isExpiring) return { type: 'expiring' };
     const mustStay = this.#hasTakenBack && this.#hasStayingPeer() && !this.#others().some(isSound);
     if (this.#stop !== 'none' && !mustStay) return { type: 'leaving' };
+    if (this.#isDiskFull && this.#others().some(isSound)) return { type: 'diskFull' };
     const isAsked = this.#view?.switchover?.tenure === this.#tenure.number;
     return isAsked ? { type: 'switchover' } : undefined;
   }
@@ -261,8 +312,18 @@ export class Decider {
 
   #drain(cause: Cause): void {
     if (cause.type === 'expiring') return this.#terminate(cause);
-    this.#phase = { name: 'draining', cause, untilMs: this.#nowMs + this.#settings.drainTimeoutMs };
+    // Without a successor, the requests that a further round would admit could only be cut off.
+    const name = this.#hasStayingPeer() ? 'firstDrain' : 'draining';
+    const sinceMs = this.#nowMs;
+    this.#phase = { name, cause, sinceMs, untilMs: sinceMs + this.#settings.drainTimeoutMs };
     this.#effects.push({ type: 'drain', cause });
+  }
+
+  #drainAgain(phase: Moving): void {
+    const graceMs = Math.min(DECISION_LIMITS.lastDrainMs, this.#settings.drainTimeoutMs);
+    const untilMs = Math.max(phase.untilMs, this.#nowMs + graceMs);
+    this.#phase = { ...phase, name: 'draining', untilMs };
+    this.#effects.push({ type: 'drain', cause: phase.cause });
   }
 
   #terminate(cause: Cause): void {

@@ -19,6 +19,7 @@ export type RunEvent =
   | { readonly type: 'stop' }
   /** A further stop signal, or a fatal error of the replica. */
   | { readonly type: 'force' }
+  | { readonly type: 'disk'; readonly isFull: boolean }
   | { readonly type: 'acquired'; readonly tenure: number }
   /** The lease is about to end, or has ended. */
   | { readonly type: 'expiring' }
@@ -27,7 +28,7 @@ export type RunEvent =
   | { readonly type: 'ready' }
   /** The program could not be started, has exited, or has failed a check. */
   | { readonly type: 'failed'; readonly failure: Failure }
-  /** No request is in flight. */
+  /** The requests that the latest `drain` or `settle` waits for have ended. */
   | { readonly type: 'drained' }
   /** No process of the program is left. It follows every `terminate`. */
   | { readonly type: 'ended'; readonly exitCode: number };
@@ -42,7 +43,7 @@ export interface Failure {
 
 /** Why the program is stopped. */
 export type Cause =
-  | { readonly type: 'leaving' | 'switchover' | 'expiring' }
+  | { readonly type: 'leaving' | 'switchover' | 'diskFull' | 'expiring' }
   | { readonly type: 'failed'; readonly failure: Failure };
 
 export type Effect =
@@ -51,7 +52,10 @@ export type Effect =
   | { readonly type: 'start'; readonly timeoutMs: number }
   /** Report a failure after which the program starts here again. */
   | { readonly type: 'backOff'; readonly delayMs: number }
+  /** Hold new requests, and wait for the others. */
   | { readonly type: 'drain'; readonly cause: Cause }
+  /** Serve new requests again, and wait for those that have outlasted the drain. */
+  | { readonly type: 'settle' }
   /** Send the stop signal, or cancel a start that has no process yet. */
   | { readonly type: 'terminate'; readonly cause: Cause }
   | { readonly type: 'kill' }

@@ -10,6 +10,9 @@ export interface Standing {
   /** The fencing token of the lock, and that of the latest start under it. */
   readonly tenure?: number | undefined;
   readonly token?: number | undefined;
+  /** The program serves until its long requests have ended, and then moves. */
+  readonly isSettling: boolean;
+  readonly isDiskFull: boolean;
   /** It has been asked to stop. */
   readonly isLeaving: boolean;
   /** It is leaving, but takes the program back if no other replica can start it. */
@@ -27,7 +30,8 @@ export interface Candidate extends Standing {
 }
 
 /** It stays, and nothing speaks against it. */
-export const isSound = (it: Standing): boolean => !it.isLeaving && it.failure === undefined;
+export const isSound = (it: Standing): boolean =>
+  !it.isLeaving && !it.isDiskFull && it.failure === undefined;
 
 /** The program has failed there, and has never worked there: a sign of a bad release. */
 export const cannotStart = (it: Standing): boolean => it.failure !== undefined && !it.hasRun;

@@ -1,14 +1,17 @@
 import {
   type ClientRequest,
   type IncomingMessage,
+  type InformationEvent,
   request as sendRequest,
   type ServerResponse,
+  STATUS_CODES,
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
 import { FORWARD_LIMITS } from '../limits.ts';
-import { hasBody, headOf, responseHeaders } from './headers.ts';
+import { hasBody, headOf, lengthOf, responseHeaders } from './headers.ts';
+import type { Destination } from './program-ports.ts';
 import type { Route } from './route.ts';
 import type { Router, Traveller } from './router.ts';
 import { reset, splice } from './splice.ts';
@@ -17,10 +20,14 @@ import { reset, splice } from './splice.ts';
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
 const ENDLESS_TYPES = /^(text\/event-stream|multipart\/x-mixed-replace)/i;
 
+/** Browsers accept responses that are not strictly HTTP. They leave in the strict form. */
+const PARSING = { insecureHTTPParser: true, maxHeaderSize: FORWARD_LIMITS.headerBytesMax };
+/** Writing it sends the header. `flushHeaders` would encode its bytes as UTF-8 a second time. */
+const NOTHING = Buffer.alloc(0);
+
 export interface ExchangeParts {
   readonly router: Router;
-  /** The program's port. */
-  readonly port: number;
+  readonly destination: Destination;
   readonly headers: readonly string[];
   /** The client's connection, if it has asked for another protocol. */
   readonly upgrading?: Duplex | undefined;
@@ -56,12 +63,13 @@ export class Exchange implements Traveller {
   }
 
   onRoute(route: Route): void {
-    const { router, port, headers } = this.#parts;
+    const { router, destination, headers } = this.#parts;
     const { method, url: path } = this.#request;
-    const maxHeaderSize = FORWARD_LIMITS.headerBytesMax;
+    const agent = route.agents[this.#isSafe && this.#sends === 0 ? 'reusing' : 'fresh'];
+    const options = { ...PARSING, agent, destination, port: destination.target };
     let attempt: ClientRequest;
     try {
-      attempt = sendRequest({ agent: route.agent, port, method, path, headers, maxHeaderSize });
+      attempt = sendRequest({ ...options, method, path, headers });
     } catch (error) {
       return this.#answer(400, `the request cannot be forwarded: ${(error as Error).message}`);
     }
@@ -72,6 +80,7 @@ export class Exchange implements Traveller {
       isSent = true;
       this.#onSent(attempt, route);
     });
+    attempt.on('information', (hints) => this.#onInformation(hints));
     attempt.once('response', (answer) => this.#onResponse(answer, route));
     attempt.on('error', (error: NodeJS.ErrnoException) => {
       if (this.#attempt !== attempt || this.#response.headersSent) return;
@@ -110,7 +119,7 @@ export class Exchange implements Traveller {
     this.#sends += 1;
     if (hasBody(this.#request)) {
       // The program may answer before the body comes.
-      if (this.#request.readableLength === 0) attempt.flushHeaders();
+      if (this.#request.readableLength === 0) attempt.write(NOTHING);
       this.#request.pipe(attempt);
       // Then the rest is read and dropped, so that the client gets to read the answer.
       attempt.once('close', () => this.#request.unpipe(attempt).resume());
@@ -138,10 +147,16 @@ export class Exchange implements Traveller {
     this.#answer(502, isMalformed ? `the program's response is not HTTP: ${message}` : lost);
   }
 
+  /** Such as 103 Early Hints. The client has had its 100 Continue. */
+  #onInformation({ statusCode, statusMessage, rawHeaders }: InformationEvent): void {
+    if (statusCode === 100 || this.#request.httpVersion !== '1.1') return;
+    this.#response.socket?.write(headOf(`HTTP/1.1 ${statusCode} ${statusMessage}`, rawHeaders));
+  }
+
   #onResponse(answer: IncomingMessage, route: Route): void {
     const response = this.#response;
     this.#stopListening?.();
-    const hasLength = answer.headers['content-length'] !== undefined;
+    const hasLength = lengthOf(answer) !== undefined;
     const isEndless = !hasLength && ENDLESS_TYPES.test(answer.headers['content-type'] ?? '');
     if (isEndless) this.#markEndless(answer.socket, route);
     if (this.#parts.isClosing()) response.shouldKeepAlive = false;
@@ -151,7 +166,7 @@ export class Exchange implements Traveller {
       this.#cancel();
       return this.#answer(502, `the program's response is not valid: ${(error as Error).message}`);
     }
-    if (!hasLength) response.flushHeaders();
+    if (!hasLength) response.write(NOTHING);
     answer.once('error', () => {
       // The client of an event stream connects again by itself.
       if (isEndless) return void response.end();
@@ -196,7 +211,7 @@ export class Exchange implements Traveller {
     if (response.headersSent) return void response.destroy();
     if (this.#parts.isClosing()) response.shouldKeepAlive = false;
     const body = `bellwether: ${reason}\n`;
-    response.writeHead(status, {
+    response.writeHead(status, STATUS_CODES[status], {
       'Content-Type': 'text/plain; charset=utf-8',
       'Content-Length': Buffer.byteLength(body),
       'Cache-Control': 'no-store',

@@ -29,7 +29,7 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
   const client = plainAddress(socket.remoteAddress ?? 'unknown');
   // CGI and WSGI make no difference between a hyphen and an underscore.
   const isDropped = (name: string): boolean =>
-    name === 'expect' || OF_ADDRESS.has(name.replaceAll('_', '-'));
+    name === 'expect' || name === 'content-length' || OF_ADDRESS.has(name.replaceAll('_', '-'));
   const list = endToEnd(request, isDropped);
   const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = headers;
   const isKept = (chain ?? realIp ?? forwarded) !== undefined && isTrusted(request, proxies);
@@ -41,13 +41,24 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
     list.push('Forwarded', `${forwarded}, for=${isIPv6(client) ? `"[${client}]"` : client}`);
   }
   if (headers.host === undefined) list.push('Host', 'localhost');
-  const hasLength = (headers['content-length'] ?? headers['transfer-encoding']) !== undefined;
-  if (!hasLength && !WITHOUT_BODY.has(method!)) list.push('Content-Length', '0');
-  return list;
+  const isEmpty = headers['transfer-encoding'] === undefined && !WITHOUT_BODY.has(method!);
+  return withLength(list, lengthOf(request) ?? (isEmpty ? '0' : undefined));
 }
 
-export const responseHeaders = (response: IncomingMessage): string[] =>
-  endToEnd(response, (name) => name === 'transfer-encoding');
+export function responseHeaders(response: IncomingMessage): string[] {
+  const isFraming = (name: string) => name === 'transfer-encoding' || name === 'content-length';
+  return withLength(endToEnd(response, isFraming), lengthOf(response));
+}
+
+/** Chunks take precedence: RFC 9112, section 6.3. */
+export const lengthOf = ({ headers }: IncomingMessage): string | undefined =>
+  headers['transfer-encoding'] === undefined ? headers['content-length'] : undefined;
+
+/** It comes last, because Node.js changes the bytes of a Content-Disposition that follows it. */
+function withLength(fields: string[], length: string | undefined): string[] {
+  if (length !== undefined) fields.push('Content-Length', length);
+  return fields;
+}
 
 /** A message's start line and fields, as on the wire. */
 export function headOf(startLine: string, fields: readonly string[]): Buffer {

@@ -7,10 +7,12 @@ import {
 } from 'node:http';
 import type { BlockList, Socket } from 'node:net';
 import type { Logger } from '../../common/log/logger.ts';
+import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ForwardedPort } from '../settings.ts';
 import { Exchange } from './exchange.ts';
 import { endToEnd, hasBody, headOf, isTrusted, requestHeaders } from './headers.ts';
+import { destinationOf } from './program-ports.ts';
 import type { Router } from './router.ts';
 
 export interface PortParts {
@@ -23,9 +25,13 @@ export interface PortParts {
 }
 
 const HEADERS_MS_MAX = 60_000;
+const ALL_LOCAL =
+  'the program sees every HTTP client as 127.0.0.1: make sure that it grants that address no ' +
+  'special rights, and reads X-Forwarded-For';
 
 export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   const { router, trustedProxies, log, isClosing, onEndless } = parts;
+  const destination = destinationOf(port);
   const hints = new Set<string>();
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
@@ -35,7 +41,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
       hint(
         'a client has sent X-Forwarded-For, which is replaced: name your proxy in --trust-proxy',
       );
-    const exchange = { router, port: port.target, headers, upgrading, isClosing, onEndless };
+    const exchange = { router, destination, headers, upgrading, isClosing, onEndless };
     router.send(new Exchange(request, response, exchange));
   };
   const server = createServer(
@@ -51,6 +57,9 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     },
     oneAtATime(forward),
   );
+  server.on('connection', ({ remoteAddress = '::1' }: Socket) => {
+    if (!isLoopback(remoteAddress)) hint(ALL_LOCAL);
+  });
   // Otherwise Node.js drops a request whose client has closed only its own direction.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {

@@ -1,47 +1,67 @@
 import type { Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import type { Logger } from '../../common/log/logger.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import { connectLocally } from '../process/listening.ts';
-import type { ForwardedPort } from '../settings.ts';
+import type { ForwardedPort, PortKind } from '../settings.ts';
+
+/** The port that a client has reached, as its replica knows it. */
+export interface Destination {
+  readonly port: number;
+  readonly target: number;
+  readonly kind: PortKind;
+  /** A TCP client on another machine. */
+  readonly isRemote?: boolean;
+}
+
+export const destinationOf = ({ listen, target, kind }: ForwardedPort): Destination => ({
+  port: listen.port,
+  target,
+  kind,
+});
 
 /** The active replica's connections to one instance, for the clients of all replicas. */
 export class ProgramPorts {
   readonly token: number;
   readonly #ports: readonly ForwardedPort[];
-  readonly #connectionsMax: number;
   readonly #log: Logger;
-  readonly #all = new Set<Socket>();
   /** The HTTP connections, which a replica closes when their request has been answered. */
   readonly #finite = new Set<Socket>();
+  /** Those that no drain waits for. */
   readonly #endless = new Set<Socket>();
-  #onDrained: (() => void) | undefined;
-  #isOpen = true;
+  #awaited: { readonly sockets: Set<Socket>; readonly onClosed: () => void } | undefined;
+  #state: 'open' | 'settling' | 'closed' = 'open';
+  #ownAddress: string | undefined;
+  #heard = { bytes: 0, atMs: 0 };
+  #bytesOfClosed = 0;
 
-  constructor(token: number, ports: readonly ForwardedPort[], connectionsMax: number, log: Logger) {
+  constructor(token: number, ports: readonly ForwardedPort[], log: Logger) {
     this.token = token;
     this.#ports = ports;
-    this.#connectionsMax = connectionsMax;
     this.#log = log;
   }
 
-  /** @param port the program's own. Only those of `--port` can be reached from other replicas. */
-  async connect(port: number, signal: AbortSignal): Promise<Socket> {
-    const kind = this.#ports.find(({ target }) => target === port)?.kind;
-    if (kind === undefined) throw new Error(`the active replica does not forward to port ${port}`);
-    if (this.#all.size >= this.#connectionsMax)
-      throw new Error(`the program has ${this.#all.size} connections, the active replica's limit`);
+  /** The number of connections that `drain` waits for. */
+  get unfinished(): number {
+    return this.#finite.size;
+  }
+
+  async connect(destination: Destination, signal: AbortSignal): Promise<Socket> {
+    const { kind, target } = this.#find(destination);
     this.#checkOpen();
-    const socket = await connectLocally(port, signal).catch((error: NodeJS.ErrnoException) => {
-      const message = `the program does not accept connections on port ${port}`;
-      if (this.#isOpen && port !== this.#ports[0]!.target) this.#log.warn(message);
-      throw new Error(`${message} (${error.code ?? error.message})`);
+    // Programs trust loopback, and plain TCP has no other way to say that a client is not local.
+    const from = destination.isRemote ? (this.#ownAddress ??= externalAddress()) : undefined;
+    const socket = await connectLocally(target, signal, from).catch((error: Error) => {
+      const message = `the program does not accept connections on port ${target}`;
+      if (this.#state !== 'closed' && target !== this.#ports[0]!.target) this.#log.warn(message);
+      throw new Error(message, { cause: error });
     });
-    if (!this.#isOpen) socket.destroy();
+    if (this.#state === 'closed') socket.destroy();
     this.#checkOpen();
-    this.#all.add(socket);
-    if (kind === 'http') this.#finite.add(socket);
+    if (kind !== 'http') return socket;
+    this.#finite.add(socket);
     return socket.once('close', () => {
-      this.#all.delete(socket);
+      this.#bytesOfClosed += socket.bytesRead;
       this.#endless.delete(socket);
       this.#onFinished(socket);
     });
@@ -53,30 +73,77 @@ export class ProgramPorts {
     this.#onFinished(socket);
   }
 
-  /** Refuses further connections, and resolves when no HTTP request can be in flight. */
-  drain(): Promise<void> {
-    this.#isOpen = false;
-    if (this.#finite.size === 0) return Promise.resolve();
-    return new Promise((resolve) => (this.#onDrained = resolve));
+  /** For how long requests have been open without a byte from the program, as of the earlier calls. */
+  silentMs(): number {
+    const nowMs = performance.now();
+    let bytes = this.#bytesOfClosed;
+    for (const socket of [...this.#finite, ...this.#endless]) bytes += socket.bytesRead;
+    if (bytes !== this.#heard.bytes || this.#finite.size === 0 || this.#heard.atMs === 0)
+      this.#heard = { bytes, atMs: nowMs };
+    return nowMs - this.#heard.atMs;
   }
 
-  /** The number of connections that `drain` waits for. */
-  get unfinished(): number {
-    return this.#finite.size;
+  /** The program has answered a check. */
+  onHeard(): void {
+    this.#heard.atMs = performance.now();
+  }
+
+  /** Refuses further connections, and resolves when no HTTP request can be in flight. */
+  drain(): Promise<void> {
+    const overdue = this.#state === 'settling' ? [...this.#awaited!.sockets] : [];
+    const text = `${overdue.length} requests have not ended in time, and are cut off`;
+    if (overdue.length > 0) this.#log.event('requestsOpen', text);
+    this.#awaited = undefined;
+    for (const socket of overdue) this.markEndless(socket);
+    this.#state = 'closed';
+    return this.#untilFiniteClosed();
+  }
+
+  /** Accepts connections again, and resolves when those that have outlasted the drain have ended. */
+  settle(): Promise<void> {
+    this.#state = 'settling';
+    return this.#untilFiniteClosed();
   }
 
   /** The program is being stopped. Many would wait for their WebSockets until they are killed. */
   close(): void {
-    this.#isOpen = false;
+    this.#state = 'closed';
     const closeEndless = (): void => this.#endless.forEach((socket) => socket.destroy());
     setTimeout(closeEndless, FORWARD_LIMITS.endlessMs).unref();
   }
 
+  /** A release may change the program's port, and replicas on one machine differ in the public one. */
+  #find({ port, target, kind }: Destination): ForwardedPort {
+    const ofKind = this.#ports.filter((it) => it.kind === kind);
+    const ofPort = ofKind.filter(({ listen }) => listen.port === port);
+    const found = (ofPort.length > 0 ? ofPort : ofKind).find((it) => it.target === target);
+    if (found ?? ofPort[0]) return found ?? ofPort[0]!;
+    throw new Error(`the active replica has no --port for ${port}:${target}/${kind}`);
+  }
+
   #checkOpen(): void {
-    if (!this.#isOpen) throw new Error('the program is stopping');
+    if (this.#state === 'closed') throw new Error('the program is stopping');
+  }
+
+  #untilFiniteClosed(): Promise<void> {
+    return new Promise((onClosed) => {
+      this.#awaited = { sockets: new Set(this.#finite), onClosed };
+      if (this.#finite.size === 0) onClosed();
+    });
   }
 
   #onFinished(socket: Socket): void {
-    if (this.#finite.delete(socket) && this.#finite.size === 0) this.#onDrained?.();
+    this.#finite.delete(socket);
+    if (this.#awaited?.sockets.delete(socket) && this.#awaited.sockets.size === 0)
+      this.#awaited.onClosed();
+  }
+}
+
+function externalAddress(): string | undefined {
+  try {
+    const all = Object.values(networkInterfaces()).flat();
+    return all.find((it) => it?.family === 'IPv4' && !it.internal)?.address;
+  } catch {
+    return undefined;
   }
 }

@@ -6,9 +6,8 @@ import { sleep } from '@bellwether/basics';
 import type { ListenConfig } from '../../common/addresses.ts';
 import type { Logger } from '../../common/log/logger.ts';
 import { UserError } from '../../common/user-error.ts';
-import { processLimits } from '../../node/resources/budgets.ts';
-import { FORWARD_LIMITS } from '../limits.ts';
 import type { RunSettings } from '../settings.ts';
+import { ConnectionBudget } from './connection-budget.ts';
 import { createHttpPort } from './http-port.ts';
 import type { Router } from './router.ts';
 import { createTcpPort } from './tcp-port.ts';
@@ -21,23 +20,12 @@ const QUIET_MS = 250;
 const SHORT_TURN_MS = 0.5;
 const BACKLOG_MS_MAX = 1_000;
 
-/** The clients must leave memory and descriptors for the consensus. */
-export function clientsMax(): number {
-  const { memoryBytes, descriptors } = processLimits();
-  const { memoryBytesPerClient, descriptorsPerClient } = FORWARD_LIMITS;
-  const affordable = Math.min(
-    memoryBytes / memoryBytesPerClient,
-    descriptors / descriptorsPerClient,
-  );
-  return Math.floor(Math.min(FORWARD_LIMITS.clientsMax, affordable));
-}
-
 /** The ports on which this replica accepts clients. */
 export class PublicPorts {
+  readonly budget: ConnectionBudget;
   readonly #servers: readonly { readonly server: Server; readonly listen: ListenConfig }[];
   /** Each with true if `close` waits for it. */
   readonly #clients = new Map<Socket, boolean>();
-  readonly #clientsMax = clientsMax();
   readonly #log: Logger;
   #accepted = 0;
   #isClosing = false;
@@ -47,12 +35,13 @@ export class PublicPorts {
       this.#clients.has(client) && this.#clients.set(client, false);
     const parts = { router, trustedProxies, log, onEndless, isClosing: () => this.#isClosing };
     this.#log = log;
+    this.budget = new ConnectionBudget(log);
     this.#servers = ports.map((port) => {
       const server =
-        port.kind === 'http' ? createHttpPort(port, parts) : createTcpPort(port, router);
+        port.kind === 'http'
+          ? createHttpPort(port, parts)
+          : createTcpPort(port, router, this.budget);
       server.on('connection', (client: Socket) => this.#onClient(client));
-      server.on('drop', () => this.#onFull());
-      server.maxConnections = Math.max(1, Math.floor(this.#clientsMax / ports.length));
       return { server, listen: port.listen };
     });
   }
@@ -105,13 +94,9 @@ export class PublicPorts {
 
   #onClient(client: Socket): void {
     this.#accepted += 1;
+    if (client.destroyed || !this.budget.admit(client)) return;
     this.#clients.set(client, true);
     client.once('close', () => this.#clients.delete(client));
-  }
-
-  #onFull(): void {
-    const remedy = 'add replicas, or raise its limits of memory and open files';
-    this.#log.warn(`clients are refused, because a port of this replica is full: ${remedy}`);
   }
 }
 

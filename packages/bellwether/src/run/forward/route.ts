@@ -4,29 +4,34 @@ import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
 import { DialTurns } from '../../common/dial-turns.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
-import type { ProgramPorts } from './program-ports.ts';
+import type { Destination, ProgramPorts } from './program-ports.ts';
 import { reset } from './splice.ts';
 import type { TunnelStream } from './tunnel.ts';
 import { type Network, TunnelPool } from './tunnel-pool.ts';
+import type { OpenRequest } from './tunnel-server.ts';
 
 /** How a replica reaches the ports of an instance. */
 export interface Path {
-  connect(port: number, signal: AbortSignal): Promise<Duplex>;
+  connect(destination: Destination, signal: AbortSignal): Promise<Duplex>;
   markEndless(connection: Duplex): void;
   close(): void;
 }
 
 export const localPath = (ports: ProgramPorts): Path => ({
-  connect: (port, signal) => ports.connect(port, signal),
+  connect: (destination, signal) => ports.connect(destination, signal),
   markEndless: (connection) => ports.markEndless(connection as Socket),
   close: () => undefined,
 });
 
-export function remotePath(token: number, address: string, network: Network): Path {
+export function remotePath(
+  origin: Pick<OpenRequest, 'token' | 'from'>,
+  address: string,
+  network: Network,
+): Path {
   const pool = new TunnelPool(address, network);
   pool.prepare();
   return {
-    connect: (port, signal) => pool.open({ token, port }, signal),
+    connect: (destination, signal) => pool.open({ ...origin, ...destination }, signal),
     markEndless: (connection) => (connection as TunnelStream).markEndless(),
     close: () => pool.close(),
   };
@@ -34,9 +39,12 @@ export function remotePath(token: number, address: string, network: Network): Pa
 
 /** One replica's connections to one instance of the program. */
 export class Route {
-  readonly token: number;
-  /** Its `port` is the program's. A request that has no socket has not reached the program. */
-  readonly agent: Agent;
+  /**
+   * A request names its `destination`, and has not reached the program until it has a socket. The
+   * program may close an idle connection just as a request leaves. So `reusing` is only for requests
+   * that may be repeated.
+   */
+  readonly agents: Readonly<Record<'reusing' | 'fresh', Agent>>;
   readonly #path: Path;
   readonly #closed = new AbortController();
   readonly #moved = new AbortController();
@@ -45,10 +53,12 @@ export class Route {
   /** All waiting requests arrive together, and would overflow the program's backlog. */
   readonly #turns = new DialTurns(FORWARD_LIMITS.dialsMax);
 
-  constructor(token: number, path: Path) {
-    this.token = token;
+  constructor(path: Path) {
     this.#path = path;
-    this.agent = new RouteAgent(this, (it) => !this.isClosed && !this.#endless.has(it));
+    this.agents = {
+      reusing: new RouteAgent(this, (it) => !this.isClosed && !this.#endless.has(it)),
+      fresh: new RouteAgent(this, () => false),
+    };
   }
 
   get isClosed(): boolean {
@@ -61,9 +71,9 @@ export class Route {
   }
 
   /** If this rejects, nothing has reached the program. */
-  async connect(port: number): Promise<Duplex> {
-    const connection = await this.#turns.run(`${port}`, this.#closed.signal, () =>
-      this.#dial(port),
+  async connect(destination: Destination): Promise<Duplex> {
+    const connection = await this.#turns.run(`${destination.target}`, this.#closed.signal, () =>
+      this.#dial(destination),
     );
     if (connection === undefined || this.isClosed) {
       connection?.destroy();
@@ -84,11 +94,11 @@ export class Route {
     if (this.isClosed) return;
     this.#closed.abort();
     this.#path.close();
-    for (const idle of Object.values(this.agent.freeSockets).flat()) idle?.destroy();
+    for (const idle of Object.values(this.agents.reusing.freeSockets).flat()) idle?.destroy();
   }
 
-  onMoving(): void {
-    setTimeout(() => this.#moved.abort(), FORWARD_LIMITS.longPollMs).unref();
+  onMoved(): void {
+    this.#moved.abort();
   }
 
   /** Resets the remaining connections, whose far end may never close them. */
@@ -97,12 +107,12 @@ export class Route {
     for (const connection of this.#connections) reset(connection);
   }
 
-  async #dial(port: number): Promise<Duplex> {
+  async #dial(destination: Destination): Promise<Duplex> {
     const cancel = new AbortController();
     const timer = setTimeout(() => cancel.abort(), FORWARD_LIMITS.dialMsMax);
     const stopListening = onceAborted(this.#closed.signal, () => cancel.abort());
     try {
-      return await this.#path.connect(port, cancel.signal);
+      return await this.#path.connect(destination, cancel.signal);
     } finally {
       clearTimeout(timer);
       stopListening();
@@ -123,8 +133,8 @@ class RouteAgent extends Agent {
     this.#mayReuse = mayReuse;
   }
 
-  override createConnection({ port }: ClientRequestArgs, onConnection?: OnConnection): undefined {
-    this.#route.connect(Number(port)).then(
+  override createConnection(options: ClientRequestArgs, onConnection?: OnConnection): undefined {
+    this.#route.connect((options as { destination: Destination }).destination).then(
       (connection) => onConnection!(null, connection),
       (error: Error) => onConnection!(error, undefined as never),
     );

@@ -6,11 +6,12 @@ import { type Path, Route } from './route.ts';
 
 /** Where the program is, as far as the ports are concerned. */
 export type Whereabouts =
-  | { readonly type: 'running'; readonly token: number; readonly path: () => Path }
-  /** It still answers the requests that it has, and a successor will take the others. */
-  | { readonly type: 'moving' }
-  /** Its replica closes its connections as it ends. */
-  | { readonly type: 'paused' }
+  /** A new `key` replaces the route. The requests on the old one still get their answers. */
+  | { readonly type: 'running'; readonly key: string; readonly path: () => Path }
+  /** It answers the requests that it has, and takes no more. `moving`: a successor will. */
+  | { readonly type: 'moving' | 'closing' }
+  /** Its processes have ended. */
+  | { readonly type: 'ended' }
   /** Its replica is gone, or this one is cut off. */
   | { readonly type: 'lost' };
 
@@ -38,7 +39,10 @@ export class Router {
   /** In order of arrival. */
   readonly #tickets = new Map<Traveller, Ticket>();
   #route: Route | undefined;
-  #isMoving = false;
+  /** The routes to the instance that has not ended yet. */
+  readonly #routes: Route[] = [];
+  #key = '';
+  #withdrawal: NodeJS.Timeout | undefined;
   #closedReason: string | undefined;
 
   constructor(settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>, log: Logger) {
@@ -55,14 +59,21 @@ export class Router {
   }
 
   update(whereabouts: Whereabouts): void {
-    const old = this.#route;
-    const isRunning = whereabouts.type === 'running';
-    if (isRunning && whereabouts.token === old?.token && !old.isClosed) return;
-    if (old !== undefined && !old.isClosed) this.#close(old, whereabouts.type);
-    if (whereabouts.type === 'moving' && !this.#isMoving) old?.onMoving();
-    this.#isMoving = whereabouts.type === 'moving';
-    if (!isRunning) return;
-    this.#route = new Route(whereabouts.token, whereabouts.path());
+    const { type } = whereabouts;
+    const key = type === 'running' ? whereabouts.key : type;
+    if (key === this.#key) return;
+    this.#key = key;
+    this.#route?.close();
+    clearTimeout(this.#withdrawal);
+    const routes = type === 'ended' || type === 'lost' ? this.#routes.splice(0) : [...this.#routes];
+    const abort = (): void => routes.forEach((it) => it.abort());
+    const withdraw = (): void => routes.forEach((it) => it.onMoved());
+    if (type === 'lost') abort();
+    if (type === 'ended') setTimeout(abort, FORWARD_LIMITS.lingerMs).unref();
+    if (type === 'moving') this.#withdrawal = setTimeout(withdraw, FORWARD_LIMITS.longPollMs);
+    if (type !== 'running') return;
+    this.#route = new Route(whereabouts.path());
+    this.#routes.push(this.#route);
     for (const [traveller, ticket] of this.#tickets) this.#try(traveller, ticket);
   }
 
@@ -104,12 +115,6 @@ export class Router {
     for (const [traveller, { isOnItsWay }] of this.#tickets) {
       if (!isOnItsWay) this.#refuse(traveller, reason);
     }
-  }
-
-  #close(route: Route, next: Whereabouts['type']): void {
-    if (next === 'lost') return route.abort();
-    route.close();
-    setTimeout(() => route.abort(), FORWARD_LIMITS.lingerMs).unref();
   }
 
   #admit(traveller: Traveller): Ticket | undefined {

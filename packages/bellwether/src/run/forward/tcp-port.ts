@@ -1,17 +1,27 @@
 import { createServer, isIPv4, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { plainAddress } from '../../common/addresses.ts';
+import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ForwardedPort } from '../settings.ts';
+import type { ConnectionBudget } from './connection-budget.ts';
+import { destinationOf } from './program-ports.ts';
 import type { Router, Traveller } from './router.ts';
 import { reset, splice } from './splice.ts';
 
 /** A connection waits until the program accepts it. From then on it is never moved or repeated. */
-export function createTcpPort({ target, kind }: ForwardedPort, router: Router): Server {
+export function createTcpPort(
+  port: ForwardedPort,
+  router: Router,
+  budget: ConnectionBudget,
+): Server {
   const keepAliveInitialDelay = FORWARD_LIMITS.keepAliveMs;
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay };
   return createServer(options, (client) => {
-    const preface = kind === 'proxy' ? proxyLine(client) : undefined;
+    if (!budget.admit(client)) return;
+    const preface = port.kind === 'proxy' ? proxyLine(client) : undefined;
+    const isRemote = port.kind === 'tcp' && !isLoopback(client.remoteAddress ?? '');
+    const destination = { ...destinationOf(port), isRemote };
     const onConnected = (program: Duplex): void => {
       router.forget(traveller);
       if (preface !== undefined) program.write(preface);
@@ -21,7 +31,7 @@ export function createTcpPort({ target, kind }: ForwardedPort, router: Router): 
       onRoute(route) {
         const onFailed = ({ message }: Error): void =>
           void (client.destroyed || router.wait(traveller, message));
-        route.connect(target).then(onConnected, onFailed);
+        route.connect(destination).then(onConnected, onFailed);
       },
       onRefused: () => reset(client),
     };

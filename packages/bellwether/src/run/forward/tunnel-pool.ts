@@ -3,7 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { onceAborted } from '@bellwether/basics';
 import { DialTurns } from '../../common/dial-turns.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
-import { FRAME, Tunnel, type TunnelStream } from './tunnel.ts';
+import { LinkWatch } from './link-watch.ts';
+import { ask, FRAME, Refused, Tunnel, type TunnelStream } from './tunnel.ts';
 import type { OpenRequest } from './tunnel-server.ts';
 
 /** The connections between replicas. */
@@ -13,15 +14,14 @@ export interface Network {
   peers(): readonly string[];
 }
 
-/** An answer of the other replica, after which the tunnel can still be used. */
-class Refused extends Error {}
-
 /** A standby's tunnels to the active replica. */
 export class TunnelPool {
   readonly #address: string;
   readonly #network: Network;
   /** Each with the timer that closes it. The newest is last. */
   #idle: { readonly tunnel: Tunnel; readonly timer: NodeJS.Timeout }[] = [];
+  /** By the address of the first hop. */
+  readonly #links = new Map<string, LinkWatch>();
   #relayedMs = -Infinity;
   readonly #turns = new DialTurns(FORWARD_LIMITS.handshakesMax);
   readonly #closed = new AbortController();
@@ -102,11 +102,13 @@ export class TunnelPool {
     const timer = setTimeout(() => over.abort(), dialMsMax);
     const stopListening = onceAborted(this.#closed.signal, () => over.abort());
     const waitMs = performance.now() - this.#relayedMs < idleTunnelMs ? 0 : relayAfterMs;
-    const direct = this.#network.connect(this.#address, over.signal).then((it) => new Tunnel(it));
+    const direct = this.#linkVia(this.#address).open(over.signal);
     const relays = this.#network.peers().filter((it) => it !== this.#address);
     const relayed = relays.slice(0, 2).map(async (relay) => {
       await delay(waitMs, undefined, { signal: over.signal });
-      return this.#dialThrough(relay, over.signal);
+      const tunnel = await this.#linkVia(relay).open(over.signal);
+      if (waitMs > 0) this.#relayedMs = performance.now();
+      return tunnel;
     });
     try {
       const first = await Promise.any([direct, ...relayed]);
@@ -124,42 +126,21 @@ export class TunnelPool {
     }
   }
 
-  async #dialThrough(relay: string, signal: AbortSignal): Promise<Tunnel> {
-    const tunnel = new Tunnel(await this.#network.connect(relay, signal));
+  #linkVia(hop: string): LinkWatch {
+    const dial = (signal: AbortSignal) => this.#dialVia(hop, signal);
+    if (!this.#links.has(hop)) this.#links.set(hop, new LinkWatch(dial, this.#closed.signal));
+    return this.#links.get(hop)!;
+  }
+
+  async #dialVia(hop: string, signal: AbortSignal): Promise<Tunnel> {
+    const tunnel = new Tunnel(await this.#network.connect(hop, signal));
+    if (hop === this.#address) return tunnel;
     try {
       await ask(tunnel, FRAME.relay, this.#address, signal, () => undefined);
     } catch (error) {
       tunnel.socket.destroy();
       throw error;
     }
-    if (performance.now() - this.#relayedMs >= FORWARD_LIMITS.idleTunnelMs)
-      this.#relayedMs = performance.now();
     return tunnel;
   }
-}
-
-/** @param onAccepted is called before the next frame is read */
-function ask<T>(
-  tunnel: Tunnel,
-  type: number,
-  body: string,
-  signal: AbortSignal,
-  onAccepted: () => T,
-): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const end = (error?: Error): void => {
-      stopListening();
-      tunnel.socket.off('close', onClose);
-      tunnel.onControl = undefined;
-      if (error === undefined) resolve(onAccepted());
-      else reject(error);
-    };
-    const onClose = (): void => end(new Error('the active replica does not answer'));
-    const stopListening = onceAborted(signal, onClose);
-    tunnel.socket.once('close', onClose);
-    tunnel.onControl = (answer, text) =>
-      end(answer === FRAME.accept ? undefined : new Refused(text));
-    if (signal.aborted || tunnel.socket.destroyed) onClose();
-    else tunnel.send(type, body);
-  });
 }

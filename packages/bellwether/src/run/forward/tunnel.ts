@@ -11,10 +11,11 @@
  */
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { onceAborted } from '@bellwether/basics';
 import { FORWARD_LIMITS } from '../limits.ts';
 
 export const FRAME = {
-  /** The body is JSON with the `token` of an instance and its `port`. */
+  /** The body is an `OpenRequest` as JSON. */
   open: 1,
   accept: 2,
   /** The body is the reason. */
@@ -25,6 +26,8 @@ export const FRAME = {
   endless: 6,
   /** The body is the address of another replica. After `accept`, the tunnel leads there. */
   relay: 7,
+  /** Answered with `accept`. */
+  ping: 8,
 } as const;
 
 const HEADER_BYTES = 4;
@@ -191,4 +194,37 @@ export class TunnelStream extends Duplex {
     clearTimeout(this.#timer);
     this.#onDone();
   }
+}
+
+/** An answer of the other replica, after which the tunnel can still be used. */
+export class Refused extends Error {}
+
+/**
+ * Sends a frame, and waits for `accept`.
+ *
+ * @param onAccepted is called before the next frame is read
+ */
+export function ask<T>(
+  tunnel: Tunnel,
+  type: number,
+  body: string,
+  signal: AbortSignal,
+  onAccepted: () => T,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const end = (error?: Error): void => {
+      stopListening();
+      tunnel.socket.off('close', onClose);
+      tunnel.onControl = undefined;
+      if (error === undefined) resolve(onAccepted());
+      else reject(error);
+    };
+    const onClose = (): void => end(new Error('the active replica does not answer'));
+    const stopListening = onceAborted(signal, onClose);
+    tunnel.socket.once('close', onClose);
+    tunnel.onControl = (answer, text) =>
+      end(answer === FRAME.accept ? undefined : new Refused(text));
+    if (signal.aborted || tunnel.socket.destroyed) onClose();
+    else tunnel.send(type, body);
+  });
 }

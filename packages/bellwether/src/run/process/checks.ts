@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../common/text/duration.ts';
 import type { Failure } from '../decisions/events.ts';
+import type { ProgramPorts } from '../forward/program-ports.ts';
 import { PROCESS_LIMITS } from '../limits.ts';
 import type { ReadyCheck, RunSettings } from '../settings.ts';
 import type { Instance } from './instance.ts';
@@ -11,6 +12,9 @@ import { connectLocally, listeningAddresses } from './listening.ts';
 
 /** A check that has failed before the program could answer it. */
 const NOT_LISTENING = 'nothing listens';
+const NO_ANSWER = 'gets no answer';
+const FROZEN = 'a process is stopped by a signal';
+const USER_AGENT = 'bellwether-check';
 
 /** The program would not get its port, and its clients would reach a stranger. */
 export async function takenPort({ ports }: RunSettings): Promise<Failure | undefined> {
@@ -63,25 +67,31 @@ export class Checks {
     }
   }
 
-  /** Resolves when every check has failed for `unhealthyMs`. */
-  async untilUnhealthy(onWarning: (text: string) => void): Promise<Failure> {
-    const { unhealthyMs } = this.#settings;
+  /** Resolves when every check has failed for as long as its kind of fault is tolerated. */
+  async untilUnhealthy(ports: ProgramPorts, onWarning: (text: string) => void): Promise<Failure> {
+    const { unhealthyMs, unansweredMs } = this.#settings;
     const intervalMs = Math.min(PROCESS_LIMITS.healthPollMs, unhealthyMs / 3);
-    let first: { readonly atMs: number } | undefined;
+    let firstMs: number | undefined;
     for (;;) {
       await this.#pause(intervalMs);
       const askedMs = performance.now();
       // A slow answer is an answer. The last attempt also covers a pause of this process.
-      const leftMs = (first?.atMs ?? askedMs) + unhealthyMs - askedMs;
-      const fault = await this.#check(Math.max(intervalMs, Math.min(leftMs, unhealthyMs * 0.8)));
-      if (fault === undefined) first = undefined;
-      else if (first === undefined) {
-        first = { atMs: askedMs };
-        onWarning(`has failed a health check: ${this.#explain(fault)}`);
-      } else if (performance.now() - first.atMs >= unhealthyMs) {
-        const message = `was unhealthy for ${formatDuration(unhealthyMs)}: ${this.#explain(fault)}`;
+      const leftMs = (firstMs ?? askedMs) + unansweredMs - askedMs;
+      const timeoutMs = Math.max(intervalMs, Math.min(leftMs, unansweredMs * 0.8));
+      const isSilent = ports.silentMs() >= Math.min(PROCESS_LIMITS.silenceMs, unansweredMs);
+      const fault = await this.#check(timeoutMs, isSilent);
+      if (fault === undefined) {
+        firstMs = undefined;
+        if (isSilent) ports.onHeard();
+        continue;
+      }
+      const limitMs = fault.endsWith(NO_ANSWER) ? unansweredMs : unhealthyMs;
+      if (firstMs === undefined) onWarning(`has failed a health check: ${this.#explain(fault)}`);
+      else if (performance.now() - firstMs >= limitMs) {
+        const message = `was unhealthy for ${formatDuration(limitMs)}: ${this.#explain(fault)}`;
         return { message, exitCode: 1 };
       }
+      firstMs ??= askedMs;
     }
   }
 
@@ -89,22 +99,33 @@ export class Checks {
     return this.#settings.ready?.port ?? this.#settings.ports[0]?.target;
   }
 
-  /** Resolves with the fault, if there is one. */
-  async #check(timeoutMs: number): Promise<string | undefined> {
-    const { ready } = this.#settings;
+  /**
+   * Resolves with the fault, if there is one.
+   *
+   * @param isSilent requests have been waiting, so a connection alone proves too little
+   */
+  async #check(timeoutMs: number, isSilent = false): Promise<string | undefined> {
+    const { ready, ports } = this.#settings;
     // The kernel accepts connections for a frozen program.
-    if (ready === undefined && this.#instance.isFrozen) return 'a process is stopped by a signal';
-    if (this.#port === undefined) return undefined;
+    const { isFrozen } = this.#instance;
+    if (isFrozen && ready === undefined) return FROZEN;
+    if (isFrozen) timeoutMs = Math.min(timeoutMs, PROCESS_LIMITS.healthPollMs);
+    const http = isSilent ? ports.find(({ kind }) => kind === 'http')?.target : undefined;
+    const port = ready?.port ?? http ?? this.#port;
+    if (port === undefined) return undefined;
     const signal = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs, 2 ** 31 - 1)));
-    const socket = await connectLocally(this.#port, signal).catch(() => undefined);
-    const fault = socket ? ready && (await faultOfAnswer(socket, ready, signal)) : NOT_LISTENING;
+    const socket = await connectLocally(port, signal).catch(() => undefined);
+    let fault: string | undefined;
+    if (socket === undefined) fault = signal.aborted ? `a connection ${NO_ANSWER}` : NOT_LISTENING;
+    else if (ready) fault = await faultOfAnswer(socket, ready, signal);
+    else if (http) fault = await faultOfSilence(socket, signal);
     // A reset would appear as an error in the program's log.
     socket
       ?.resume()
       .end()
       .setTimeout(PROCESS_LIMITS.checkMsMax, () => socket.destroy());
     this.#stopped.throwIfAborted();
-    return fault;
+    return fault && isFrozen ? FROZEN : fault;
   }
 
   #explain(fault: string): string {
@@ -122,13 +143,22 @@ export class Checks {
   }
 }
 
+/** Any reaction shows that the program lives. */
+function faultOfSilence(socket: Socket, signal: AbortSignal): Promise<string | undefined> {
+  socket.write(`OPTIONS / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: ${USER_AGENT}\r\n\r\n`);
+  return new Promise((resolve) => {
+    socket.once('data', () => resolve(undefined)).once('close', () => resolve(undefined));
+    signal.addEventListener('abort', () => resolve(`OPTIONS / ${NO_ANSWER}`));
+  });
+}
+
 /** A status from 200 to 399 passes, as in Kubernetes. */
 function faultOfAnswer(
   socket: Socket,
   { path, host }: ReadyCheck,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const headers = { Host: host, 'User-Agent': 'bellwether-check' };
+  const headers = { Host: host, 'User-Agent': USER_AGENT };
   return new Promise((resolve) => {
     request({ createConnection: () => socket, path, headers, signal }, (response) => {
       const status = response.statusCode!;
@@ -138,7 +168,7 @@ function faultOfAnswer(
       response.on('error', end).on('close', end).resume();
     })
       .on('error', ({ message }) => {
-        resolve(`GET ${path} ${signal.aborted ? 'gets no answer' : `fails: ${message}`}`);
+        resolve(`GET ${path} ${signal.aborted ? NO_ANSWER : `fails: ${message}`}`);
       })
       .end();
   });

@@ -1,5 +1,5 @@
 /* The program's command line and environment. */
-import { accessSync, constants, statSync } from 'node:fs';
+import { accessSync, constants, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import type { Failure } from '../decisions/events.ts';
 import type { RunSettings } from '../settings.ts';
@@ -29,6 +29,17 @@ export function problemInCommand([program]: RunSettings['command']): Failure | u
       ? `. For the file in this folder, write ./${program}`
       : '';
   return { message: `cannot be started: ${name} ${fault}${hint}`, exitCode: NOT_FOUND };
+}
+
+/** Each start in it would fail, with a message of the program's that does not say why. */
+export function deletedDirectory({ workingDirectory = '.' }: RunSettings): Failure | undefined {
+  try {
+    realpathSync.native(workingDirectory);
+    return undefined;
+  } catch {
+    const message = 'cannot be started: its working directory was deleted. Restart this replica';
+    return { message, exitCode: 1 };
+  }
 }
 
 export function warningOfCommand([program]: RunSettings['command']): string | undefined {

@@ -1,5 +1,4 @@
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,14 +7,13 @@ import type { Failure } from '../decisions/events.ts';
 import type { RunSettings } from '../settings.ts';
 import { environmentOf, failureOfSpawn } from './command.ts';
 import { Guard, monotonicMs } from './guard.ts';
-import { processTree, type TreeMarks } from './process-tree.ts';
+import { newRunId } from './orphans.ts';
+import { MARK_DESCRIPTOR, processTree, type TreeMarks } from './process-tree.ts';
 
-/** Above the descriptors that shell scripts and socket activation use. */
-const MARK_DESCRIPTOR = 19;
 const END_POLL_MS = 5;
 
 export interface InstanceOptions {
-  readonly settings: Pick<RunSettings, 'command' | 'ports'>;
+  readonly settings: Pick<RunSettings, 'command' | 'workingDirectory' | 'ports'>;
   readonly variables: NodeJS.ProcessEnv;
   /** The time on `monotonicMs` at which it is killed, unless `renew` moves that. */
   readonly deadlineMs: number | undefined;
@@ -34,7 +32,7 @@ export class Instance {
   #isKilled = false;
 
   constructor({ settings, variables, deadlineMs, onFailed }: InstanceOptions) {
-    const id = randomBytes(12).toString('hex');
+    const id = newRunId();
     this.#marks = { id, descriptor: MARK_DESCRIPTOR, supervisor: process.pid };
     this.#deadlineMs = deadlineMs;
     // The guard comes first, so that the program is never without one.
@@ -43,7 +41,7 @@ export class Instance {
       onFailed({ message: `was killed, because its guard cannot run: ${reason}`, exitCode: 1 });
     });
     const environment = environmentOf(settings, { ...variables, BELLWETHER_RUN_ID: id });
-    this.#exited = this.#spawn(settings.command, environment).then(onFailed);
+    this.#exited = this.#spawn(settings, environment).then(onFailed);
     this.#marks = { ...this.#marks, leader: this.#child?.pid };
     this.renew(deadlineMs);
   }
@@ -57,7 +55,7 @@ export class Instance {
     return monotonicMs() >= (this.#deadlineMs ?? Infinity);
   }
 
-  /** True if all processes of the latest `pids` are stopped, or wait for one that is. */
+  /** True if a process of the latest `pids` is stopped by a signal. */
   get isFrozen(): boolean {
     return this.#tree.known().some(({ state }) => state === 'T');
   }
@@ -86,15 +84,21 @@ export class Instance {
   }
 
   /**
-   * Signals every process, as systemd does: a shell or npm does not pass a signal on. Resolves when
-   * none is left, with an exit code that is 0 if the signal itself has ended the program.
+   * Signals the first process, and each other one when it has lost its parent. So a program can let
+   * its children finish, none gets the signal twice, and a shell that dies of it hides nothing.
+   * Resolves when no process is left, with an exit code that is 0 if the signal itself has ended it.
    */
   async stop(signal: NodeJS.Signals): Promise<number> {
-    if (this.#tree.signal(this.#marks, signal).length > 0 && this.isFrozen)
-      this.#tree.signal(this.#marks, 'SIGCONT');
+    const isAlive = this.pids().length > 0;
+    this.forward(signal);
+    if (isAlive && this.isFrozen) this.#tree.signal(this.#marks, 'SIGCONT');
     await this.#exited;
-    while (this.#tree.known().length > 0 || this.pids().length > 0) {
+    const told = new Set<number>();
+    for (let count = 0; ;) {
+      if (count === 0 || this.#tree.known().length < count) count = this.pids().length;
+      if (count === 0) break;
       if (this.#isKilled) this.kill();
+      else this.#signalOrphans(signal, told);
       await sleep(this.#isKilled ? 10 * END_POLL_MS : END_POLL_MS);
     }
     this.#guard.dismiss();
@@ -102,18 +106,33 @@ export class Instance {
     return signalCode === signal ? 0 : codeOf(exitCode, signalCode);
   }
 
+  #signalOrphans(signal: NodeJS.Signals, told: Set<number>): void {
+    const left = this.#tree.known();
+    const pids = new Set(left.map(({ pid }) => pid));
+    for (const { pid, parent } of left) {
+      if (pids.has(parent) || told.has(pid)) continue;
+      told.add(pid);
+      try {
+        process.kill(pid, signal);
+      } catch {
+        // It has just ended, or it is another user's.
+      }
+    }
+  }
+
   #instructGuard(): void {
     this.#guard.update({ ...this.#marks, seen: this.#tree.seen(), deadlineMs: this.#deadlineMs });
   }
 
-  #spawn(command: RunSettings['command'], env: NodeJS.ProcessEnv): Promise<Failure> {
+  #spawn(settings: InstanceOptions['settings'], env: NodeJS.ProcessEnv): Promise<Failure> {
+    const { command, workingDirectory: cwd } = settings;
     const mark = openMark(this.#marks.id);
     const stdio: StdioOptions = Array.from({ length: MARK_DESCRIPTOR + 1 }, (_, at) =>
       at <= 2 ? 'inherit' : at === MARK_DESCRIPTOR && mark !== undefined ? mark : 'ignore',
     );
     return new Promise<Failure>((resolve, reject) => {
       // In a session of its own, it gets the terminal's Ctrl-C only after its requests have ended.
-      this.#child = spawn(command[0], command.slice(1), { env, stdio, detached: true });
+      this.#child = spawn(command[0], command.slice(1), { cwd, env, stdio, detached: true });
       this.#child.on('error', (error) => this.#child!.pid === undefined && reject(error));
       this.#child.once('exit', (code, signal) => resolve(this.#failureOf(code, signal)));
     })

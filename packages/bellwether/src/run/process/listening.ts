@@ -1,25 +1,59 @@
 /* The ports on which a program listens. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { connect, type Socket, SocketAddress } from 'node:net';
+import { Socket, SocketAddress, type TcpSocketConnectOpts } from 'node:net';
 import { endianness } from 'node:os';
 
 /** A program that listens on "localhost" may have either. */
 const LOOPBACK = ['127.0.0.1', '::1'];
 const LISTEN_STATE = '0A';
 
-/** Connects to a port of the program. @throws the error of the first address */
-export async function connectLocally(port: number, signal: AbortSignal): Promise<Socket> {
-  try {
-    return await connectTo(LOOPBACK[0]!, port, signal);
-  } catch (error) {
-    return connectTo(LOOPBACK[1]!, port, signal).catch(() => Promise.reject(error as Error));
+type OnWritten = (error?: Error | null) => void;
+
+/**
+ * A program may answer and close while a request's body still comes. A failed write would discard
+ * that answer, so its error waits until the answer has been read.
+ */
+class ProgramSocket extends Socket {
+  override _write(chunk: Buffer, encoding: BufferEncoding, onWritten: OnWritten): void {
+    super._write(chunk, encoding, this.#afterReading(onWritten));
+  }
+
+  override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], onWritten: OnWritten) {
+    super._writev!(chunks, this.#afterReading(onWritten));
+  }
+
+  #afterReading(onWritten: OnWritten): OnWritten {
+    return (error) => {
+      if (error && !this.readableEnded && !this.destroyed) this.once('end', () => onWritten(error));
+      else onWritten(error);
+    };
   }
 }
 
-function connectTo(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+/**
+ * Connects to a port of the program.
+ *
+ * @param localAddress the IPv4 address from which the connection seems to come
+ * @throws the error of the first address
+ */
+export async function connectLocally(
+  port: number,
+  signal: AbortSignal,
+  localAddress?: string,
+): Promise<Socket> {
+  try {
+    return await connectTo({ host: LOOPBACK[0], port, localAddress }, signal);
+  } catch (error) {
+    return connectTo({ host: LOOPBACK[1], port }, signal).catch(() =>
+      Promise.reject(error as Error),
+    );
+  }
+}
+
+function connectTo(options: TcpSocketConnectOpts, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
-    const socket = connect({ host, port, noDelay: true });
+    const socket = new ProgramSocket().setNoDelay().connect(options);
     const onAbort = (): void => void socket.destroy(new Error('no answer'));
     signal.addEventListener('abort', onAbort);
     socket.on('error', (error) => {
@@ -28,7 +62,7 @@ function connectTo(host: string, port: number, signal: AbortSignal): Promise<Soc
     });
     socket.once('connect', () => {
       signal.removeEventListener('abort', onAbort);
-      if (socket.localPort !== port) return resolve(socket);
+      if (socket.localPort !== options.port) return resolve(socket);
       // With a port in the ephemeral range, TCP can connect a socket to itself.
       socket.resetAndDestroy();
       reject(Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' }));

@@ -1,5 +1,8 @@
 import type * as FileSystem from 'node:fs';
 
+/** Above the descriptors that shell scripts and socket activation use. */
+export const MARK_DESCRIPTOR = 19;
+
 type Sighting = readonly [pid: number, started: number];
 
 /** What identifies the processes of one start. */
@@ -7,7 +10,7 @@ export interface TreeMarks {
   /** In their environment, and in the name of a file that they inherit at `descriptor`. */
   readonly id: string;
   readonly descriptor: number;
-  /** The supervisor's pid. None of them is older than it. */
+  /** The supervisor's pid, or 0. None of them is older than it. */
   readonly supervisor: number;
   /** The first process, which leads their session and group. Absent until it has been started. */
   readonly leader?: number | undefined;
@@ -19,7 +22,7 @@ export interface ProcessTree {
   /** Returns the pids of all living processes, from a scan of /proc. */
   find(marks: TreeMarks): number[];
   /** Those that an earlier scan has found, and their states, such as T for stopped. */
-  known(): { readonly pid: number; readonly state: string }[];
+  known(): { readonly pid: number; readonly parent: number; readonly state: string }[];
   /** The result of the latest scan. */
   seen(): Sighting[];
   /** Returns the pids that it has found. */

@@ -28,6 +28,31 @@ const routes = {
   '/close': (_request, response) => response.writeHead(200, { Connection: 'close' }).end('bye'),
   '/cookies': (_request, response) =>
     response.writeHead(201, 'Made', ['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2']).end(),
+  '/name': (request, response) => {
+    const field = `Content-Disposition: ${request.headers['content-disposition']}`;
+    const length = request.url.endsWith('?length') ? 'Content-Length: 2\r\n' : '';
+    request.socket.end(
+      `HTTP/1.1 200 OK\r\nConnection: close\r\n${length}${field}\r\n\r\nok`,
+      'latin1',
+    );
+  },
+  '/sloppy': ({ socket }) =>
+    socket.end(
+      'HTTP/1.1 200 OK\nConnection: close\nContent-Length: 9\nTransfer-Encoding: chunked\n\n2\r\nok\r\n0\r\n\r\n',
+    ),
+  '/hints': (_request, response) => {
+    response.writeEarlyHints({ link: '</a.css>; rel=preload' }, () => response.end());
+  },
+  '/connection': ({ socket }, response) =>
+    response.end(`${(socket.requests = (socket.requests ?? 0) + 1)}`),
+  // The kernel resets the connection, because the body has not been read.
+  '/slam': ({ socket }) =>
+    socket
+      .pause()
+      .write('HTTP/1.1 413 No\r\nConnection: close\r\nContent-Length: 0\r\n\r\n', () =>
+        socket.destroy(),
+      ),
+  '/hang': () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),
   '/truncated': (request, response) => response.write('part', () => request.socket.destroy()),
   '/refuse': (_request, response) => response.writeHead(413, { Connection: 'close' }).end('large'),
   '/streams': (_request, response) => response.end(`${streams}`),
@@ -36,7 +61,7 @@ const routes = {
     response.on('close', () => (streams -= 1));
     response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write('data: first\n\n');
   },
-  // Answered on SIGUSR2, or by a successor.
+  // The oldest is answered on SIGUSR2, and any other by a successor.
   '/hold': (request, response) => {
     if (request.url.endsWith(`=${self.token}`)) held.push(response);
     else response.end(JSON.stringify(self));
@@ -91,5 +116,5 @@ for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
 }
 
 process.on('SIGHUP', () => console.log('the server got SIGHUP'));
-process.on('SIGUSR2', () => held.splice(0).forEach((it) => it.end(JSON.stringify(self))));
+process.on('SIGUSR2', () => held.shift().end(JSON.stringify(self)));
 process.on('SIGTERM', () => server.close(() => process.exit(Number(process.env.STOP_CODE ?? 0))));

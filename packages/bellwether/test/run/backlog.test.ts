@@ -2,10 +2,10 @@ import { BlockList, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { findFreePorts } from '@bellwether/testbed';
 import { expect, it } from 'vitest';
-import { createLogger } from '../../../src/common/log/logger.ts';
-import { PublicPorts } from '../../../src/run/forward/public-ports.ts';
-import { Router } from '../../../src/run/forward/router.ts';
-import type { RunSettings } from '../../../src/run/settings.ts';
+import { createLogger } from '../../src/common/log/logger.ts';
+import { PublicPorts } from '../../src/run/forward/public-ports.ts';
+import { Router } from '../../src/run/forward/router.ts';
+import type { RunSettings } from '../../src/run/settings.ts';
 
 const CLIENTS = 10;
 

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { TunnelPool } from '../../../src/run/forward/tunnel-pool.ts';
-import { FORWARD_LIMITS } from '../../../src/run/limits.ts';
+import { TunnelPool } from '../../src/run/forward/tunnel-pool.ts';
+import { FORWARD_LIMITS } from '../../src/run/limits.ts';
 
 it('a standby opens few tunnels at once, and gives none up with its request', async () => {
   const dials: AbortSignal[] = [];
@@ -14,7 +14,10 @@ it('a standby opens few tunnels at once, and gives none up with its request', as
       }),
   });
   const late = new AbortController();
-  const open = () => pool.open({ token: 1, port: 80 }, late.signal).catch(() => 'refused');
+  const open = () =>
+    pool
+      .open({ token: 1, from: 'b', port: 80, target: 81, kind: 'http' }, late.signal)
+      .catch(() => 'refused');
   const requests = Array.from({ length: FORWARD_LIMITS.dialsMax }, open);
   await nextTurn();
   late.abort();
