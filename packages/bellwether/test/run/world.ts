@@ -143,7 +143,7 @@ export class World {
     if (node.isEnded) return;
     for (const effect of node.decider.step(event, this.nowMs)) this.#perform(node, effect);
     const { dueMs, standing } = node.decider;
-    expect(dueMs).toBeGreaterThan(this.nowMs);
+    if (dueMs <= this.nowMs) throw new Error('a tick is due at once');
     if (dueMs !== node.tickMs && dueMs < Infinity)
       this.#after(dueMs - this.nowMs, () => this.#step(node, { type: 'tick' }));
     node.tickMs = dueMs;

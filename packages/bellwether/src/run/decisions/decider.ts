@@ -94,8 +94,10 @@ export class Decider {
 
   get standing(): Standing {
     const { name } = this.#phase;
+    // Announcing a lock that arrived too late would make the successor withdraw in turn.
+    const isUnused = name === 'releasing' && !this.#tenure!.hasStarted;
     return {
-      stage: STAGES[name],
+      stage: isUnused ? undefined : STAGES[name],
       isSettling: name === 'settling',
       isDiskFull: this.#isDiskFull,
       tenure: this.#tenure?.number,

@@ -46,7 +46,7 @@ export function succession(candidates: readonly Candidate[], target?: string): r
   // In a rolling deploy the older replicas stop next, and a bad release should show early.
   const isDeploy = candidates.some((it) => it.isLeaving);
   const costOf = (it: Candidate): number => {
-    if (it.id === target && !it.isLeaving) return -2;
+    if (it.id === target && !it.isLeaving && !it.isDiskFull) return -2;
     if (!isSound(it)) return 1 + it.lastTenure;
     return it.hasRun && !isDeploy ? -1 : 0;
   };

@@ -167,10 +167,15 @@ function defineRelays(siteOf: () => Site): void {
         manner,
         direction: 'all',
       });
+      const cutMs = Date.now();
       await expectNoRestart(site, () =>
         site.whileCut(losses, async () => {
           await site.untilServed(site.hosts);
-          // The first requests may have entered connections over the cut link.
+          // The first requests may have entered connections over the cut link, but none hangs.
+          await site.traffic.untilAnswered();
+          const isExcused = ({ method, status }: Outcome) => method === 'POST' && status === 502;
+          const failed = site.traffic.since(cutMs).filter(hasFailed);
+          expect(failed.filter((it) => !isExcused(it))).toEqual([]);
           const relayedMs = Date.now();
           await site.untilServed(site.hosts, relayedMs + LEASE_MS);
           expect(site.traffic.since(relayedMs).filter(hasFailed)).toEqual([]);
