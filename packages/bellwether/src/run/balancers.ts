@@ -13,13 +13,12 @@ const POLL_MS = 50;
 
 /** Those who probe this replica. They send it clients until they have seen that it stops. */
 export class Balancers {
-  readonly #known = new Map<string, { probes: number; failures: number; lastMs: number }>();
+  readonly #known = new Map<string, { failures: number; lastMs: number }>();
   #stoppedMs: number | undefined;
 
   onProbe(address = ''): void {
-    const it = this.#known.get(address) ?? { probes: 0, failures: 0, lastMs: 0 };
-    if (this.#stoppedMs === undefined) it.probes += 1;
-    else it.failures += 1;
+    const it = this.#known.get(address) ?? { failures: 0, lastMs: 0 };
+    if (this.#stoppedMs !== undefined) it.failures += 1;
     it.lastMs = performance.now();
     this.#known.delete(address);
     this.#known.set(address, it);
@@ -35,15 +34,11 @@ export class Balancers {
   async untilInformed(signal: AbortSignal): Promise<void> {
     const stoppedMs = this.#stoppedMs ?? -Infinity;
     const all = [...this.#known.values()];
-    const regular = all.filter((it) => it.probes > 1 && it.lastMs > stoppedMs - RECENT_MS);
+    const recent = all.filter((it) => it.lastMs > stoppedMs - RECENT_MS);
     const isUnaware = (it: (typeof all)[number]): boolean =>
       it.failures < FAILURES ||
       (it.failures === FAILURES && performance.now() < it.lastMs + MARGIN_MS);
-    while (
-      regular.some(isUnaware) &&
-      performance.now() < stoppedMs + WAIT_MS_MAX &&
-      !signal.aborted
-    )
+    while (recent.some(isUnaware) && performance.now() < stoppedMs + WAIT_MS_MAX && !signal.aborted)
       await sleep(POLL_MS);
   }
 }

@@ -1,20 +1,46 @@
-import { statfs } from 'node:fs/promises';
+/*
+ * A replica whose log cannot grow loses its lock without notice, and the program may fill the disk.
+ * So a file reserves some room. It is deleted when the disk is full, which allows a planned move.
+ */
+import { randomFillSync } from 'node:crypto';
+import { rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-const FREE_BYTES_MIN = 2 ** 20;
-const POLL_MS = 1_000;
+const MIB = 2 ** 20;
+const RESERVE_BYTES = 4 * MIB;
+const CHUNK_BYTES = 64 * 1024;
+/** The disk is full below the first, until it has the second again. */
+const FULL_BYTES = MIB;
+const ROOMY_BYTES = 2 * RESERVE_BYTES;
+const POLL_MS = 500;
 
-/**
- * A replica whose log cannot grow loses its lock without notice. The log has some room reserved, so
- * a full disk leaves time for a planned move.
- */
 export async function watchDisk(directory: string, onChange: (isFull: boolean) => void) {
-  for (let wasFull = false; ;) {
-    const space = await statfs(directory).catch(() => undefined);
-    const blocks = process.getuid?.() === 0 ? space?.bfree : space?.bavail;
-    const isFull =
-      space !== undefined && space.blocks > 0 && blocks! * space.bsize < FREE_BYTES_MIN;
-    if (isFull !== wasFull) onChange((wasFull = isFull));
+  const reserve = join(directory, 'reserve');
+  let isReserved = (await stat(reserve).catch(() => undefined))?.size === RESERVE_BYTES;
+  for (let isFull = false; ;) {
+    const freeBytes = await freeBytesIn(directory);
+    const wasFull: boolean = isFull;
+    isFull = freeBytes < (wasFull ? ROOMY_BYTES : FULL_BYTES);
+    if (isFull && !wasFull) await rm(reserve, { force: true }).catch(() => undefined);
+    if (isFull) isReserved = false;
+    else if (!isReserved && freeBytes >= ROOMY_BYTES) {
+      isReserved = true;
+      await writeFile(reserve, incompressible()).catch(() => undefined);
+    }
+    if (isFull !== wasFull) onChange(isFull);
     await delay(POLL_MS, undefined, { ref: false });
   }
+}
+
+/** Infinity if the file system does not say. */
+async function freeBytesIn(directory: string): Promise<number> {
+  const space = await statfs(directory).catch(() => undefined);
+  if (space === undefined || space.blocks === 0) return Infinity;
+  return (process.getuid?.() === 0 ? space.bfree : space.bavail) * space.bsize;
+}
+
+function* incompressible(): Generator<Buffer> {
+  const chunk = Buffer.alloc(CHUNK_BYTES);
+  for (let bytes = 0; bytes < RESERVE_BYTES; bytes += CHUNK_BYTES) yield randomFillSync(chunk);
 }

@@ -90,10 +90,10 @@ function detailsOf({ replicas, record }: Situation): object {
   };
 }
 
-function problemsOf({ replicas, listed }: Situation): readonly ProgramProblem[] {
+function problemsOf({ replicas, listed, isConnected }: Situation): readonly ProgramProblem[] {
   const holder = holderAmong(replicas);
   const problems = replicas.filter((it) => it.failure && it !== holder).map(problemOfStandby);
-  if (replicas.length < listed) {
+  if (isConnected && replicas.length < listed) {
     const names = replicas
       .map(({ name }) => name)
       .sort()

@@ -34,6 +34,7 @@ export class Run {
   readonly #forced = new AbortController();
   #joined: { readonly app: RunApp; readonly supervisor: Supervisor } | undefined;
   #announced: string | undefined;
+  #renewal: Given<KeyMaterial> | undefined;
   #isFatal = false;
 
   constructor(settings: RunSettings, log: Logger) {
@@ -71,8 +72,12 @@ export class Run {
     return this.#isFatal ? EXIT_FATAL : exitCode;
   }
 
+  /** Certificates that arrive during the join are used after it. */
   renewCertificates(material: Given<KeyMaterial>): void {
-    this.#joined?.app.renewCertificates(material);
+    this.#renewal = material;
+    if (this.#joined === undefined) return;
+    this.#joined.app.renewCertificates(material);
+    this.#log.event('certificatesRenewed', 'the certificates were renewed');
   }
 
   stop(type: 'stop' | 'force', because: string): void {
@@ -134,6 +139,7 @@ export class Run {
     const supervisor = new Supervisor({ app, settings, log, address, onChange });
     const forwarding = new Forwarding(app, this.#router, supervisor, this.#ports.budget);
     this.#joined = { app, supervisor };
+    if (this.#renewal !== undefined) this.renewCertificates(this.#renewal);
     // Only a restart repairs a replica whose node has stopped.
     const onFatal = (reason: string): void => {
       this.#isFatal = true;

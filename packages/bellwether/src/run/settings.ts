@@ -47,6 +47,6 @@ export interface RunSettings {
   /** Without `discovery`, the program runs alone. */
   readonly cluster: Pick<
     JoinOptions,
-    'name' | 'replicaName' | 'discovery' | 'dataDir' | 'expectedReplicas' | 'tls'
+    'name' | 'replicaName' | 'discovery' | 'dataDir' | 'expectedReplicas' | 'tls' | 'witness'
   >;
 }

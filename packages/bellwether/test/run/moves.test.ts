@@ -1,10 +1,19 @@
 import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { Agent, get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { findFreePortBlock, isAlive, nodeProcesses, titled } from '@bellwether/testbed';
+import {
+  CertificateAuthority,
+  whyNoCertificates,
+  findFreePortBlock,
+  isAlive,
+  nodeProcesses,
+  SmallDisk,
+  titled,
+  whyNoMounts,
+} from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   call,
@@ -133,7 +142,7 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
   it('is still forwarded by a stopping replica until its load balancer has noticed', async () => {
     const group = await started();
     const { instance, standby, other } = await group.roles();
-    for (const _ of [1, 2]) expect(await standby.probe('serving')).toBe(200);
+    expect(await standby.probe('serving')).toBe(200);
     standby.signal('SIGTERM', 'main');
     await standby.said(/event=stopping/);
     await group.command('health');
@@ -228,6 +237,50 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
     await standby.process!.waitForEnd();
     expect([standby.exitCode, await other.instance()]).toEqual([0, instance]);
   });
+
+  it.skipIf(whyNoMounts())(
+    titled('moves in order when its disk is full', whyNoMounts()),
+    async () => {
+      const group = await Supervisors.create();
+      const disks = group.all.map(({ name, args }) => {
+        const directory = join(group.directory, name);
+        mkdirSync(directory);
+        args.push('--state-dir', join(directory, 'state'));
+        return new SmallDisk(directory, 32 * 2 ** 20);
+      });
+      onTestFinished(() => group.destroy(() => disks.forEach((disk) => disk.remove())));
+      const { active, standby } = await (await group.start()).roles();
+      const reserve = join(group.directory, active.name, 'state', 'reserve');
+      await expect.poll(() => statSync(reserve).size, WAIT).toBe(4 * 2 ** 20);
+      const stopWriting = writing(standby);
+      disks[group.all.indexOf(active)]!.fill();
+      await active.said(/because the disk of . was full[^]*programElsewhere/);
+      expect(await stopWriting()).toEqual([]);
+    },
+  );
+
+  it.skipIf(whyNoCertificates())(
+    titled('is reached over TLS, also after the certificates are replaced', whyNoCertificates()),
+    async () => {
+      const group = await Supervisors.create({ environment: { BELLWETHER_SECRET: undefined } });
+      onTestFinished(() => group.destroy());
+      const [ca, own] = [join(group.directory, 'ca.pem'), join(group.directory, 'own.pem')];
+      const issue = (): void => {
+        const authority = new CertificateAuthority();
+        const { key, cert } = authority.issue(['replica.test']);
+        writeFileSync(ca, authority.certificate);
+        writeFileSync(own, key + cert);
+      };
+      const flags = ['--ca', ca, '--cert', own];
+      issue();
+      for (const { args } of group.all) args.push(...flags);
+      const { standby, other } = await (await group.start()).roles();
+      issue();
+      await Promise.all(group.all.map((it) => it.said(/certificatesRenewed/)));
+      expect(await group.command('switchover', standby.name, ...flags)).toMatchObject({ code: 0 });
+      expect((await other.instance()).replica).toBe(standby.name);
+    },
+  );
 
   it('gets its whole time to stop when all replicas stop together', async () => {
     const group = await started({ environment: { STOP_CODE: '7' } });

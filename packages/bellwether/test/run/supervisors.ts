@@ -156,8 +156,9 @@ export class Supervisors {
     return bellwether(args, this.environment);
   }
 
-  async destroy(): Promise<void> {
+  async destroy(onKilled?: () => void): Promise<void> {
     await Promise.all(this.all.map((it) => it.kill()));
+    onKilled?.();
     rmSync(this.directory, { recursive: true, force: true });
   }
 }

@@ -13,7 +13,7 @@ import {
 import type { RunFlags } from './run-settings.ts';
 
 const RUN_HELP = `
-Start the same command on three machines, or on two with BELLWETHER_WITNESS, and give all of them
+Start the same command on three machines, or on two with a witness, and give all of them
 BELLWETHER_DISCOVERY and BELLWETHER_SECRET. One runs the program, and each forwards its clients to
 that one. If it fails, another starts the program, and requests wait for that. Without discovery,
 the program runs alone. It needs Linux. See docs/guides/run.md.
@@ -59,6 +59,10 @@ function clusterOptions(): readonly Option[] {
     new Option('--state-dir <dir>', 'keeps its votes (default: below ~/.local/state/bellwether)')
       .argParser((text) => text && directoryArgument(text))
       .env('BELLWETHER_DATA_DIR'),
+    new Option(
+      '--witness-module <file>',
+      'a JavaScript file that exports a witness, for two machines',
+    ),
     new Option('--ca <file>', "the authority of the replicas' certificates").env(
       'BELLWETHER_TLS_CA',
     ),

@@ -32,6 +32,7 @@ export interface RunFlags {
   readonly name?: string;
   readonly replicaName?: string;
   readonly stateDir?: string;
+  readonly witnessModule?: string;
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -95,10 +96,11 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
     throw refusal('"bellwether run" forms its own cluster: remove BELLWETHER_SERVERS');
   const given = variablesOf(environment);
   const discovery = flags.discovery?.trim() || (given.discovery as string | undefined);
+  const witness = flags.witnessModule ?? given.witness;
   if (local) return { name, replicaName };
   if (discovery === undefined) {
     // Each machine would otherwise run the program.
-    if ((flags.discovery ?? given.secret ?? given.witness ?? cert) === undefined)
+    if ((flags.discovery ?? given.secret ?? witness ?? cert) === undefined)
       return { name, replicaName };
     throw refusal(
       'BELLWETHER_DISCOVERY is empty or missing, although the settings are those of a cluster: set ' +
@@ -113,7 +115,7 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
   }
   if (cert && !ca) throw refusal("--cert needs --ca, the authority of the replicas' certificates");
   const parsed = parseDiscovery(discovery, given.port);
-  const isOpen = typeof parsed !== 'string' && parsed.kind === 'name' && !given.witness;
+  const isOpen = typeof parsed !== 'string' && parsed.kind === 'name' && !witness;
   return {
     name,
     // Replicas on one machine differ in their ports.

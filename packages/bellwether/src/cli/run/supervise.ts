@@ -1,6 +1,8 @@
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { KeyMaterial } from '@bellwether/basics';
+import type { Witness } from '@bellwether/cluster';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
-import { createLogger } from '../../common/log/logger.ts';
+import { createLogger, type Logger } from '../../common/log/logger.ts';
 import { UserError } from '../../common/user-error.ts';
 import { PASSPHRASE_VARIABLE } from '../../remote/server-tls.ts';
 import { problemInCommand } from '../../run/process/command.ts';
@@ -8,8 +10,18 @@ import { Run } from '../../run/run.ts';
 import type { RunSettings } from '../../run/settings.ts';
 import { type RunFlags, runSettingsOf } from './run-settings.ts';
 
-/** `--local` gives each replica its own. */
-const OF_REPLICA = ['port', 'admin', 'discovery', 'replica-name', 'state-dir', 'ca', 'cert', 'key'];
+/** `--local` gives each replica its own, or none. */
+const OF_REPLICA = [
+  'port',
+  'admin',
+  'discovery',
+  'replica-name',
+  'state-dir',
+  'ca',
+  'cert',
+  'key',
+  'witness-module',
+];
 
 /** Resolves with the exit code. @throws UserError */
 export async function supervise(command: RunSettings['command'], flags: RunFlags): Promise<number> {
@@ -31,37 +43,48 @@ export async function supervise(command: RunSettings['command'], flags: RunFlags
   }
   const area = ['bellwether', flags.replicaName].filter(Boolean).join(' ');
   const log = createLogger(settings.log, area);
-  const keys =
-    settings.cluster.discovery && flags.cert
-      ? await import('../../tls/renewed-keys.ts')
-      : undefined;
-  const store = (path: string) => ({ path, password: process.env[PASSPHRASE_VARIABLE] });
-  const renewed = asUsage(
-    () =>
-      keys &&
-      new keys.RenewedKeys({
-        files: {
-          keyStore: store(flags.key || flags.cert!),
-          certificates: flags.key ? store(flags.cert!) : undefined,
-          trustStore: store(flags.ca!),
-        },
-        onRenewed: (material) => run.renewCertificates(material),
-        onError: (text) => log.error(text),
-      }),
-  );
-  const cluster = { ...settings.cluster, tls: renewed && { material: renewed.material } };
+  const cluster = { ...settings.cluster };
+  if (cluster.discovery !== undefined) {
+    const onRenewed = (material: KeyMaterial) => run.renewCertificates(material);
+    if (flags.cert) cluster.tls = await loadCertificates(flags, onRenewed, log).catch(asUsage);
+    if (flags.witnessModule)
+      cluster.witness = await loadWitness(flags.witnessModule).catch(asUsage);
+  }
   const run = new Run({ ...settings, cluster }, log);
   if (!flags.supervised) return run.untilStopped();
   process.once('disconnect', () => run.stop('stop', 'its parent has ended'));
   return run.untilStopped(() => process.connected && process.send?.('joined'));
 }
 
-function asUsage<T>(load: () => T): T {
+async function loadCertificates(
+  { ca, cert, key }: RunFlags,
+  onRenewed: (material: KeyMaterial) => void,
+  log: Logger,
+): Promise<{ readonly material: KeyMaterial }> {
+  const { RenewedKeys } = await import('../../tls/renewed-keys.ts');
+  const store = (path: string) => ({ path, password: process.env[PASSPHRASE_VARIABLE] });
+  const files = {
+    keyStore: store(key || cert!),
+    certificates: key ? store(cert!) : undefined,
+    trustStore: store(ca!),
+  };
+  const { material } = new RenewedKeys({ files, onRenewed, onError: (text) => log.error(text) });
+  return { material };
+}
+
+/** A store such as PostgreSQL needs a driver, which the user's own module brings. */
+async function loadWitness(file: string): Promise<Witness> {
   try {
-    return load();
-  } catch (error) {
-    throw new UserError((error as Error).message, EXIT_USAGE);
+    const exported = (await import(pathToFileURL(file).href)) as { readonly default?: Witness };
+    if (typeof exported.default?.compareAndSet === 'function') return exported.default;
+    throw new Error('its default export is not a witness, such as postgresWitness(pool)');
+  } catch (cause) {
+    throw new Error(`--witness-module ${file}: ${(cause as Error).message}`, { cause });
   }
+}
+
+function asUsage({ message }: Error): never {
+  throw new UserError(message, EXIT_USAGE);
 }
 
 /** This command line for one of the replicas of `--local`. */
