@@ -79,6 +79,6 @@ function untilForwarding(port: number, proxies: readonly ServerProcess[]): Promi
   return poll('HAProxy forwards', READY_TIMEOUT_MS, () => {
     const ended = proxies.find((proxy) => !proxy.isRunning);
     if (ended !== undefined) throw new Error(`haproxy has ended:\n${ended.output}`);
-    return timeRequests(port, 0).catch(() => undefined);
+    return timeRequests(port, 'GET', 0).catch(() => undefined);
   });
 }

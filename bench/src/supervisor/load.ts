@@ -5,14 +5,21 @@ import { READY_TIMEOUT_MS } from '../limits.ts';
 import { HOST } from './trio.ts';
 
 export const CONNECTIONS = 64;
-const REQUEST = Buffer.from(`GET / HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`);
+const REQUESTS = {
+  GET: Buffer.from(`GET / HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`),
+  POST: Buffer.from(`POST / HTTP/1.1\r\nHost: ${HOST}\r\nContent-Length: 2\r\n\r\n{}`),
+};
 const HEAD_END = '\r\n\r\n';
 
 /**
  * Sends one request at a time on a bare socket, and at least one. wrk is not used for this, since
  * it adds the requests that a pause has prevented to its percentiles.
  */
-export function timeRequests(port: number, durationMs: number): Promise<LatencyHistogram> {
+export function timeRequests(
+  port: number,
+  method: keyof typeof REQUESTS,
+  durationMs: number,
+): Promise<LatencyHistogram> {
   const latencies = new LatencyHistogram();
   const endMs = performance.now() + durationMs;
   const socket = connect({ host: HOST, port, noDelay: true }).setEncoding('latin1');
@@ -21,7 +28,7 @@ export function timeRequests(port: number, durationMs: number): Promise<LatencyH
   const send = (): void => {
     answer = '';
     sentMs = performance.now();
-    socket.write(REQUEST);
+    socket.write(REQUESTS[method]);
   };
   return new Promise<LatencyHistogram>((resolve, reject) => {
     const fail = (why: string): void => reject(new Error(`a request to port ${port} ${why}`));

@@ -9,10 +9,17 @@ import { whenRunning, withSupervisors } from './trio.ts';
 
 /** V8 optimizes the forwarding only after some thousand requests. */
 const WARM_UP_SECONDS = 3;
-const HEAD = ['small GET', 'p50, ms', 'added', 'p99, ms', `requests/s, ${CONNECTIONS} at once`];
+const HEAD = [
+  'small requests',
+  'GET p50, ms',
+  'added',
+  'p99',
+  'POST p50, ms',
+  'added',
+  `GET/s, ${CONNECTIONS} at once`,
+];
 
-/** The median and the 99th percentile in ms, and the requests per second or NaN. */
-type Turn = readonly [number, number, number];
+type Turn = readonly [p50Ms: number, p99Ms: number, postMs: number, rateOrNaN: number];
 
 /** The cost of each way to the same program. */
 export function measureRequests(rounds: number, seconds: number): Promise<string> {
@@ -38,7 +45,8 @@ async function compare(ways: Ways, rounds: number, seconds: number): Promise<str
   for (let round = 0; round <= rounds; round += 1) {
     for (const turn of results.keys()) {
       const { name, port, turns } = results[(turn + round) % results.length]!;
-      const latencies = await timeRequests(port, seconds * 1000);
+      const latencies = await timeRequests(port, 'GET', seconds * 1000);
+      const postMs = (await timeRequests(port, 'POST', seconds * 500)).percentileUs(0.5) / 1e3;
       const [p50Ms, p99Ms] = [
         latencies.percentileUs(0.5) / 1e3,
         latencies.percentileUs(0.99) / 1e3,
@@ -46,14 +54,15 @@ async function compare(ways: Ways, rounds: number, seconds: number): Promise<str
       const rate = hasWrk ? await measureRate(port, round === 0 ? WARM_UP_SECONDS : seconds) : NaN;
       const when = round === 0 ? 'warm-up' : `round ${round}`;
       say(`${name}, ${when}: p50 ${p50Ms.toFixed(3)} ms${hasWrk ? `, ${whole(rate)}/s` : ''}`);
-      if (round > 0) turns.push([p50Ms, p99Ms, rate]);
+      if (round > 0) turns.push([p50Ms, p99Ms, postMs, rate]);
     }
   }
   const direct = results[0]!.turns;
   const rows = results.map(({ name, turns }) => {
-    const [p50Ms, p99Ms, rate] = mediansOf(turns);
-    const addedMs = median(turns.map(([each], round) => each - direct[round]![0]));
-    const times = [p50Ms!, addedMs, p99Ms!].map((ms) => ms.toFixed(3));
+    const [p50Ms, p99Ms, postMs, rate] = mediansOf(turns);
+    const addedMs = (at: 0 | 2) =>
+      median(turns.map((turn, round) => turn[at] - direct[round]![at]));
+    const times = [p50Ms!, addedMs(0), p99Ms!, postMs!, addedMs(2)].map((ms) => ms.toFixed(3));
     return [name, ...times, hasWrk ? whole(rate!) : 'n/a'];
   });
   return formatTable([HEAD, ...rows]);
