@@ -28,7 +28,7 @@ const routes = {
   '/close': (_request, response) => response.writeHead(200, { Connection: 'close' }).end('bye'),
   '/cookies': (_request, response) =>
     response.writeHead(201, 'Made', ['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2']).end(),
-  '/name': (request, response) => {
+  '/name': (request) => {
     const field = `Content-Disposition: ${request.headers['content-disposition']}`;
     const length = request.url.endsWith('?length') ? 'Content-Length: 2\r\n' : '';
     request.socket.end(

@@ -296,7 +296,7 @@ export class Site {
   }
 }
 
-export const nameOf = (host: number): string => `app${host}`;
+const nameOf = (host: number): string => `app${host}`;
 
 const valueIn = (metrics: string, name: string): number =>
   Number(new RegExp(`^bellwether_${name}(?:\\{.*\\})? (\\S+)`, 'm').exec(metrics)?.[1]);
