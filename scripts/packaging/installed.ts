@@ -1,6 +1,7 @@
 /* The tests that hold for `bellwether` however it was installed. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { findFreePortBlock, isInstalled } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkPageLinks } from '../links.ts';
 import { bundleWithRolldown } from './bundlers.ts';
@@ -122,6 +123,29 @@ export function testFailovers(project: EmptyProject): void {
   it('three servers', (context) => expectServersToSurvive(project, context));
 
   const isLinux = process.platform === 'linux';
+  const servers = [
+    [process.execPath, '-e', "http.createServer((_, it) => it.end('hi')).listen(process.env.PORT)"],
+    ['sh', '-c', 'python3 -m http.server -b 127.0.0.1 $PORT'],
+  ].filter(([program]) => program !== 'sh' || isInstalled('python3'));
+  it.runIf(isLinux).for(servers)('bellwether run: %s %s %s', async (command) => {
+    const port = await findFreePortBlock(20);
+    const flags = ['--local', '--lease', '2s', '--port', `${port + 1}:${port}`, '--ready', '/'];
+    const [said = ''] = await serve(
+      project.command,
+      ['run', ...flags, '--', ...command],
+      project.directory,
+      /^[^]*programElsewhere[^]*programElsewhere/,
+      { BELLWETHER_PORT: `${port + 5}` },
+    );
+    const active = /runs on (\w)/.exec(said)![1];
+    const rows = [...said.matchAll(/^(\w) +(\d+) +(http\S+)/gm)];
+    const statusAt = async ([, , , url]: RegExpMatchArray) => (await fetch(url!)).status;
+    expect(await Promise.all(rows.map(statusAt))).toEqual([200, 200, 200]);
+    process.kill(Number(rows.find(([, name]) => name === active)![2]), 'SIGKILL');
+    const standbys = rows.filter(([, name]) => name !== active);
+    expect(await Promise.all(standbys.map(statusAt))).toEqual([200, 200]);
+  });
+
   describe.runIf(isLinux)('three replicas', () => {
     it.concurrent.for(['app', 'group', 'sqlite', 'sqlite-group'])('%s', (kind, context) =>
       expectReplicasToSurvive(project, context, kind),

@@ -96,7 +96,7 @@ export class Run {
         ...this.#joined,
         isActive: this.#joined.supervisor.own.stage === 'running',
       };
-    await listenOn(createAdminPort(current, this.#balancers), admin, '--admin');
+    await listenOn(createAdminPort(current, this.#balancers), admin, '--admin', this.#log);
   }
 
   /** Undefined if a signal has ended the wait. */

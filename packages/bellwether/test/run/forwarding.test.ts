@@ -10,6 +10,10 @@ import { call, type Supervisor, Supervisors, WAIT, WHY_NO_RUN } from './supervis
 const MIB = 2 ** 20;
 const UPGRADE = 'Host: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n';
 
+const CHUNKED = 'HTTP/1.1 200 OK\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n';
+
+const raw = (response: string): string => `/raw?${encodeURIComponent(response)}`;
+
 function open(port: number, localAddress = '127.0.0.1'): Socket {
   const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true });
   onTestFinished(() => void socket.destroy());
@@ -137,6 +141,56 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
         await expect.poll(answer, { ...WAIT, interval: 5 }).toMatch(/^HTTP\/1.1 \d+/);
         expect(answer()).toMatch(/^HTTP\/1.1 413/);
       }
+    });
+
+    it('do not let a reset end a response without a length', async () => {
+      const path = raw('HTTP/1.0 200 OK\r\n\r\nhalf, then a reset');
+      const request = get({ host: '127.0.0.1', port: ports.http, path, agent: false });
+      const [response] = (await once(
+        request.on('error', () => undefined),
+        'response',
+      )) as [IncomingMessage];
+      process.kill((await group.roles()).instance.pid, 'SIGUSR2');
+      await expect(text(response)).rejects.toMatchObject({ code: 'ECONNRESET' });
+    });
+
+    it.each([
+      ['GET', `${CHUNKED}\r\n2\r\nok\r\n0\r\nX-Sum: \u001Bbad\r\n\r\n`, 200],
+      ['HEAD', `${CHUNKED}Trailer: X-Sum\r\n\r\n`, 200],
+      ['POST', 'HTTP/1.1 101 No\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n', 502],
+      ['POST', 'no HTTP at all', 502],
+    ])('answer %s after the response %j', async (method, response, status) => {
+      expect(await call(ports.http, raw(response), { method })).toMatchObject({ status });
+    });
+
+    it('forward no body without its framing', async () => {
+      const inner = 'GET /unframed HTTP/1.1\r\nHost: x\r\n\r\n';
+      const head = (fields: string) =>
+        `POST /digest HTTP/1.1\r\nHost: x\r\nConnection: close\r\n${fields}Content-Length: ${inner.length}\r\n\r\n`;
+      const answers = ['Transfer-Encoding: \r\n', 'A: b\r\n'.repeat(1_500)].map((fields) => {
+        const socket = open(ports.http);
+        socket.write(head(fields) + inner);
+        return text(socket);
+      });
+      expect(await answers[0]).toMatch(/^HTTP\/1.1 400/);
+      // The program's own parser may refuse so many fields.
+      expect(await answers[1]).not.toContain(createHash('sha256').digest('hex'));
+      expect(group.executions('GET /unframed')).toBe(0);
+    });
+
+    it('survive an upgrade to HTTP/2 that is pipelined, or repeated on one connection', async () => {
+      const h2c = 'GET /healthz HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n';
+      const hasty = open(ports.http);
+      hasty.write(`GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n${h2c}`);
+      expect(await text(hasty).catch(() => '')).toBe('');
+      const socket = open(ports.http);
+      const answer = received(socket);
+      for (let sent = 1; sent <= 20; sent++) {
+        socket.write(h2c);
+        const count = () => answer().match(/\r\n0\r\n\r\n/g)?.length;
+        await expect.poll(count, { ...WAIT, interval: 2 }).toBe(sent);
+      }
+      expect(group.all.map(({ output }) => output).join()).not.toContain('MaxListeners');
     });
 
     it('do not let a truncated response look complete', async () => {

@@ -44,6 +44,8 @@ export class Exchange implements Traveller {
   /** Events of any other attempt are ignored. */
   #attempt: ClientRequest | undefined;
   #stopListening: (() => void) | undefined;
+  #hasBeenSent = false;
+  /** Without those that a planned move has withdrawn. */
   #sends = 0;
   #hasClientEnded = false;
 
@@ -74,28 +76,31 @@ export class Exchange implements Traveller {
       return this.#answer(400, `the request cannot be forwarded: ${(error as Error).message}`);
     }
     let isSent = false;
+    let answer: IncomingMessage | undefined;
     this.#attempt = attempt;
+    attempt.maxHeadersCount = 0;
     attempt.once('socket', () => {
       if (this.#attempt !== attempt) return;
       isSent = true;
       this.#onSent(attempt, route);
     });
     attempt.on('information', (hints) => this.#onInformation(hints));
-    attempt.once('response', (answer) => this.#onResponse(answer, route));
+    attempt.once('response', (it) => this.#onResponse((answer = it), route));
     attempt.on('error', (error: NodeJS.ErrnoException) => {
+      // Node.js would take a reset for the end of a response without a length.
+      if (answer?.complete === false) answer.destroy(error);
       if (this.#attempt !== attempt || this.#response.headersSent) return;
       this.#cancel();
       if (isSent) this.#onLost(error);
       else if (this.#hasClientEnded) this.#response.destroy();
       else router.wait(this, error.message);
     });
-    if (this.#parts.upgrading === undefined) return;
-    attempt.once('upgrade', (answer, socket, head) => this.#onUpgrade(answer, socket, head, route));
+    attempt.once('upgrade', (it, socket, head) => this.#onUpgrade(it, socket, head, route));
   }
 
   onRefused(reason: string): void {
     this.#cancel();
-    this.#answer(this.#sends === 0 ? 503 : 502, reason);
+    this.#answer(this.#hasBeenSent ? 502 : 503, reason);
   }
 
   get #isSafe(): boolean {
@@ -116,6 +121,7 @@ export class Exchange implements Traveller {
 
   #onSent(attempt: ClientRequest, route: Route): void {
     this.#parts.router.forget(this);
+    this.#hasBeenSent = true;
     this.#sends += 1;
     if (hasBody(this.#request)) {
       // The program may answer before the body comes.
@@ -175,17 +181,18 @@ export class Exchange implements Traveller {
       if (response.socket) reset(response.socket);
       response.destroy();
     });
-    answer.once(
-      'end',
-      () => answer.rawTrailers.length > 0 && response.addTrailers(answer.trailers),
-    );
+    answer.once('end', () => passTrailers(answer, response));
     answer.pipe(response);
   }
 
   #onUpgrade(answer: IncomingMessage, program: Duplex, head: Buffer, route: Route): void {
-    const client = this.#parts.upgrading!;
+    const client = this.#parts.upgrading;
     this.#stopListening?.();
     this.#attempt = undefined;
+    if (client === undefined) {
+      program.destroy();
+      return this.#answer(502, 'the program has switched protocols without being asked');
+    }
     this.#markEndless(program, route);
     client.write(headOf(`HTTP/1.1 101 ${answer.statusMessage}`, answer.rawHeaders));
     if (head.length > 0) client.write(head);
@@ -218,5 +225,14 @@ export class Exchange implements Traveller {
       ...(status === 503 && { 'Retry-After': '1' }),
     });
     response.end(body);
+  }
+}
+
+/** Those that are not valid are dropped. */
+function passTrailers({ rawTrailers, trailers }: IncomingMessage, response: ServerResponse): void {
+  try {
+    if (rawTrailers.length > 0) response.addTrailers(trailers);
+  } catch {
+    // The body is complete without them.
   }
 }

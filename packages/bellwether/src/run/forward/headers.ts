@@ -9,11 +9,17 @@ const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'upg
 const ESSENTIAL = new Set(['host', 'content-length', 'transfer-encoding']);
 /** The fields in which a proxy states the client's address. */
 const OF_ADDRESS = new Set(['x-forwarded-for', 'x-real-ip', 'forwarded']);
+/** The client's response has its own. Node.js refuses to announce trailers unless it is chunked. */
+const FRAMING = new Set(['transfer-encoding', 'content-length', 'trailer']);
 /** Node.js would send a chunked body for any other method, which WSGI servers refuse. */
 const WITHOUT_BODY = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
 
 export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0;
+
+/** With any other coding, the program would read the body as a further request. */
+export const isFramed = ({ headers }: IncomingMessage): boolean =>
+  /(^|,)\s*chunked$/i.test(headers['transfer-encoding'] ?? 'chunked');
 
 export function isTrusted({ socket }: IncomingMessage, proxies: BlockList): boolean {
   const address = plainAddress(socket.remoteAddress ?? '');
@@ -29,7 +35,10 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
   const client = plainAddress(socket.remoteAddress ?? 'unknown');
   // CGI and WSGI make no difference between a hyphen and an underscore.
   const isDropped = (name: string): boolean =>
-    name === 'expect' || name === 'content-length' || OF_ADDRESS.has(name.replaceAll('_', '-'));
+    name === 'expect' ||
+    name === 'trailer' ||
+    name === 'content-length' ||
+    OF_ADDRESS.has(name.replaceAll('_', '-'));
   const list = endToEnd(request, isDropped);
   const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = headers;
   const isKept = (chain ?? realIp ?? forwarded) !== undefined && isTrusted(request, proxies);
@@ -46,7 +55,7 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
 }
 
 export function responseHeaders(response: IncomingMessage): string[] {
-  const isFraming = (name: string) => name === 'transfer-encoding' || name === 'content-length';
+  const isFraming = (name: string): boolean => FRAMING.has(name);
   return withLength(endToEnd(response, isFraming), lengthOf(response));
 }
 

@@ -11,7 +11,7 @@ import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ForwardedPort } from '../settings.ts';
 import { Exchange } from './exchange.ts';
-import { endToEnd, hasBody, headOf, isTrusted, requestHeaders } from './headers.ts';
+import { endToEnd, hasBody, headOf, isFramed, isTrusted, requestHeaders } from './headers.ts';
 import { destinationOf } from './program-ports.ts';
 import type { Router } from './router.ts';
 
@@ -35,6 +35,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   const hints = new Set<string>();
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
+    if (!isFramed(request)) return void response.writeHead(400, { Connection: 'close' }).end();
     const headers = requestHeaders(request, trustedProxies);
     if (upgrading) headers.push('Connection', 'Upgrade', 'Upgrade', request.headers.upgrade!);
     if (request.headers['x-forwarded-for'] && !isTrusted(request, trustedProxies))
@@ -60,18 +61,21 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   server.on('connection', ({ remoteAddress = '::1' }: Socket) => {
     if (!isLoopback(remoteAddress)) hint(ALL_LOCAL);
   });
+  // Node.js would drop the fields beyond a count. Their size is limited.
+  server.maxHeadersCount = 0;
   // Otherwise Node.js drops a request whose client has closed only its own direction.
   Object.assign(server, { httpAllowHalfOpen: true });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    socket.on('error', () => undefined);
+    // Node.js cannot hand over a connection on which an earlier response is still being sent.
+    if (Reflect.get(socket, '_httpMessage')) return void socket.destroy();
     if (head.length > 0) socket.unshift(head);
     // Inside HTTP/2, a client could state any address.
     if (/h2/i.test(request.headers.upgrade!) || hasBody(request)) {
       socket.unshift(withoutUpgrade(request));
       return void server.emit('connection', socket);
     }
-    const response = lastResponse(request, socket);
-    if (response) forward(request, response, socket);
+    socket.on('error', () => undefined);
+    forward(request, lastResponse(request, socket), socket);
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
     if (NOT_HTTP.includes(error.code!) && socket.bytesWritten === 0) {
@@ -110,15 +114,11 @@ function withoutUpgrade(request: IncomingMessage): Buffer {
   return headOf(`${method} ${url} HTTP/${httpVersion}`, fields);
 }
 
-/** For a program that declines an upgrade. Undefined if an earlier response is still being sent. */
-function lastResponse(request: IncomingMessage, socket: Socket): ServerResponse | undefined {
+/** For a program that declines an upgrade. */
+function lastResponse(request: IncomingMessage, socket: Socket): ServerResponse {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
-  try {
-    response.assignSocket(socket);
-  } catch {
-    return void socket.destroy();
-  }
+  response.assignSocket(socket);
   socket.on('drain', () => response.emit('drain'));
   return response.once('finish', () => socket.resume().destroySoon());
 }

@@ -52,10 +52,8 @@ export class PublicPorts {
 
   /** @throws UserError */
   async listen(): Promise<void> {
-    for (const { server, listen } of this.#servers) {
-      await listenOn(server, listen, '--port');
-      server.on('error', (error) => this.#log.warn('cannot accept a client', { error }));
-    }
+    for (const { server, listen } of this.#servers)
+      await listenOn(server, listen, '--port', this.#log);
   }
 
   /** Accepts no more clients, and resolves when all requests and TCP connections have ended. */
@@ -94,17 +92,23 @@ export class PublicPorts {
 
   #onClient(client: Socket): void {
     this.#accepted += 1;
-    if (client.destroyed || !this.budget.admit(client)) return;
+    if (client.destroyed || this.#clients.has(client) || !this.budget.admit(client)) return;
     this.#clients.set(client, true);
     client.once('close', () => this.#clients.delete(client));
   }
 }
 
 /** @throws UserError */
-export async function listenOn(server: Server, listen: ListenConfig, flag: string): Promise<void> {
+export async function listenOn(
+  server: Server,
+  listen: ListenConfig,
+  flag: string,
+  log: Logger,
+): Promise<void> {
   try {
     server.listen({ host: listen.address, port: listen.port, backlog: BACKLOG, exclusive: true });
     await once(server, 'listening');
+    server.on('error', (error) => log.warn('cannot accept a client', { error }));
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
     const reasons: Readonly<Record<string, string>> = {

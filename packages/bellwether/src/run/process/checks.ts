@@ -167,6 +167,7 @@ function faultOfAnswer(
         resolve(status < 400 ? undefined : `GET ${path} answers ${status}${hint}`);
       response.on('error', end).on('close', end).resume();
     })
+      .on('upgrade', () => resolve(`GET ${path} answers 101`))
       .on('error', ({ message }) => {
         resolve(`GET ${path} ${signal.aborted ? NO_ANSWER : `fails: ${message}`}`);
       })

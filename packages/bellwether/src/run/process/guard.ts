@@ -81,7 +81,7 @@ export class Guard {
 
   #start(): void {
     const startedMs = monotonicMs();
-    const flags = ['--jitless', '--no-expose-wasm', '--max-semi-space-size=1', '--v8-pool-size=1'];
+    const flags = ['--jitless', '--max-semi-space-size=1', '--v8-pool-size=1'];
     // This path works even if Node.js has been upgraded or removed since the supervisor's start.
     const child = spawn('/proc/self/exe', [...flags, '-e', 'eval(process.env.GUARD)'], {
       argv0: TITLE,
@@ -94,8 +94,12 @@ export class Guard {
       if (this.#child !== child) return;
       this.#child = undefined;
       this.#failures = monotonicMs() - startedMs < HEALTHY_MS ? this.#failures + 1 : 0;
-      if (this.#failures < FAILURES_MAX) this.#start();
-      else this.#onFailed(reason);
+      if (this.#failures >= FAILURES_MAX) return this.#onFailed(reason);
+      try {
+        this.#start();
+      } catch (error) {
+        this.#onFailed((error as Error).message);
+      }
     };
     child.once('error', (error) => onEnd(error.message));
     child.once('exit', (code, signal) => onEnd(`it ended with ${signal ?? `code ${code}`}`));

@@ -40,6 +40,13 @@ const routes = {
     socket.end(
       'HTTP/1.1 200 OK\nConnection: close\nContent-Length: 9\nTransfer-Encoding: chunked\n\n2\r\nok\r\n0\r\n\r\n',
     ),
+  // Answers with the text of its query, and then resets the connection if that ends in "reset".
+  '/raw': ({ url, socket }) => {
+    const text = decodeURIComponent(url.slice('/raw?'.length));
+    if (!text.endsWith('reset')) return socket.end(text);
+    socket.write(text);
+    held.push({ end: () => socket.resetAndDestroy() });
+  },
   '/hints': (_request, response) => {
     response.writeEarlyHints({ link: '</a.css>; rel=preload' }, () => response.end());
   },
