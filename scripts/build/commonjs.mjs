@@ -4,20 +4,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
-import { minifyModules, SHORT_LINKS } from './compact.mjs';
-import { BUNDLE, HOME, manifestOf, PACKAGES, PEERS } from './layout.mjs';
+import { BUNDLE, HOME, manifestOf, PACKAGES } from './layout.mjs';
 import { COMMENTS, filesBeside, INLINE_MANIFEST } from './plugins.mjs';
+import { writeRequiredEntries } from './required-entries.mjs';
 import { SQL_PROGRAM } from './sql-program.mjs';
 import { CLUSTER_THREAD } from './thread-source.mjs';
-
-/** `bellwether` contains its dependencies. */
-const SELF_CONTAINED = { external: ['#start-thread', '#sql-program', ...PEERS] };
-const WITH_DEPENDENCIES = {
-  external: /^(?:@|[\w-]+(?:\/|$)|node:)/,
-  resolve: {
-    alias: { '#start-thread': CLUSTER_THREAD, '#sql-program': join(BUNDLE, 'sql-program.js') },
-  },
-};
 
 /**
  * Builds the files that the `require` conditions of `exports` name.
@@ -26,10 +17,25 @@ const WITH_DEPENDENCIES = {
  */
 export async function buildCommonJs(home) {
   const entries = Object.values(manifestOf(home).exports).filter((entry) => entry.require);
+  if (home === HOME) writeRequiredEntries(entries);
+  else await buildCopy(home, entries);
+  for (const entry of entries) {
+    // The resolution "node10" reads these files too, and cannot follow the `#names` in dist/.
+    const file = home === HOME ? entry.types.replace('dist', 'bundle/types') : entry.types;
+    const types = USES_PEER_TYPES.test(file) ? copyOfTypes(home, file) : referenceToTypes(file);
+    writeFileSync(join(home, entry.require.types), types);
+  }
+}
+
+/** The code of a package other than `bellwether`, without its dependencies. */
+async function buildCopy(home, entries) {
   const directory = join(home, 'cjs');
   const inputOf = (entry) => [basename(entry.require.default, '.cjs'), join(home, entry.default)];
   const bundle = await rolldown({
-    ...(home === HOME ? SELF_CONTAINED : WITH_DEPENDENCIES),
+    external: /^(?:@|[\w-]+(?:\/|$)|node:)/,
+    resolve: {
+      alias: { '#start-thread': CLUSTER_THREAD, '#sql-program': join(BUNDLE, 'sql-program.js') },
+    },
     cwd: PACKAGES,
     input: Object.fromEntries(entries.map(inputOf)),
     platform: 'node',
@@ -44,22 +50,11 @@ export async function buildCommonJs(home) {
     esModule: true,
     // Jest has no import() without a flag.
     dynamicImportInCjs: false,
-    paths: {
-      '#start-thread': '../bundle/start-thread.cjs',
-      '#sql-program': '../bundle/sql-program.cjs',
-    },
     comments: COMMENTS,
-    plugins: home === HOME ? [minifyModules(''), SHORT_LINKS] : [],
-    minifyInternalExports: home === HOME,
+    minifyInternalExports: false,
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].chunk.cjs',
   });
-  for (const entry of entries) {
-    // The resolution "node10" reads these files too, and cannot follow the `#names` in dist/.
-    const file = home === HOME ? entry.types.replace('dist', 'bundle/types') : entry.types;
-    const types = USES_PEER_TYPES.test(file) ? copyOfTypes(home, file) : referenceToTypes(file);
-    writeFileSync(join(home, entry.require.types), types);
-  }
 }
 
 /** A second copy of the declarations would be incompatible with the first: classes are nominal. */

@@ -46,24 +46,3 @@ export const NO_INDENTATION = {
       chunk.code = withoutIndentation(chunk.code);
   },
 };
-
-const GETTER =
-  /^Object\.defineProperty\(exports, (".*"), \{\s+enumerable: true,\s+get: function\(\) \{\s+return (.*);\s+\}\s+\}\);\n/gm;
-const DEFINE = 'function __get(n,get){Object.defineProperty(exports,n,{enumerable:true,get})}\n';
-
-const CHUNK_VARIABLE = /(?<=^const )require_[\w$]+(?= = require\("\.\/)/gm;
-
-/** A rolldown plugin that shortens the imports and exports between CommonJS chunks. */
-export const SHORT_LINKS = {
-  name: 'short links between chunks',
-  generateBundle(_options, files) {
-    for (const chunk of Object.values(files).filter(({ type }) => type === 'chunk')) {
-      const names = chunk.code.match(CHUNK_VARIABLE) ?? [];
-      const shorten = (name) => (names.includes(name) ? `$c${names.indexOf(name)}` : name);
-      chunk.code = chunk.code.replace(/\brequire_[\w$]+/g, shorten);
-      // Entry points keep the form in which Node.js detects their exports.
-      if (chunk.isEntry) continue;
-      chunk.code = `${chunk.code.replace(GETTER, '__get($1,()=>$2);\n')}\n${DEFINE}`;
-    }
-  },
-};

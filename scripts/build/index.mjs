@@ -31,12 +31,12 @@ export function updateBundle() {
     rmSync(join(HOME, 'cjs'), { recursive: true, force: true });
     const { buildConsensusProcess, buildModules } = await import('./modules.mjs');
     const { writeThreadModules } = await import('./thread-source.mjs');
-    const { writeSqlProgramModules } = await import('./sql-program.mjs');
+    const { writeSqlProgramModule } = await import('./sql-program.mjs');
     await Promise.all([
       buildModules(),
       buildConsensusProcess(),
       writeThreadModules(),
-      writeSqlProgramModules(),
+      writeSqlProgramModule(),
     ]);
   });
 }

@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { BUNDLE, PACKAGES, SQL_PROGRAM_FILE } from './layout.mjs';
-import { defineReadSource, defineSource } from './source-modules.mjs';
+import { defineSource } from './source-modules.mjs';
 
 const ORIGIN = 'sqlite/src/process/main.ts';
 
-/** Replaces packages/sqlite/src/process/program.ts with a module of `writeSqlProgramModules`. */
+/** Replaces packages/sqlite/src/process/program.ts with the module of `writeSqlProgramModule`. */
 export const SQL_PROGRAM = {
   name: 'the program of the SQL process',
   load: {
@@ -16,17 +16,13 @@ export const SQL_PROGRAM = {
   },
 };
 
-/** Writes the targets of `#sql-program`. */
-export async function writeSqlProgramModules() {
+/** Writes the target of `#sql-program`. */
+export async function writeSqlProgramModule() {
   const source = defineSource(ORIGIN, await build());
   mkdirSync(BUNDLE, { recursive: true });
   writeFileSync(
     join(BUNDLE, 'sql-program.js'),
-    `${source}\nconst programSource = () => SOURCE;\n\nexport { programSource, SOURCE };\n`,
-  );
-  writeFileSync(
-    join(BUNDLE, 'sql-program.cjs'),
-    `${defineReadSource(ORIGIN, 'sql-program.js')}\nexports.programSource = readSource;\n`,
+    `${source}\nconst programSource = () => SOURCE;\n\nexport { programSource };\n`,
   );
 }
 

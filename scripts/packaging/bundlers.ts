@@ -11,6 +11,8 @@ export interface Bundle {
   readonly format: 'esm' | 'cjs';
   /** An absolute path. */
   readonly file: string;
+  /** esbuild's own, which replace `module`. */
+  readonly conditions?: readonly string[];
 }
 
 export async function bundleWithRolldown(project: EmptyProject, bundle: Bundle): Promise<void> {
@@ -30,8 +32,8 @@ export async function bundleWithRolldown(project: EmptyProject, bundle: Bundle):
 }
 
 export async function bundleWithEsbuild(project: EmptyProject, bundle: Bundle): Promise<void> {
-  const { entry, format, file } = bundle;
-  const options = { entryPoints: [entry], outfile: file, format, platform: 'node' };
+  const { entry, format, file, conditions } = bundle;
+  const options = { entryPoints: [entry], outfile: file, format, platform: 'node', conditions };
   await expectSilence(
     project,
     `const options = { ...${JSON.stringify(options)}, bundle: true, minify: true };

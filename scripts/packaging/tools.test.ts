@@ -50,6 +50,14 @@ describe.each([
   });
 });
 
+it('a bundle works if the bundler takes the CommonJS entry points', async () => {
+  const directory = deployment();
+  const file = join(directory, 'bundle.cjs');
+  await bundleWithEsbuild(app, { entry: 'main.cjs', format: 'cjs', file, conditions: ['custom'] });
+  const printed = await output(process.execPath, [file], directory, await app.scenario());
+  expect(JSON.parse(printed)).toEqual(BUNDLED_RESULT);
+});
+
 it("a minified bundle has readable stack traces of the consensus thread's errors", async () => {
   const directory = deployment();
   const file = join(directory, 'bundle.cjs');
