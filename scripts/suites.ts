@@ -91,7 +91,7 @@ const LONG = [
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
      interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
      interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover
-     e2e/backup-disasters run/proof/* witnesses/real-*`,
+     e2e/backup-disasters run/applications/* run/proof/* witnesses/real-*`,
   ),
   ...tests('client', 'servers/curator'),
   ...tests('cluster', 'backup/library witness/nodes'),

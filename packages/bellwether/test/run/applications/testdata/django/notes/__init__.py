@@ -1,0 +1,1 @@
+"""Notes in SQLite, and attachments in the media folder."""
