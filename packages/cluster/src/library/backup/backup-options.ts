@@ -24,7 +24,7 @@ export interface BackedUpGroup {
   /** Null for the default group. */
   readonly name: string | null;
   /** In an application: a database, or a state machine of `app.group`. */
-  readonly kind?: 'sqlite' | 'machine';
+  readonly kind?: 'sqlite' | 'machine' | 'folder';
   /** The nodes that held its replicas; undefined for all nodes. */
   readonly nodes: readonly number[] | undefined;
   /** The last log entry in its state. */

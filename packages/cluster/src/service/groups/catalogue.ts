@@ -15,7 +15,7 @@ import { withFormat, withoutFormat } from './catalogue-version.ts';
 export const OTHER_NODES = NO_NODE;
 
 /** A database, or a state machine of the user. */
-export type GroupKind = 'sqlite' | 'machine';
+export type GroupKind = 'sqlite' | 'machine' | 'folder';
 
 /** The parameters with which a group is created. */
 export interface GroupPlan {

@@ -1,0 +1,20 @@
+/** Something in a folder or on its machine prevents replication. The message has the remedy. */
+export class FolderError extends Error {
+  override readonly name = 'FolderError';
+}
+
+export const codeOf = (error: unknown): string | undefined =>
+  (error as NodeJS.ErrnoException | undefined)?.code;
+
+export const isDiskFull = (error: unknown): boolean =>
+  codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT';
+
+/** Returns undefined if the file is gone, or it or one of its folders has become something else. */
+export function unlessGone<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR', 'ELOOP', 'ENXIO'].includes(codeOf(error) ?? '')) return undefined;
+    throw error;
+  }
+}

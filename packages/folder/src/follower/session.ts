@@ -1,0 +1,136 @@
+import { FOLDER_LIMITS } from '../limits.ts';
+import type { LocalFolders } from '../local/local-folders.ts';
+import type { EventType } from '../local/watch.ts';
+import type { OnNotice } from '../notices.ts';
+import { pace } from '../pace.ts';
+import { rootOf } from '../paths.ts';
+import type { Store } from '../state/store.ts';
+import { Capture } from './capture.ts';
+import { Changes } from './changes.ts';
+import { Outbox, type Propose } from './outbox.ts';
+
+/** The processes that write to the folders. */
+export interface Program {
+  /** They run no more of their own code until `resume`. Calls into the kernel may still finish. */
+  pause(): void;
+  resume(): void;
+  pids(): readonly number[];
+}
+
+export interface SessionParts {
+  readonly local: LocalFolders;
+  readonly program: Program;
+  readonly propose: Propose;
+  readonly onNotice: OnNotice;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Keeps the draft in step with the disk, from one `begin` on.
+ *
+ * A state is consistent if nothing has changed while it was read, which the watch shows afterwards.
+ * Pausing the program only helps to get there. So other writers are covered too.
+ */
+export class Session {
+  readonly outbox: Outbox;
+  /** The time of the latest step. */
+  progressMs = 0;
+  readonly #parts: SessionParts;
+  readonly #store: Store;
+  readonly #changes = new Changes();
+  readonly #capture: Capture;
+  #busiest = '';
+  #startedMs = 0;
+  #isPaused = false;
+
+  /** @param id the result of `begin`. What `local` knows must be true of the store's draft */
+  constructor(parts: SessionParts, store: Store, id: number) {
+    const { local, program, propose, onNotice } = parts;
+    this.#parts = parts;
+    this.#store = store;
+    const outbox = (this.outbox = new Outbox(store, propose, id));
+    const [changes, step, pids] = [this.#changes, this.#step, () => program.pids()];
+    this.#capture = new Capture({ local, outbox, changes, step, pids, onNotice }, store.tree);
+  }
+
+  get hasChanges(): boolean {
+    return this.#changes.size > 0;
+  }
+
+  /** Forgets what is known of these folders, so that every file is compared. */
+  distrust(roots: readonly string[]): void {
+    const { local } = this.#parts;
+    for (const root of roots) {
+      for (const path of [...local.known.below(root), root]) local.forget(path);
+      this.#changes.add(root, 'scan');
+    }
+    for (const path of this.#store.tree.draft.keys()) {
+      if (roots.includes(rootOf(path)) && !local.isExcluded(path))
+        local.remember(path, { ino: NaN, ctimeMs: NaN, entry: undefined }, 'other');
+    }
+  }
+
+  onEvent(path: string, type: EventType): 'now' | 'later' | 'never' {
+    const urgency = this.#capture.contents.onEvent(path, type);
+    if (urgency === 'now') this.#busiest = path.replace(/-wal$/, '');
+    return urgency;
+  }
+
+  onOverflow(): void {
+    this.#capture.contents.doubtAll();
+    for (const root of this.#parts.local.roots.keys()) this.#changes.add(root, 'scan');
+  }
+
+  doubt(path: string, offset: number): void {
+    this.#capture.contents.doubt(path, offset, 'doubt');
+  }
+
+  /** Brings the draft to a state that the folders have had since the call. */
+  async read(): Promise<void> {
+    const { local, onNotice } = this.#parts;
+    const { contents, missed } = this.#capture;
+    await local.watch.drain();
+    contents.findClosed();
+    this.#startedMs = performance.now();
+    try {
+      for (let round = 1; this.#changes.size > 0; round++) {
+        if (round > FOLDER_LIMITS.roundsMax) this.#pause();
+        const last = await this.#capture.round(this.#busiest);
+        await local.watch.drain();
+        contents.onDrained();
+        for (const path of missed)
+          if (!this.#changes.get(path)) onNotice({ type: 'missed', path: local.describe(path) });
+        if (last !== undefined && this.#hasOnlyGrown(last)) return;
+      }
+    } finally {
+      if (this.#isPaused) this.#parts.program.resume();
+      this.#isPaused = false;
+    }
+  }
+
+  close(): void {
+    this.#capture.contents.close();
+  }
+
+  /** All other files were as they had been read at the moment up to which this log was read. */
+  #hasOnlyGrown(path: string): boolean {
+    const reason = this.#changes.size === 1 ? this.#changes.get(path) : undefined;
+    return (reason === 'wal' || reason === 'change') && this.#capture.contents.isLog(path);
+  }
+
+  /** A program that writes faster than the network would make each pass longer than the last. */
+  readonly #step = async (chased?: string): Promise<void> => {
+    const { chaseMs, chasedPathsMax } = FOLDER_LIMITS;
+    const changes = this.#changes;
+    const isChasing = changes.size > chasedPathsMax || (chased && changes.get(chased));
+    if (isChasing && performance.now() - this.#startedMs > chaseMs) this.#pause();
+    await (this.outbox.isFull ? this.outbox.send() : pace());
+    this.progressMs = performance.now();
+    this.#parts.signal.throwIfAborted();
+  };
+
+  #pause(): void {
+    if (!this.#isPaused) this.#parts.program.pause();
+    this.#isPaused = true;
+  }
+}

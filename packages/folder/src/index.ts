@@ -1,0 +1,24 @@
+/**
+ * A program's folders as a durable state machine, for `bellwether run --data`.
+ *
+ * @packageDocumentation
+ * @internal
+ */
+
+export { FolderError } from './errors.ts';
+export type { Follower } from './follower/follower.ts';
+export type { Program } from './follower/session.ts';
+export { ADOPT_MARKER } from './local/exclusions.ts';
+export type { FolderPlace } from './local/local-folders.ts';
+export { journalModeOf } from './local/sqlite-files.ts';
+export type { Survey } from './local/survey.ts';
+export type { Notice } from './notices.ts';
+export { type FolderGroup, FolderReplica, type FolderStatus } from './replica.ts';
+export { appliedIndexOf, FOLDER_GROUP, FolderMachine } from './state/machine.ts';
+export {
+  changesIn,
+  type FolderChange,
+  type FolderSummary,
+  summarizeFolder,
+} from './state/reading.ts';
+export { saveFolder } from './state/save-folder.ts';

@@ -1,0 +1,57 @@
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const GIB = 1024 * MIB;
+
+/** The unit in which files are stored and compared. It is part of the format. */
+export const BLOCK_BYTES = 4 * KIB;
+
+/** Limits of the replicated folder. Names include the unit. */
+export const FOLDER_LIMITS = {
+  /** Every replica has a table of all names and blocks in memory. */
+  entriesMax: 1_000_000,
+  bytesMax: 64 * GIB,
+  /** The size of one read, and of one part of a snapshot. */
+  chunkBytes: 256 * KIB,
+  /** Work on the event loop pauses after this long, so that leases and requests continue. */
+  sliceMs: 3,
+  commandBytes: 512 * KIB,
+  /** Changes that wait in memory. A lease's renewal may queue behind this much on the network. */
+  unsentBytesMax: 2 * MIB,
+  /** Unused blocks are looked for after this much has been written, or this share of the store. */
+  sweepBytesMin: 32 * MIB,
+  sweepShare: 1 / 16,
+  /** The table is written anew when it has doubled, and has grown by this much. */
+  tableGrowthBytesMin: 4 * MIB,
+  retryMs: 500,
+  markerPollMs: 1_000,
+
+  /** A change for which no output waits is replicated after this long. */
+  backgroundMs: 100,
+  /** That wait grows by this much for each MiB that the previous pass had to compare. */
+  backgroundMsPerMib: 5,
+  backgroundMsMax: 30_000,
+  /** The program is paused after this many attempts to read a consistent state. */
+  roundsMax: 3,
+  /** Also if a pass has taken this long, and the file being read or this many others change. */
+  chaseMs: 50,
+  chasedPathsMax: 256,
+  /** A smaller file is always compared in full, and is sent again when it is renamed. */
+  largeFileBytes: 256 * KIB,
+  /** A file of this size that has been compared in full this often is reported. */
+  slowFileBytes: 8 * MIB,
+  slowComparisons: 20,
+  /** Output waits this long for a file that cannot be read, and is then refused. */
+  faultMs: 5_000,
+
+  /** A standby collects changes for this long before it writes them to its folder. */
+  mirrorMs: 100,
+  /** One that stops gets this long to write the last of them. */
+  closeMs: 2_000,
+  /** A replica that may write to its folder records that for this long ahead. */
+  stampMs: 20_000,
+
+  /** The background comparison reads a chunk or a file at this interval. */
+  verifyStepMs: 20,
+  verifyFirstMs: 60_000,
+  verifyEveryMs: 3_600_000,
+} as const;

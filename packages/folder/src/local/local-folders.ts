@@ -1,0 +1,189 @@
+import * as fs from 'node:fs';
+import { FolderError, unlessGone } from '../errors.ts';
+import { pace } from '../pace.ts';
+import { bytesOfText, nameOf, native, parentOf, PathMap, rootOf, textOfBytes } from '../paths.ts';
+import type { Entry } from '../state/entry.ts';
+import { COMPANION, exclusionsOf } from './exclusions.ts';
+import { Watch, type WatchListener } from './watch.ts';
+
+export interface FolderPlace {
+  /** The same on all replicas. */
+  readonly name: string;
+  readonly path: string;
+}
+
+export interface LocalOptions {
+  readonly folders: readonly FolderPlace[];
+  readonly exclude: readonly string[];
+  /** Bellwether's own directories, which are left out if they lie in a folder. */
+  readonly ownDirectories: readonly string[];
+  /** For tests; see `Watch`. */
+  readonly eventsMax?: number | undefined;
+}
+
+/** What this replica last saw of a name on its disk. */
+export interface Known {
+  readonly ino: number;
+  /** NaN if the file could have changed without a new time. */
+  ctimeMs: number;
+  /** The stored entry that it equalled then, if that is known. */
+  entry: Entry | undefined;
+}
+
+const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_DIRECTORY } = fs.constants;
+
+/** The program's folders on this machine. No method follows a link out of them. */
+export class LocalFolders {
+  readonly watch: Watch;
+  readonly known = new PathMap<Known>();
+  /** The real path of each folder, by its name. */
+  readonly roots: ReadonlyMap<string, string>;
+  readonly exclude: readonly string[];
+  readonly #exclusions: RegExp;
+  readonly #own: readonly string[];
+  readonly #byInode = new Map<number, string>();
+
+  /** Creates the folders that are missing. */
+  constructor({ folders, exclude, ownDirectories, eventsMax }: LocalOptions) {
+    const real = (path: string, mode = 0o777): string => {
+      fs.mkdirSync(path, { recursive: true, mode });
+      return fs.realpathSync.native(path, 'latin1');
+    };
+    this.roots = new Map(folders.map(({ name, path }) => [bytesOfText(name), real(path)]));
+    this.exclude = exclude;
+    this.#exclusions = exclusionsOf(exclude);
+    this.#own = ownDirectories.flatMap((path) => this.pathOf(real(path, 0o700)) ?? []);
+    this.watch = new Watch(eventsMax);
+  }
+
+  /** Passes on the events of names that are replicated. */
+  listen(listener: WatchListener | undefined): void {
+    this.watch.listener = listener && {
+      onOverflow: () => listener.onOverflow(),
+      onEvent: (path, type) => {
+        const parent = parentOf(path);
+        // An event of a watched directory itself has that directory's name.
+        const root = this.roots.get(parent);
+        if (root !== undefined && nameOf(root) === nameOf(path)) listener.onEvent(parent, 'rename');
+        if (!this.isExcluded(path)) listener.onEvent(path, type);
+      },
+    };
+  }
+
+  placeOf(path: string): string {
+    const root = rootOf(path);
+    return this.roots.get(root)! + path.slice(root.length);
+  }
+
+  /** Undefined for a real path outside the folders. */
+  pathOf(place: string): string | undefined {
+    for (const [name, root] of this.roots)
+      if (place === root || place.startsWith(`${root}/`)) return name + place.slice(root.length);
+    return undefined;
+  }
+
+  /** For messages. */
+  describe(path: string): string {
+    return textOfBytes(this.placeOf(path));
+  }
+
+  /** A database and its journal are only useful together. */
+  isExcluded(path: string): boolean {
+    if (this.#own.some((it) => path === it || path.startsWith(`${it}/`))) return true;
+    const isMatch = this.#exclusions.test(path);
+    const database = path.replace(COMPANION, '');
+    if (database === path) return isMatch;
+    return this.#exclusions.test(database) || (isMatch && !this.#exists(database));
+  }
+
+  stat(path: string): fs.Stats | undefined {
+    return unlessGone(() => fs.lstatSync(native(this.placeOf(path)), { throwIfNoEntry: false }));
+  }
+
+  /** The paths in a directory, without the excluded ones. */
+  async list(path: string): Promise<string[]> {
+    const place = native(this.placeOf(path));
+    const paths: string[] = [];
+    for (const name of unlessGone(() => fs.readdirSync(place, 'latin1')) ?? []) {
+      if (!this.isExcluded(`${path}/${name}`)) paths.push(`${path}/${name}`);
+      await pace();
+    }
+    return paths;
+  }
+
+  /** False if a link has taken the place of this directory, or of one above it. */
+  isReal(path: string): boolean {
+    const place = this.placeOf(path);
+    return unlessGone(() => fs.realpathSync.native(native(place), 'latin1')) === place;
+  }
+
+  readLink(path: string): string | undefined {
+    const place = native(this.placeOf(path));
+    try {
+      return fs.readlinkSync(place, 'latin1');
+    } catch (error) {
+      if (this.stat(path)?.isSymbolicLink()) throw error;
+      return undefined;
+    }
+  }
+
+  /** Undefined if it is gone, or if a link has taken the place of it or of a directory above it. */
+  open(path: string, flags = O_RDONLY): number | undefined {
+    const place = this.placeOf(path);
+    const descriptor = unlessGone(() =>
+      fs.openSync(native(place), flags | O_NOFOLLOW | O_NONBLOCK),
+    );
+    if (descriptor === undefined) return undefined;
+    if (fs.readlinkSync(`/proc/self/fd/${descriptor}`, 'latin1') === place) return descriptor;
+    fs.closeSync(descriptor);
+    return undefined;
+  }
+
+  /**
+   * Passes a name for `path` that stays in its directory, whatever happens to the names above it. A
+   * read-only directory is writable meanwhile.
+   *
+   * @throws FolderError if that directory is missing
+   */
+  inParent<T>(path: string, use: (place: string | Buffer) => T): T {
+    const parent = this.open(parentOf(path), O_RDONLY | O_DIRECTORY);
+    if (parent === undefined) throw new FolderError(`${this.describe(parentOf(path))} is gone`);
+    const { mode, uid } = fs.fstatSync(parent);
+    const isLocked = (mode & 0o200) === 0 && uid === process.geteuid?.();
+    try {
+      if (isLocked) fs.fchmodSync(parent, mode | 0o200);
+      return use(native(`/proc/self/fd/${parent}/${nameOf(path)}`));
+    } finally {
+      if (isLocked) fs.fchmodSync(parent, mode);
+      fs.closeSync(parent);
+    }
+  }
+
+  /** The first known name of a file. Its number may since have been given to another. */
+  pathOfInode(ino: number): string | undefined {
+    const path = this.#byInode.get(ino);
+    return path !== undefined && this.known.get(path)?.ino === ino ? path : undefined;
+  }
+
+  remember(path: string, known: Known, role: 'file' | 'other'): void {
+    this.#release(path);
+    this.known.set(path, known);
+    if (role === 'file') this.#byInode.set(known.ino, path);
+  }
+
+  /** Only this name. What is below it is forgotten first. */
+  forget(path: string): void {
+    this.#release(path);
+    this.known.set(path, undefined);
+    this.watch.remove(path);
+  }
+
+  #exists(path: string): boolean {
+    return fs.existsSync(native(this.placeOf(path)));
+  }
+
+  #release(path: string): void {
+    const ino = this.known.get(path)?.ino;
+    if (ino !== undefined && this.#byInode.get(ino) === path) this.#byInode.delete(ino);
+  }
+}

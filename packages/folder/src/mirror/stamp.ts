@@ -1,0 +1,65 @@
+/*
+ * The file `folders.json` in the state directory, in format 1. It says until when this replica or
+ * its program may have written to the folders. After a restart, an older difference is a change that
+ * was never acknowledged, or one that the cluster has since made. A newer one is somebody else's.
+ */
+import { readFileSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PRIVATE_FILE } from '@bellwether/cluster/internal';
+import { FOLDER_LIMITS } from '../limits.ts';
+import type { LocalFolders } from '../local/local-folders.ts';
+
+const FORMAT = 1;
+
+export class Stamp {
+  readonly #file: string;
+  readonly #local: LocalFolders;
+  #untilMs = 0;
+  #written: Promise<unknown> = Promise.resolve();
+
+  constructor(directory: string, local: LocalFolders) {
+    this.#file = join(directory, 'folders.json');
+    this.#local = local;
+  }
+
+  /** 0 for other folders or exclusions, and for a file that cannot be read. */
+  read(): number {
+    try {
+      const stored = JSON.parse(readFileSync(this.#file, 'utf8')) as Record<string, unknown>;
+      const isOurs = stored['format'] === FORMAT && stored['folders'] === this.#identity();
+      return isOurs ? Math.min(Number(stored['untilMs']) || 0, Date.now()) : 0;
+    } catch {
+      return 0;
+    }
+  }
+
+  /** Call it while writing. */
+  extend(): void {
+    const { stampMs } = FOLDER_LIMITS;
+    if (Math.abs(this.#untilMs - stampMs - Date.now()) > stampMs / 2)
+      void this.#write(Date.now() + stampMs);
+  }
+
+  /** Nothing more is written. */
+  async end(): Promise<void> {
+    if (this.#untilMs > 0) await this.#write(Math.min(this.#untilMs, Date.now() + 1));
+  }
+
+  /** A failure only means that more is set aside. */
+  #write(untilMs: number): Promise<unknown> {
+    this.#untilMs = untilMs;
+    const write = async (): Promise<void> => {
+      const text = JSON.stringify({ format: FORMAT, folders: this.#identity(), untilMs });
+      await writeFile(`${this.#file}.new`, text, { ...PRIVATE_FILE, flush: true });
+      await rename(`${this.#file}.new`, this.#file);
+    };
+    return (this.#written = this.#written.then(write).catch(() => undefined));
+  }
+
+  #identity(): string {
+    const local = this.#local;
+    const folders = [...local.roots].map(([name, place]) => [name, place, local.stat(name)?.ino]);
+    return JSON.stringify([folders.sort(), local.exclude.toSorted()]);
+  }
+}

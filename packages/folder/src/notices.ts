@@ -1,0 +1,13 @@
+/** Something that the operator should know. Paths are those on this machine. */
+export type Notice =
+  /** It was not the cluster's, and has been moved to `kept`. */
+  | { readonly type: 'setAside'; readonly path: string; readonly kept: string }
+  /** It had changed without an event, and a comparison has found that. */
+  | { readonly type: 'missed'; readonly path: string }
+  /** Each change makes the supervisor read all of it. */
+  | { readonly type: 'slowFile' | 'slowDatabase'; readonly path: string; readonly bytes: number }
+  /** A marker that was created in a folder in use has been deleted. */
+  | { readonly type: 'markerIgnored'; readonly path: string }
+  | { readonly type: 'converted'; readonly path: string };
+
+export type OnNotice = (notice: Notice) => void;

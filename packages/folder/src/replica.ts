@@ -1,0 +1,311 @@
+import * as fs from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { onceAborted } from '@bellwether/basics';
+import { isClusterError } from '@bellwether/cluster';
+import { FolderError } from './errors.ts';
+import { type Begun, Follower } from './follower/follower.ts';
+import type { Program } from './follower/session.ts';
+import { FOLDER_LIMITS } from './limits.ts';
+import { ADOPT_MARKER } from './local/exclusions.ts';
+import { isSettled } from './local/files.ts';
+import { LocalFolders, type LocalOptions } from './local/local-folders.ts';
+import { convertToWal, mayBeDatabase } from './local/sqlite-files.ts';
+import { survey, type Survey } from './local/survey.ts';
+import { Mirror } from './mirror/mirror.ts';
+import { SetAside } from './mirror/set-aside.ts';
+import { Stamp } from './mirror/stamp.ts';
+import type { OnNotice } from './notices.ts';
+import { bytesOfText, native, textOfBytes } from './paths.ts';
+import { FolderMachine, type Outcome } from './state/machine.ts';
+import { encode } from './state/operations.ts';
+import { StoreClosed } from './state/store.ts';
+import { verify } from './verifier.ts';
+
+export interface ReplicaOptions extends LocalOptions {
+  readonly stateDirectory: string;
+  /** Other replicas on this machine use the same folders, so only the active one may touch them. */
+  readonly isShared: boolean;
+  readonly onNotice: OnNotice;
+}
+
+/** The group in which `machine` runs. */
+export interface FolderGroup {
+  propose(command: Uint8Array, options: { readonly signal: AbortSignal }): Promise<Outcome>;
+}
+
+export interface Takeover {
+  /** Higher than that of any earlier active replica. */
+  readonly token: number;
+  readonly replica: string;
+  readonly version: number;
+  readonly program: Program;
+  /** Called when this replica is up to date, before any change. It throws to give up. */
+  readonly approve: (status: FolderStatus) => void;
+}
+
+/** Folders are given by their names. */
+export interface FolderStatus {
+  /** This replica's folders that the cluster does not have yet. */
+  readonly unadopted: readonly string[];
+  /** Those that an operator has marked to replace the cluster's. */
+  readonly chosen: readonly string[];
+  /** The cluster's folders that have files, and that this replica has not been given. */
+  readonly missing: readonly string[];
+  readonly version: number;
+  /** Of the stored state, with any change that is under way. */
+  readonly files: number;
+  readonly bytes: number;
+  /** True if a takeover would have little to write. */
+  readonly isReady: boolean;
+  readonly problem: string | undefined;
+}
+
+/** One replica of the folders. It mirrors them, or, while it is active, replicates their changes. */
+export class FolderReplica {
+  readonly machine = new FolderMachine();
+  /** When the latest background comparison ended. */
+  verifiedMs: number | undefined;
+  readonly #options: ReplicaOptions;
+  readonly #local: LocalFolders;
+  readonly #stamp: Stamp;
+  readonly #closed = new AbortController();
+  #group!: FolderGroup;
+  #chosen: readonly string[];
+  #mirror: Mirror | undefined;
+  #follower: Follower | undefined;
+  #tenure: { readonly ended: AbortController; readonly started: Promise<unknown> } | undefined;
+  #stamping: NodeJS.Timeout | undefined;
+
+  /** Creates the folders that are missing. @throws system errors */
+  constructor(options: ReplicaOptions) {
+    this.#options = options;
+    this.#local = new LocalFolders(options);
+    this.#stamp = new Stamp(options.stateDirectory, this.#local);
+    this.#chosen = options.isShared ? [] : this.#marked([...this.#local.roots.keys()]);
+    this.machine.onOpened = (store) => this.#mirror?.follow(store);
+  }
+
+  /** Undefined while the store is being repaired. */
+  get status(): FolderStatus | undefined {
+    const tree = this.machine.store?.tree;
+    if (tree === undefined) return undefined;
+    const { roots } = this.#local;
+    const unadopted = [...roots.keys()].filter((it) => tree.published(it) === undefined);
+    const isMissing = (it: string): boolean =>
+      !roots.has(it) && tree.published(it) !== undefined && tree.hasChildren(it);
+    return {
+      unadopted: unadopted.map(textOfBytes),
+      chosen: [...new Set([...this.#chosen, ...this.#marked(unadopted)])].map(textOfBytes),
+      missing: tree.childrenOf('').filter(isMissing).map(textOfBytes),
+      version: tree.version,
+      files: tree.files,
+      bytes: tree.bytes,
+      isReady: this.#mirror?.isReady ?? true,
+      problem:
+        this.machine.databaseFacts.problem() ?? this.#follower?.problem ?? this.#mirror?.problem,
+    };
+  }
+
+  /** Call it when the group has applied all that was committed. */
+  start(group: FolderGroup): void {
+    this.#group = group;
+    if (!this.#options.isShared) this.#startMirror(this.#stamp.read());
+    void this.#keepVerifying();
+    const timer = setInterval(() => this.#removeLateMarkers(), FOLDER_LIMITS.markerPollMs).unref();
+    onceAborted(this.#closed.signal, () => clearInterval(timer));
+  }
+
+  survey(names: readonly string[], depth: 'names' | 'contents'): Promise<Survey> {
+    return survey(this.#local, names.map(bytesOfText), depth);
+  }
+
+  /** Whether a real path lies in a folder, and is not excluded. */
+  covers(place: string): 'replicated' | 'excluded' | 'outside' {
+    const path = this.#local.pathOf(bytesOfText(place));
+    if (path === undefined) return 'outside';
+    return this.#local.isExcluded(path) ? 'excluded' : 'replicated';
+  }
+
+  /** A file of the active replica may have changed without an event. */
+  doubt(place: string): void {
+    if (this.covers(place) === 'replicated')
+      this.#follower?.doubt(this.#local.pathOf(bytesOfText(place))!, 0);
+  }
+
+  /**
+   * Resolves when the folders have every acknowledged change, or have been adopted. Changes are
+   * replicated once the result's `start` has been called. `deactivate` must follow in any case.
+   *
+   * @throws FolderError; system errors; the errors of `approve`
+   */
+  activate(takeover: Takeover): Promise<Follower> {
+    const ended = new AbortController();
+    const started = this.#takeOver(takeover, ended.signal);
+    this.#tenure = { ended, started: started.catch(() => undefined) };
+    return started;
+  }
+
+  /** Call it when no process of the program is left. Unsent changes are dropped. */
+  async deactivate(): Promise<void> {
+    const tenure = this.#tenure;
+    if (tenure === undefined) return;
+    tenure.ended.abort(new FolderError('this replica is no longer the active one'));
+    if (this.#options.isShared) this.#mirror?.stop();
+    await tenure.started;
+    await this.#follower?.close();
+    clearInterval(this.#stamping);
+    // The files of a folder whose adoption has failed are not the cluster's.
+    const ownUntilMs = this.#stamping === undefined ? 0 : Date.now() + 1;
+    this.#tenure = this.#follower = this.#stamping = undefined;
+    if (this.#options.isShared) await this.#endMirror();
+    else if (this.#mirror === undefined && !this.#closed.signal.aborted)
+      this.#startMirror(ownUntilMs);
+  }
+
+  /** Gives the closed databases in rollback mode a WAL. */
+  async convertToWal(): Promise<void> {
+    const { known } = this.#local;
+    const draft = [...(this.machine.store?.tree.draft ?? [])];
+    const isCandidate = ([path, { size }]: (typeof draft)[number]): boolean =>
+      mayBeDatabase(size) && known.get(path) !== undefined;
+    const paths = draft.filter(isCandidate).map(([path]) => path);
+    for (const path of await convertToWal(this.#local, paths))
+      this.#options.onNotice({ type: 'converted', path: this.#local.describe(path) });
+  }
+
+  /** One whole comparison. What it finds is repaired or replicated afterwards. */
+  async verify(stepMs = 0): Promise<void> {
+    const doubt = (path: string, offset: number): void =>
+      (this.#follower ?? this.#mirror)?.doubt(path, offset);
+    const { signal } = this.#closed;
+    try {
+      await verify({ local: this.#local, store: () => this.machine.store, doubt, signal }, stepMs);
+      this.verifiedMs = Date.now();
+    } finally {
+      // The replicas compare their digests at each command, and a damaged one is then repaired.
+      await this.#group.propose(encode([]), { signal });
+    }
+  }
+
+  /** A standby's folders are left as they were published last, if that takes little. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.deactivate();
+    const mirror = this.#mirror;
+    const timer = setTimeout(() => mirror?.stop(), FOLDER_LIMITS.closeMs);
+    if (mirror?.isReady) await mirror.catchUp().catch(() => undefined);
+    clearTimeout(timer);
+    await this.#endMirror();
+    await this.#stamp.end();
+  }
+
+  async #takeOver(takeover: Takeover, signal: AbortSignal): Promise<Follower> {
+    const { program, version } = takeover;
+    const [local, { onNotice, isShared }] = [this.#local, this.#options];
+    const begin = () => this.#begin(takeover, signal);
+    const begun = await begin();
+    const status = this.status!;
+    takeover.approve(status);
+    const adopted = [...status.unadopted, ...status.chosen].map(bytesOfText);
+    if (isShared) this.#startMirror(Infinity);
+    await abortable(this.#mirror!.catchUp(), signal);
+    if (begun.store.isClosed) throw new StoreClosed('its copy of the folder is being repaired');
+    this.#mirror!.stop();
+    this.#mirror = undefined;
+    for (const it of local.known.all.values()) if (!isSettled(it.ctimeMs)) it.ctimeMs = NaN;
+    const propose = (command: Uint8Array) => this.#group.propose(command, { signal });
+    const parts = { local, program, version, propose, begin, onNotice, signal };
+    const follower = (this.#follower = new Follower(parts, begun));
+    if (adopted.length > 0) {
+      // A marker that outlived its adoption would replace the cluster's folder again.
+      follower.adopt(adopted, () => this.#removeMarkers(adopted));
+      follower.start();
+      await abortable(follower.untilReplicated(), signal);
+    }
+    if (isShared) return follower;
+    this.#stamp.extend();
+    this.#stamping = setInterval(() => this.#stamp.extend(), FOLDER_LIMITS.stampMs / 10);
+    return follower;
+  }
+
+  async #begin({ token, replica }: Takeover, signal: AbortSignal): Promise<Begun> {
+    const command = encode([{ type: 'begin', token, replica: bytesOfText(replica) }]);
+    for (;;) {
+      const outcome = await this.#group.propose(command, { signal }).catch((error: unknown) => {
+        if (!isClusterError(error, 'OUTCOME_UNKNOWN')) throw error;
+      });
+      const { store } = this.machine;
+      if (outcome?.isAccepted === false) throw new FolderError('another replica has taken over');
+      if (outcome !== undefined && store !== undefined) return { store, session: outcome.session };
+      await delay(FOLDER_LIMITS.retryMs, undefined, { signal });
+    }
+  }
+
+  #startMirror(ownUntilMs: number): void {
+    const { stateDirectory, onNotice, isShared } = this.#options;
+    const local = this.#local;
+    const aside = new SetAside(stateDirectory, local);
+    const onWritten = (): void => void (isShared || this.#stamp.extend());
+    this.#mirror = new Mirror({
+      local,
+      aside,
+      onNotice,
+      chosen: this.#chosen,
+      ownUntilMs,
+      onWritten,
+    });
+    if (this.machine.store !== undefined) this.#mirror.follow(this.machine.store);
+  }
+
+  async #endMirror(): Promise<void> {
+    await this.#mirror?.close();
+    this.#mirror = undefined;
+    for (const path of [...this.#local.known.all.keys()]) this.#local.forget(path);
+    this.#local.watch.clear();
+  }
+
+  #marked(roots: readonly string[]): readonly string[] {
+    return roots.filter((root) => fs.existsSync(this.#markerOf(root)));
+  }
+
+  #removeMarkers(roots: readonly string[]): void {
+    for (const root of roots) fs.rmSync(this.#markerOf(root), { force: true });
+    this.#chosen = [];
+  }
+
+  /** At the next start, such a marker would make an outdated folder the cluster's. */
+  #removeLateMarkers(): void {
+    const tree = this.machine.store?.tree;
+    const inUse = [...this.#local.roots.keys()].filter((it) => tree?.published(it) !== undefined);
+    for (const root of this.#marked(inUse.filter((it) => !this.#chosen.includes(it)))) {
+      fs.rm(this.#markerOf(root), (error) => {
+        const path = this.#local.describe(`${root}/${ADOPT_MARKER}`);
+        if (!error) this.#options.onNotice({ type: 'markerIgnored', path });
+      });
+    }
+  }
+
+  #markerOf(root: string): string | Buffer {
+    return native(this.#local.placeOf(`${root}/${ADOPT_MARKER}`));
+  }
+
+  async #keepVerifying(): Promise<void> {
+    const { verifyFirstMs, verifyEveryMs, verifyStepMs } = FOLDER_LIMITS;
+    const { signal } = this.#closed;
+    for (let restMs: number = verifyFirstMs; !signal.aborted;) {
+      await delay(restMs, undefined, { signal, ref: false }).catch(() => undefined);
+      if (signal.aborted) return;
+      restMs = await this.verify(verifyStepMs).then(
+        () => verifyEveryMs,
+        () => verifyFirstMs,
+      );
+    }
+  }
+}
+
+function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = onceAborted(signal, () => reject(signal.reason as Error));
+    promise.then(resolve, reject).finally(stop).catch(reject);
+  });
+}
