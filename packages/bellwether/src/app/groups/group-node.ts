@@ -15,6 +15,7 @@ import {
   type GroupVoters,
   openMachine,
 } from '@bellwether/cluster/internal';
+import { groupNoun } from '../../common/text/group-noun.ts';
 import type { AssembledNode } from '../../node/assembled-node.ts';
 import { applicationLogOf } from '../../node/groups/catalogue-log.ts';
 import type { NodeGroups } from '../../node/groups/node-groups.ts';
@@ -22,7 +23,7 @@ import type { ProtocolService } from '../../node/protocol-service.ts';
 
 /** A group's name in messages. */
 export const titleOf = (kind: GroupKind | undefined, name: string): string =>
-  `${kind === 'sqlite' ? 'database' : 'group'} ${JSON.stringify(name)}`;
+  `${groupNoun(kind)} ${JSON.stringify(name)}`;
 
 /** The names of the replicas on which a group is open and serves. */
 type UsersOf = (name: string) => Promise<readonly string[]>;
@@ -85,7 +86,10 @@ export class GroupNode {
       .finally(() => realTime.clearTimeout(reminder));
     const record = this.changes.recordOf(name);
     if (record.kind !== kind) {
-      const owner = record.kind === 'sqlite' ? 'a database' : 'another kind of group';
+      const owner =
+        groupNoun(record.kind) === 'group'
+          ? 'another kind of group'
+          : `a ${groupNoun(record.kind)}`;
       const message = `the name "${name}" belongs to ${owner}: choose another`;
       throw new ClusterError('BAD_OPTIONS', message);
     }

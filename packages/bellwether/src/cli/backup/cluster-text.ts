@@ -1,6 +1,7 @@
 import type { SurvivingGroup, SurvivorReport } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { serverIdOf } from '../../common/server-id.ts';
+import { groupNoun } from '../../common/text/group-noun.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ClusterSummary, GroupSummary } from '../../zookeeper/backup-format/cluster-file.ts';
 import { counted } from './restore-text.ts';
@@ -24,7 +25,7 @@ export function clusterText(
   ];
   if (states !== undefined) {
     const held = states.map(({ name, kind, bytes }) => [
-      kind === 'sqlite' ? 'database' : 'group',
+      groupNoun(kind),
       `${name}, ${counted(bytes, 'byte')}`,
     ]);
     const trees = groups.map((it) => [

@@ -32,7 +32,8 @@ export function machineViews({ keeper }: EmbeddedNode, check: PeerCheck): Dashbo
     },
     questions: {
       databases: async ({ view, query }) => {
-        const rows = (await groupsSeenBy(view)).filter(({ kind }) => kind === 'sqlite');
+        const all = await groupsSeenBy(view);
+        const rows = all.filter(({ kind }) => kind === 'sqlite' || kind === 'folder');
         const page = groupsPage(rows, groupsQueryIn(query));
         return withSchemas(page, (name) => find(name)?.inspection.database);
       },

@@ -2,6 +2,7 @@
 import { HEALTH_EXIT_CODES } from '../../common/exit-codes.ts';
 import { oneLine } from '../../common/log/line-format.ts';
 import { digits } from '../../common/text/digits.ts';
+import { groupNoun } from '../../common/text/group-noun.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import type { ClusterHealth } from './cluster-health.ts';
 import type { GroupHealth } from './group-health.ts';
@@ -26,13 +27,13 @@ export function appHealthText(health: AppHealth): string {
     REPLICA_HEADINGS,
     nodes.map((node) => replicaCells(node, health)),
   );
-  const ofKind = (kind: GroupHealth['kind'], heading: string): readonly string[] => {
+  const ofKind = (kind: GroupHealth['kind']): readonly string[] => {
     const rows = groups.filter((it) => it.kind === kind).map((it) => groupCells(it, health));
-    return tableOf([heading, ...GROUP_HEADINGS], rows);
+    return tableOf([groupNoun(kind), ...GROUP_HEADINGS], rows);
   };
   return [headline(health), ...programLines(health), quorumLine(health), ...witnessLines(health)]
     .concat(notes)
-    .concat(replicas, ofKind('sqlite', 'database'), ofKind('machine', 'group'))
+    .concat(replicas, ofKind('folder'), ofKind('sqlite'), ofKind('machine'))
     .concat(problemLines(problems))
     .map((line) => `${oneLine(line)}\n`)
     .join('');

@@ -18,7 +18,7 @@ import { freeBytes } from '../../service/backup/temporary-directory.ts';
 import type { ConsensusClient } from '../../service/channel/consensus-client.ts';
 import { ifReadable } from '../../service/formation/stored-replicas.ts';
 import { decodePreamble } from '../../shared/snapshot-preamble.ts';
-import { databaseFactsOf } from '../database-facts.ts';
+import { type DatabaseFacts, databaseFactsOf } from '../database-facts.ts';
 import { type ClusterOptions, historyOf } from '../options.ts';
 import { STATE_FOLDER } from '../../service/state-directory.ts';
 
@@ -51,7 +51,7 @@ export function keepHistoryBases(
     if (firstIndex <= 1 || consensus.status.repair !== undefined) return;
     if (firstIndex === tried.firstIndex && realTime.nowMs() < tried.untilMs) return;
 
-    const fits = stateBytesIn(options) <= roomOf(options, bounds) * baseShareMax;
+    const fits = stateBytesIn(options, database) <= roomOf(options, bounds) * baseShareMax;
     // Finding the newest base blocks for a read of each later checkpoint.
     if (fits && !isDue(options, group, bounds)) return;
     tried = { firstIndex, untilMs: realTime.nowMs() + bounds.ageMsMax / 4 };
@@ -63,11 +63,13 @@ export function keepHistoryBases(
 }
 
 /** The databases of a node share its history, and must not push out each other's bases. */
-function stateBytesIn({ dataDir }: Options): number {
+function stateBytesIn({ dataDir }: Options, own: DatabaseFacts): number {
   const folder = join(dataDir, STATE_FOLDER);
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  const files = names.filter((name) => name.endsWith('.sqlite'));
-  return files.reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
+  // Not recursive: the state of a folder may have a file for each of the program's.
+  const files = readdirSync(folder).map((name) => join(folder, name, 'database.sqlite'));
+  const sizes = files.map((file) => ifReadable(() => statSync(file).size) ?? 0);
+  // A folder is the only group of its node.
+  return sizes.reduce((sum, size) => sum + size, 0) || own.bytes();
 }
 
 /** The size that the history may reach. */

@@ -241,7 +241,7 @@ function isManifest(value: unknown): value is Manifest {
   return groups.every((group: unknown) => {
     if (!isRecord(group)) return false;
     const { id, name, nodes = [], portOffset = 0 } = group;
-    const kinds: unknown[] = kind === 'app' ? ['sqlite', 'machine'] : [undefined];
+    const kinds: unknown[] = kind === 'app' ? ['sqlite', 'folder', 'machine'] : [undefined];
     if (!kinds.includes(group['kind'])) return false;
     const isId = isCount(id) && id > 0 && id <= newestGroup;
     return isId && isGroupName(name) && isIds(nodes) && Number.isInteger(portOffset);

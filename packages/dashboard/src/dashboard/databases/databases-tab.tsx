@@ -18,9 +18,10 @@ export function DatabasesTab({ api, state }: Parts) {
   const { answer, error } = useQuery(ask, [state.address, position], REFRESH_MS);
   if (error !== undefined) return <Notice tone="bad">{error}</Notice>;
   if (answer === undefined) return <p class="muted">Loading …</p>;
+  const isFolder = answer.matching === 1 && answer.groups[0]?.kind === 'folder';
   return (
     <>
-      <h1>{product === 'database' ? 'Database' : 'Databases'}</h1>
+      <h1>{isFolder ? 'Folder' : product === 'database' ? 'Database' : 'Databases'}</h1>
       {answer.matching === 0 && (
         <div class="panel empty">
           <h2>There are no databases</h2>
@@ -40,12 +41,13 @@ export function DatabasesTab({ api, state }: Parts) {
 
 function Database({ row }: { readonly row: DatabaseRow }) {
   const naming = useNaming();
-  const { name, leader, members, tolerance, bytes, schema } = row;
+  const { name, kind, leader, members, tolerance, bytes, schema } = row;
+  const isOpen = kind === 'folder' ? bytes !== undefined : schema !== null;
   const serving = members.filter(({ state }) => state !== 'silent' && state !== 'waiting');
   const actions = (
     <span class="row">
       <GroupState group={row} />
-      <a href={hrefOf('cluster', '', schema === null ? '' : name)}>Details</a>
+      <a href={hrefOf('cluster', '', isOpen ? name : '')}>Details</a>
     </span>
   );
   return (
@@ -60,7 +62,11 @@ function Database({ row }: { readonly row: DatabaseRow }) {
           ]}
         />
         <Members group={row} />
-        {schema === null ? (
+        {kind === 'folder' ? (
+          <p class="muted">
+            The program's files. <code>bellwether history --data</code> lists their changes.
+          </p>
+        ) : schema === null ? (
           <p class="muted">This {naming.noun} has no open copy, so it cannot list the tables.</p>
         ) : (
           <Schema {...schema} />

@@ -1,4 +1,5 @@
 import { digits } from '../../../common/text/digits.ts';
+import { groupNoun } from '../../../common/text/group-noun.ts';
 import type { OfGroups, ProblemFields, Subject, Words } from '../problem.ts';
 
 /** The names of an application's replicas, by node id. */
@@ -65,8 +66,7 @@ export function groupNames(
 ): string {
   const more = groupCount > NAMES_MAX ? ` and ${digits(groupCount - NAMES_MAX)} more` : '';
   const listed = names.slice(0, NAMES_MAX).map((name) => (kind ? `"${name}"` : name));
-  const noun = kind === 'sqlite' ? 'database' : 'group';
-  return `${noun}${groupCount === 1 ? '' : 's'} ${listed.join(', ')}${more}`;
+  return `${groupNoun(kind)}${groupCount === 1 ? '' : 's'} ${listed.join(', ')}${more}`;
 }
 
 export const groupTitle = ({ name, kind }: { name: string } & Pick<OfGroups, 'kind'>): string =>
