@@ -74,7 +74,7 @@ export function addTls(program: Command): void {
 
 /** In a replica's environment, a failure to reach the default server would look like an outage. */
 function noteIgnoredDiscovery(_: Command, command: Command): void {
-  const hasTarget = ['isForApp', 'admin', 'from', 'to', 'database'].some((it) =>
+  const hasTarget = ['isForApp', 'admin', 'from', 'to', 'database', 'data'].some((it) =>
     command.getOptionValue(it),
   );
   const isDefault = command.getOptionValueSource('server') === 'default' && !hasTarget;
@@ -82,7 +82,7 @@ function noteIgnoredDiscovery(_: Command, command: Command): void {
   process.stderr.write(
     'bellwether: this command line is for servers, and ignores BELLWETHER_DISCOVERY. An ' +
       'application takes health, status, failovers, locks, queues, backup, keep, sql and switchover, ' +
-      'without --group or --word, history --database, and restore --to DIR\n',
+      'without --group or --word, history --database or --data, and restore --to DIR\n',
   );
 }
 

@@ -5,16 +5,23 @@ import { saveAppBackup } from '../backup/app-backup.ts';
 import { replicasOf, rethrowForUser, type TimedAppOptions, titleOf } from './app-link.ts';
 
 /** Saves an application's backup, as `saveAppBackup` does. @throws UserError */
-export async function downloadAppBackup(
+export function downloadAppBackup(wanted: string, options: TimedAppOptions, progress: Progress) {
+  return downloadFromApp(wanted, options, (chunks, from) =>
+    saveAppBackup(chunks, { wanted, from }, progress),
+  );
+}
+
+/** @param save writes to `wanted`. It is called again if the replica fails. @throws UserError */
+export async function downloadFromApp<Saved>(
   wanted: string,
   options: TimedAppOptions,
-  progress: Progress,
-) {
+  save: (chunks: AsyncIterable<Uint8Array>, from: string) => Promise<Saved>,
+): Promise<{ readonly saved: Saved; readonly from: string }> {
   const replicas = await replicasOf(options);
   const from = titleOf(replicas);
   const link = new ReplicaLink(replicas, { service: 'admin' });
-  const saved = await downloadBackup(link, wanted, (chunks) =>
-    saveAppBackup(chunks, { wanted, from }, progress),
-  ).catch(rethrowForUser);
+  const saved = await downloadBackup(link, wanted, (chunks) => save(chunks, from)).catch(
+    rethrowForUser,
+  );
   return { saved, from };
 }

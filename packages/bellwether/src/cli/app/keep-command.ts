@@ -14,7 +14,9 @@ the machine of the replica to keep, while it runs.`;
 export function addKeep(program: Command, onExitCode: (code: number) => void): void {
   const command = program
     .command('keep')
-    .description('choose the replica to keep, when those of a database or state machine differ')
+    .description(
+      'choose the replica to keep, when those of a database, folder or state machine differ',
+    )
     .argument('[REPLICA]', 'its name in "bellwether health", or its node id')
     .option(
       '--database <name>',

@@ -8,6 +8,7 @@ import { UserError } from '../../common/user-error.ts';
 import type { AppHealth } from '../../remote/cluster-check/app-health.ts';
 import type { GroupHealth } from '../../remote/cluster-check/group-health.ts';
 import { groupTitle, type ReplicaNames, Voice } from '../../remote/cluster-check/wording/voice.ts';
+import { folderIn } from '../../tools/backup/stored-folder.ts';
 import { storedGroup } from '../../tools/backup/stored-group.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { removingOnSignal, withFileErrors } from '../file-work.ts';
@@ -88,7 +89,8 @@ function divergedAmong(groups: readonly GroupHealth[], name: string | undefined)
 
 /** The replica looks for the request while it knows of a difference. */
 async function keepDirectory(from: string, options: KeepOptions): Promise<Kept> {
-  const { directory, group } = storedGroup(from, options.database);
+  const folder = options.database === undefined ? await folderIn(from) : undefined;
+  const { directory, group } = folder ?? storedGroup(from, options.database);
   const file = new ComparisonFile(directory, group);
   if (!file.load()?.differences.length) {
     throw new UserError(`the replica in ${directory} is not known to differ. ${UNCHANGED}`);

@@ -20,11 +20,15 @@ or snapshot.<zxid> for one tree.
 
 The command uses a node's admin server, which accepts only local requests unless admin.snapshot
 allows others. You need all five permissions on / and read on every znode of each group, or a super user.
-An application needs only its secret or a certificate, and its backup always includes its databases.
+An application needs only its secret or a certificate, and its backup includes its databases and folder.
 See docs/operating/backup.md.
 
 With --database, FILE is an SQLite file with an earlier state of that database, rebuilt from the data
-directory of one replica, which may be running. See docs/operating/sqlite.md.`;
+directory of one replica, which may be running. See docs/operating/sqlite.md.
+
+With --data, FILE is a new or empty directory, which gets the folder of "bellwether run --data" as plain
+files. The present state comes from the cluster. With --from, --at or --before, or without a cluster,
+it comes from one replica's state directory. See docs/operating/folder-backups.md.`;
 
 const RESTORE_HELP = `
 FILE is a backup, or a snapshot from ZooKeeper 3.4 to 3.9. Its sessions and ephemerals are left out.
@@ -35,6 +39,7 @@ end. Groups that the cluster lacks are added. The command shows what will be los
 confirmation, and backs up the current state first. See docs/operating/backup.md.
 
 An application with databases or groups is restored with --to, while its replicas are stopped.
+With --data, --to gets only the folder of "bellwether run --data". See docs/operating/folder-backups.md.
 
 With --subtree, it restores only that subtree, and no session ends. See docs/operating/point-in-time.md.`;
 
@@ -96,6 +101,12 @@ export function addBackup(program: Command, onExitCode: (code: number) => void):
         '--database [name]',
         "write this database, or the backup's only one, to the SQLite file that --to names",
       ).conflicts(['group', 'subtree', 'clusterId', 'above']),
+    )
+    .addOption(
+      new Option(
+        '--data',
+        'write the folder of "bellwether run --data" as plain files into the directory that --to names',
+      ).conflicts(['database', 'group', 'subtree', 'clusterId', 'above']),
     );
   withCluster(withSubtree(restore))
     .addHelpText('after', RESTORE_HELP)

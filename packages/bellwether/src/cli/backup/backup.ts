@@ -20,6 +20,7 @@ import type { AppOptions } from '../app/app-options.ts';
 import { withPastTree } from '../history/past-tree.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { backUpAll, keptNotes, type Report } from './backup-all.ts';
+import { backUpFolder } from './backup-folder.ts';
 import { counted } from './restore-text.ts';
 import { savePastDatabase } from '../history/past-database.ts';
 
@@ -29,6 +30,7 @@ export interface BackupOptions extends ClusterOptions, AppOptions {
   readonly at?: PointInTime;
   readonly group?: string;
   readonly database?: string | true;
+  readonly data?: true;
   readonly json: boolean;
 }
 
@@ -49,6 +51,7 @@ export async function runBackup(wanted: string, options: BackupOptions): Promise
   }
   const progress = new ProgressLine();
   const report = await withFileErrors(async () => {
+    if (options.data) return await backUpFolder(wanted, options, progress);
     if (options.database !== undefined) return await savePastDatabase(wanted, options);
     if (options.isForApp === true) return await backUpApp(wanted, options, progress);
     if (options.all) return await backUpAll(wanted, options, progress);

@@ -34,7 +34,7 @@ export async function extractDatabase(
     say(`${title} would be written to ${to}.`);
     return { database };
   }
-  await removingOnSignal(unfinishedPath(to), () => saveDatabase(bytesOf(image, database), to));
+  await removingOnSignal(unfinishedPath(to), () => saveDatabase(stateBytesIn(image, database), to));
   const bytes = statSync(to).size;
   say(`${title} is in ${to}, an SQLite file of ${counted(bytes, 'byte')}.`);
   return { database, to, bytes };
@@ -70,6 +70,9 @@ export function newDatabaseFile(to: string, remedy = 'name a new file'): string 
 }
 
 /** Reads the backup to its end, which verifies it. */
-async function* bytesOf({ parts }: Image, name: string | null): AsyncGenerator<Uint8Array> {
+export async function* stateBytesIn(
+  { parts }: Image,
+  name: string | null,
+): AsyncGenerator<Uint8Array> {
   for await (const part of parts) if (part.group === name) yield* stateBytesOf(part);
 }

@@ -9,7 +9,7 @@ import { onlyReplicaIn, ownTargetIn } from '../../tools/migrate/sources.ts';
 import { confirm, UNCHANGED } from '../confirm.ts';
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { survivorFields, survivorsText } from './cluster-text.ts';
-import { START_REPLICAS } from './restore-text.ts';
+import { startReplicasText } from './restore-text.ts';
 
 export interface RecoverOptions {
   readonly to?: readonly string[];
@@ -76,7 +76,7 @@ async function recover(
   for (const name of report.lostGroups) say(`Group ${name} starts empty.`);
   for (const path of originals) say(`The original files are in ${path}.`);
   say(`Recovered into ${targets.join(', ')}; zxids continue from ${zxids.get(null)}.`);
-  if (survivors.kind === 'app') say(START_REPLICAS);
+  if (survivors.kind === 'app') say(startReplicasText(survivors.groups));
   else
     say(
       'Start each initial member of the new cluster on a copy. Do not run recover again for them.',

@@ -1,3 +1,4 @@
+import type { SavedGroup } from '@bellwether/cluster/internal';
 import { zxidText } from '@bellwether/zookeeper-files';
 import { formatDuration } from '../../common/text/duration.ts';
 import { textTable } from '../../common/text/text-table.ts';
@@ -55,5 +56,7 @@ export function affectedText({ count, paths }: Affected): string {
   return `${counted(count, 'znode')}: ${named}${count > paths.length ? ', ...' : ''}`;
 }
 
-export const START_REPLICAS =
-  'Stop all old replicas. Start one replica with this dataDir, and then the others with empty ones.';
+export function startReplicasText(groups: readonly SavedGroup[]): string {
+  const setting = groups.some(({ kind }) => kind === 'folder') ? '--state-dir' : 'dataDir';
+  return `Stop all old replicas. Start one replica with this ${setting}, and then the others with empty ones.`;
+}

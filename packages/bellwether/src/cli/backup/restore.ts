@@ -26,14 +26,16 @@ import { restoreSubtree, type SubtreeRestoreOptions } from '../history/restore-s
 import { withFileErrors, removingOnSignal } from '../file-work.ts';
 import { clusterFields, clusterText } from './cluster-text.ts';
 import { extractDatabase } from './extract-database.ts';
+import { extractFolder } from './extract-folder.ts';
 import { restoreAll } from './restore-all.ts';
 import { restoreCluster, type Reporter } from './restore-cluster.ts';
-import { planFields, planText, START_REPLICAS } from './restore-text.ts';
+import { planFields, planText, startReplicasText } from './restore-text.ts';
 
 export interface RestoreOptions extends SubtreeRestoreOptions {
   readonly subtree?: string;
   readonly to?: string;
   readonly database?: string | true;
+  readonly data?: true;
   readonly group?: string;
   readonly clusterId?: string;
 }
@@ -48,6 +50,7 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
     if (!json) out.write(`${text}\n`);
   };
   const fields = await withFileErrors(() => {
+    if (options.data) return extractFolder(file, options, { progress, say });
     if (database !== undefined) return extractDatabase(file, database, options, { progress, say });
     if (subtree !== undefined) return restoreSubtree(file, subtree, options, { progress, say });
     return restoreFile(file, options, { progress, say });
@@ -101,7 +104,7 @@ async function restoreAllToDirectory(
   });
   await removingOnSignal(unfinishedDirectory(to), () => writeInitialDirectories([to], cluster));
   say(`${to} is ready; zxids continue from ${groups[0]?.zxid} in the default group.`);
-  if (kind === 'app') say(START_REPLICAS);
+  if (kind === 'app') say(startReplicasText(image.manifest.groups));
   else say('Give a copy to every initial member, or run the same command on each.');
   return { backup, to, groups };
 }

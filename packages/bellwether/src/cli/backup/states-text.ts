@@ -1,8 +1,9 @@
+import { groupNoun } from '../../common/text/group-noun.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { counted } from './restore-text.ts';
 import type { StoredState } from './stored-states.ts';
 
-/** A section for each database and state machine. Each begins with an empty line. */
+/** A section for each database, folder and state machine. Each begins with an empty line. */
 export function statesLines(states: readonly StoredState[]): readonly string[] {
   return states.flatMap((state) => ['', ...textTable(factsOf(state)), ...tableLines(state)]);
 }
@@ -14,12 +15,15 @@ function factsOf({
   appliedIndex,
   migrations,
   tables,
+  folders,
+  files,
   note,
 }: StoredState): string[][] {
   const about = [
     name,
     kind === 'machine' && 'a state machine of the program',
     tables && counted(tables.length, 'table'),
+    files !== undefined && counted(files, 'file'),
     bytes !== undefined && counted(bytes, 'byte'),
     note,
   ];
@@ -27,7 +31,8 @@ function factsOf({
   const title = last?.name ? `, "${shown(last.name)}",` : '';
   const when = last && `; the last${title} at ${new Date(last.appliedMs).toJSON()}`;
   return [
-    [kind === 'sqlite' ? 'database' : 'group', about.filter(Boolean).join(', ')],
+    [groupNoun(kind), about.filter(Boolean).join(', ')],
+    ...(folders?.length ? [['holds', folders.map((it) => `${shown(it)}/`).join(', ')]] : []),
     ...(migrations ? [['migrations', `${migrations.length}${when ?? ''}`]] : []),
     ...(appliedIndex ? [['log index', `${appliedIndex}`]] : []),
   ];

@@ -1,4 +1,4 @@
-/* Describes databases and state machines, and changes none of their files. */
+/* Describes databases, folders and state machines, and changes none of their files. */
 import { createReadStream, existsSync, readdirSync, rmSync } from 'node:fs';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,14 +13,18 @@ import {
 } from '@bellwether/cluster/internal';
 import type { DatabaseSummary } from '@bellwether/sqlite/internal';
 import { DataError } from '../../common/data-error.ts';
+import { loadFolder } from '../../tools/backup/folder.ts';
 import { DATABASE_FILE, DriverMissing, loadSqlite } from '../../tools/backup/sqlite.ts';
 import { removingOnSignal } from '../file-work.ts';
 
-/** A database or a state machine. */
+/** A database, a folder or a state machine. */
 export interface StoredState extends Partial<DatabaseSummary> {
   /** Null for a standalone database. */
   readonly name: string | null;
   readonly kind: GroupKind;
+  /** Of a folder: the name of each `--data`, and the number of their files. */
+  readonly folders?: readonly string[];
+  readonly files?: number;
   /** Why its contents are not described. */
   readonly note?: string;
 }
@@ -31,6 +35,8 @@ type Sqlite = Awaited<ReturnType<typeof loadSqlite>>;
 /** In SQLite's header, this byte is 1 unless the file uses a WAL. */
 const WRITE_VERSION_AT = 18;
 
+const NOT_OPENED = { note: 'no replica has opened it in this directory yet' };
+
 /** The groups of an application in one replica's directory. @throws DataError */
 export async function statesOfApp(
   directory: string,
@@ -39,7 +45,8 @@ export async function statesOfApp(
   const states: StoredState[] = [];
   for (const { id, name, kind } of groups) {
     if (kind === undefined) continue;
-    states.push({ name, kind, ...(kind === 'sqlite' && (await contentsOfReplica(directory, id))) });
+    const read = { sqlite: contentsOfReplica, folder: contentsOfFolder, machine: undefined }[kind];
+    states.push({ name, kind, ...(await read?.(directory, id)) });
   }
   return states;
 }
@@ -60,11 +67,18 @@ export async function statesOfProgram(directory: string): Promise<readonly Store
 async function contentsOfReplica(directory: string, id: number | undefined): Promise<Contents> {
   const { path, isIncomplete } = new StateDirectory(directory, id);
   const file = join(path, DATABASE_FILE);
-  if (isIncomplete || !existsSync(file))
-    return { note: 'no replica has opened it in this directory yet' };
+  if (isIncomplete || !existsSync(file)) return NOT_OPENED;
   // A file that is being written cannot be copied, but SQLite can read it.
   const isOpen = lockHolder(directory) !== undefined && existsSync(`${file}-shm`);
   return await (isOpen ? contents(file) : contentsOfFile(file));
+}
+
+async function contentsOfFolder(directory: string, id: number): Promise<Contents> {
+  const { path, isIncomplete, hasFiles } = new StateDirectory(directory, id);
+  if (isIncomplete || !hasFiles) return NOT_OPENED;
+  const summary = (await loadFolder()).summarizeFolder(path);
+  if (summary.folders.length === 0) return { note: 'it has had no checkpoint yet' };
+  return { ...summary, note: 'as of its last checkpoint' };
 }
 
 /** Reads a copy if SQLite would create or change the files next to it. @throws DataError */

@@ -30,7 +30,12 @@ You need the same permissions as for a backup. See docs/operating/point-in-time.
 With --database, it lists the statements in the data directory of one replica, which may be running.
 An entry's number takes the place of a zxid. See docs/operating/sqlite.md.
   bellwether history --database shop --from data --match "drop table"
-  bellwether backup before.db --database shop --from data --before ENTRY`;
+  bellwether backup before.db --database shop --from data --before ENTRY
+
+With --data, it lists the files that the program of "bellwether run" changed or removed, from the state
+directory of one replica, which may be running. See docs/operating/folder-backups.md.
+  bellwether history --data --match uploads/
+  bellwether backup before --data --before ENTRY`;
 
 export function addHistory(program: Command, onExitCode: (code: number) => void): void {
   const { burstsListedDefault, burstsListedMax } = POINT_IN_TIME_LIMITS;
@@ -39,15 +44,18 @@ export function addHistory(program: Command, onExitCode: (code: number) => void)
     .command('history')
     .argument('[PATH]', 'a znode, which may have been deleted', znodeArgument, '/')
     .description(
-      'show when znodes or a database were changed, and how far back they can be restored',
+      'show when znodes, a database or a folder were changed, and how far back they can be restored',
     )
     .option('--since <when>', 'list changes from then on', pointArgument)
     .addOption(new Option('--kind <kind>', 'list only these changes').choices(CHANGE_KINDS))
     .option('--limit <n>', 'list at most this many rows', limitArgument, burstsListedDefault)
     .addOption(new Option('--from <dir>', 'read a data directory instead').conflicts('admin'))
     .option('--group <name>', 'a named group instead of the default one')
-    .option('--match <text>', 'with --database: only statements that contain this, in any case');
-  withCluster(withDatabase(history))
+    .option(
+      '--match <text>',
+      'with --database or --data: only statements or changes that contain this, in any case',
+    );
+  withCluster(withDurableState(history))
     .addHelpText('after', HISTORY_HELP)
     .action(async (path: string, options: HistoryOptions) => {
       const { showHistory } = await import('./history.ts');
@@ -55,33 +63,39 @@ export function addHistory(program: Command, onExitCode: (code: number) => void)
     });
 }
 
-/** The options of `backup` for a past tree or database. */
+/** The options of `backup` for a past tree, database or folder. */
 export function withPointInTime(backup: Command): Command {
-  const before = new Option('--before <entry>', 'with --database: as it was just before this entry')
+  const before = new Option(
+    '--before <entry>',
+    'with --database or --data: as it was just before this entry',
+  )
     .argParser((text) => wholeArgument(text, 1, Number.MAX_SAFE_INTEGER))
     .conflicts('at');
-  return withDatabase(backup)
+  return withDurableState(backup)
     .addOption(before)
-    .option('--at <when>', `one tree or database as it was at ${POINT_HELP}`, pointArgument)
+    .option('--at <when>', `one tree, database or folder as it was at ${POINT_HELP}`, pointArgument)
     .option('--group <name>', 'with --at: a named group instead of the default one');
 }
 
-function withDatabase(command: Command): Command {
+function withDurableState(command: Command): Command {
   const database = new Option(
     '--database [name]',
     'the past of this database, in --from or BELLWETHER_DATA_DIR; a standalone one has no name',
   );
+  const data = new Option('--data', 'the folder of "bellwether run --data"');
+  const others = ['group', 'all', 'kind', 'admin'];
   return command
-    .addOption(database.conflicts(['group', 'all', 'kind', 'admin']))
+    .addOption(database.conflicts(others))
+    .addOption(data.conflicts([...others, 'database', 'stateMachines']))
     .option(
       '--backups <path>',
-      'with --database: a backup, or a directory of them (default: the scheduled ones)',
+      'with --database or --data: a backup, or a directory of them (default: the scheduled ones)',
     )
     .hook('preAction', (_, called) => {
       const given = called.opts();
       const flag = ['match', 'before', 'backups'].find((name) => given[name] !== undefined);
-      if (flag && given['database'] === undefined)
-        called.error(`error: --${flag} needs --database`);
+      if (flag && (given['database'] ?? given['data']) === undefined)
+        called.error(`error: --${flag} needs --database or --data`);
     });
 }
 

@@ -1,8 +1,9 @@
 import { zxidText } from '@bellwether/zookeeper-files';
-import { EXIT_DONE } from '../../common/exit-codes.ts';
+import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { completeCommand, shellWord } from '../../common/printed-commands.ts';
 import { ProgressLine } from '../../common/progress.ts';
 import { textTable } from '../../common/text/text-table.ts';
+import { UserError } from '../../common/user-error.ts';
 import { storedHistory } from '../../tools/backup/stored-history.ts';
 import {
   type Burst,
@@ -19,6 +20,7 @@ import {
 import { counted } from '../backup/restore-text.ts';
 import { withFileErrors } from '../file-work.ts';
 import type { GroupOptions } from '../admin/group-link.ts';
+import { searchFolder } from './folder-history.ts';
 import { linkToHistory } from './past-tree.ts';
 import { jsonForTerminal } from '../keys/text.ts';
 import { searchDatabase } from './past-database.ts';
@@ -26,6 +28,7 @@ import { searchDatabase } from './past-database.ts';
 export interface HistoryOptions extends GroupOptions, Omit<ChangeQuery, 'path'> {
   readonly from?: string;
   readonly database?: string | true;
+  readonly data?: true;
   readonly json: boolean;
 }
 
@@ -35,8 +38,11 @@ const OWNER_OF_FILES = [{ scheme: 'super', id: '' }];
 /** @throws UserError */
 export async function showHistory(path: string, options: HistoryOptions): Promise<number> {
   const { from, json } = options;
-  if (options.database !== undefined) {
-    const { text, fields } = await withFileErrors(() => searchDatabase(options));
+  if (options.data && path !== '/')
+    throw new UserError('--data takes no PATH: select files with --match', EXIT_USAGE);
+  if (options.database !== undefined || options.data) {
+    const search = options.data ? searchFolder : searchDatabase;
+    const { text, fields } = await withFileErrors(() => search(options));
     process.stdout.write(`${json ? jsonForTerminal(fields, 2) : text}\n`);
     return EXIT_DONE;
   }

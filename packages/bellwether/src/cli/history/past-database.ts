@@ -6,39 +6,34 @@ import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import { shellWord } from '../../common/printed-commands.ts';
 import { textTable } from '../../common/text/text-table.ts';
 import { UserError } from '../../common/user-error.ts';
-import {
-  type DatabaseHistory,
-  locate,
-  openDatabaseHistory,
-  REACH_FURTHER,
-  stateRangeText,
-} from '../../tools/backup/database-history.ts';
+import { openDatabaseHistory } from '../../tools/backup/database-history.ts';
+import { type DurableHistory, locate } from '../../tools/backup/durable-history.ts';
 import { loadSqlite } from '../../tools/backup/sqlite.ts';
 import { loadProgram, withProgramRemedy } from '../../tools/backup/surviving-nodes.ts';
 import { someNames } from '../../tools/migrate/group-names.ts';
-import { compareTo, type PointInTime, timeText } from '../../zookeeper/history/point-in-time.ts';
+import { timeText } from '../../zookeeper/history/point-in-time.ts';
 import type { Report } from '../backup/backup-all.ts';
 import { newDatabaseFile } from '../backup/extract-database.ts';
 import { counted } from '../backup/restore-text.ts';
 import { removingOnSignal } from '../file-work.ts';
 import { nameForTerminal } from '../keys/text.ts';
+import {
+  givenDirectory,
+  omittedLines,
+  type PastOptions,
+  type PointOptions,
+  pointOf,
+  scanHistory,
+  type SearchOptions,
+  sourceWords,
+} from './past-state.ts';
 
-export interface PastDatabaseOptions {
+interface PastDatabaseOptions extends PastOptions {
   /** True for a standalone database, which has no name. */
   readonly database?: string | true;
-  readonly from?: string | readonly string[];
-  readonly backups?: string;
 }
 
-interface SearchOptions extends PastDatabaseOptions {
-  readonly since?: PointInTime | undefined;
-  readonly match?: string;
-  readonly limit: number;
-}
-
-interface SaveOptions extends PastDatabaseOptions {
-  readonly at?: PointInTime;
-  readonly before?: number;
+interface SaveOptions extends PastDatabaseOptions, PointOptions {
   readonly stateMachines?: string;
 }
 
@@ -51,76 +46,59 @@ const SQL_LENGTH_MAX = 200;
 const nameIn = ({ database }: PastDatabaseOptions) => (database === true ? undefined : database);
 const singleSpaced = (text: string): string => text.trim().replaceAll(/\s+/g, ' ');
 
-function open(options: PastDatabaseOptions): Promise<DatabaseHistory> {
-  const [from, ...others] = [options.from ?? process.env['BELLWETHER_DATA_DIR'] ?? []].flat();
-  if (!from || others.length > 0) {
-    const message = "--database needs one replica's data directory: add --from DIR, on its machine";
-    throw new UserError(message, EXIT_USAGE);
-  }
+function open(options: PastDatabaseOptions): Promise<DurableHistory> {
+  const usage = "--database needs one replica's data directory: add --from DIR, on its machine";
+  const from = givenDirectory(options, usage);
+  if (from === undefined) throw new UserError(usage, EXIT_USAGE);
   return openDatabaseHistory(from, nameIn(options), options.backups);
 }
 
 /** Lists the latest statements that match. @throws as `openDatabaseHistory` */
-export async function searchDatabase(options: SearchOptions): Promise<Omit<Report, 'warnings'>> {
+export async function searchDatabase(
+  options: PastDatabaseOptions & SearchOptions,
+): Promise<Omit<Report, 'warnings'>> {
   const { since, limit } = options;
-  const { directory, states } = await open(options);
+  const history = await open(options);
   const { statementsIn } = await loadSqlite();
   const wanted = singleSpaced(options.match ?? '').toLowerCase();
   const writes: Write[] = [];
   let found = 0;
-  const ranges = await states.scan(({ index, timeMs }, command) => {
-    if (since !== undefined && compareTo({ zxid: index, timeMs }, since) < 0) return;
-    for (const sql of Array.from(new Set(statementsIn(command)), singleSpaced)) {
-      if (!sql.toLowerCase().includes(wanted)) continue;
-      const shown = sql.length > SQL_LENGTH_MAX ? `${sql.slice(0, SQL_LENGTH_MAX)}…` : sql;
-      found += 1;
-      if (writes.push({ index, timeMs, sql: shown }) > limit) writes.shift();
-    }
-  });
-  const [omitted, notes] = [found - writes.length, [...states.problems]];
-  const covered = ranges.length === 0 ? [`nothing. ${REACH_FURTHER}`] : ranges.map(stateRangeText);
-  const head = textTable([
-    ['from', directory],
-    ...covered.map((text) => ['covers', text]),
-    ...notes.map((note) => ['note', note]),
-  ]);
-  const text = [...head, '', ...writesText(writes, omitted, { ...options, from: directory })].join(
-    '\n',
+  const { head, ranges, notes } = await scanHistory(
+    history,
+    since,
+    ({ index, timeMs }, command) => {
+      for (const sql of Array.from(new Set(statementsIn(command)), singleSpaced)) {
+        if (!sql.toLowerCase().includes(wanted)) continue;
+        const shown = sql.length > SQL_LENGTH_MAX ? `${sql.slice(0, SQL_LENGTH_MAX)}…` : sql;
+        found += 1;
+        if (writes.push({ index, timeMs, sql: shown }) > limit) writes.shift();
+      }
+    },
   );
-  return { text, fields: { from: directory, ranges, writes, omitted, notes } };
+  const omitted = found - writes.length;
+  const database = ['--database', nameIn(options) ?? []].flat().map(shellWord).join(' ');
+  const source = `${database} ${sourceWords(history, options)}`;
+  const text = [...head, '', ...writesText(writes, omitted, source)].join('\n');
+  return { text, fields: { from: history.directory, ranges, writes, omitted, notes } };
 }
 
-function writesText(
-  writes: readonly Write[],
-  omitted: number,
-  options: PastDatabaseOptions & { readonly from: string },
-): readonly string[] {
+function writesText(writes: readonly Write[], omitted: number, source: string): readonly string[] {
   const last = writes.at(-1);
   if (last === undefined) return ['No such statements.'];
-  const { from, backups } = options;
   const rows = writes.map((it) => [timeText(it.timeMs), String(it.index), nameForTerminal(it.sql)]);
-  const source = [
-    '--database',
-    nameIn(options) ?? [],
-    '--from',
-    from,
-    backups ? ['--backups', backups] : [],
-  ];
   return [
     ...textTable([['time', 'entry', 'statement'], ...rows]),
-    ...(omitted > 0
-      ? [`${counted(omitted, 'earlier row')} not shown: use --match, or raise --limit.`]
-      : []),
+    ...omittedLines(omitted),
     '',
     'To get the database as it was before the last of these:',
-    `  bellwether backup before.db --before ${last.index} ${source.flat().map(shellWord).join(' ')}`,
+    `  bellwether backup before.db --before ${last.index} ${source}`,
   ];
 }
 
 /** Writes an earlier state as an SQLite file. @throws as `openDatabaseHistory`; ClusterError */
 export async function savePastDatabase(wanted: string, options: SaveOptions): Promise<Report> {
-  const { before, stateMachines } = options;
-  const point = before === undefined ? options.at : { zxid: before - 1 };
+  const { stateMachines } = options;
+  const point = pointOf(options);
   if (point === undefined || unfinishedPath(wanted) === undefined) {
     throw new UserError('--database needs a new FILE, and --at WHEN or --before ENTRY', EXIT_USAGE);
   }

@@ -5,9 +5,10 @@ import {
   APPLICATION_FILE,
   Catalogue,
   EmbeddedReplayer,
+  type GroupRecord,
   snapshotChunks,
 } from '@bellwether/cluster/internal';
-import { type GroupId, LogHistory, type LogHistoryOptions } from '@bellwether/storage';
+import { LogHistory, type LogHistoryOptions } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
 import { findGroup, storedNode } from './stored-history.ts';
 
@@ -22,17 +23,17 @@ export function storedGroup(path: string, name: string | undefined): LogHistoryO
   if (name === undefined)
     throw new DataError(`${directory} has named databases or groups: use --database NAME`);
   const find = existsSync(join(directory, APPLICATION_FILE)) ? findGroup : findGroupOfHost;
-  const group = find(new LogHistory(place), name);
+  const group = find(new LogHistory(place), name)?.id;
   if (group !== undefined) return { ...place, group };
   throw new DataError(`${directory} has no database or group ${JSON.stringify(name)}`);
 }
 
-function findGroupOfHost(log: LogHistory, name: string): GroupId | undefined {
+function findGroupOfHost(log: LogHistory, name: string): GroupRecord | undefined {
   const base = log.bases.at(-1);
   if (base === undefined) return undefined;
   const catalogue = new Catalogue();
   const replayer = new EmbeddedReplayer(null, catalogue);
   if (base.file !== undefined) replayer.restore(snapshotChunks(log, base), base.index);
   for (const entries of log.entriesAfter(base)) for (const entry of entries) replayer.apply(entry);
-  return catalogue.groups.get(name)?.id;
+  return catalogue.groups.get(name);
 }

@@ -4,12 +4,12 @@ import {
   Catalogue,
   checkIsNotInnerFolder,
   COMMAND_HEADER_BYTES,
+  type GroupRecord,
   historyTag,
   StateDirectory,
 } from '@bellwether/cluster/internal';
 import {
   findDirectoryOwner,
-  type GroupId,
   type HistoryBase,
   LogHistory,
   type LogHistoryOptions,
@@ -38,7 +38,8 @@ export function storedHistory(
   if (existsSync(join(new StateDirectory(directory, undefined).path, DATABASE_FILE))) {
     throw new DataError(`${directory} holds a database: add --database`);
   }
-  const group = groupName === undefined ? undefined : findGroup(new LogHistory(place), groupName);
+  const group =
+    groupName === undefined ? undefined : findGroup(new LogHistory(place), groupName)?.id;
   if (groupName !== undefined && group === undefined) {
     throw new DataError(`${directory} has no group ${JSON.stringify(groupName)}`);
   }
@@ -59,19 +60,19 @@ export function storedNode(path: string): LogHistoryOptions {
 }
 
 /** The last group of that name, even if it has been removed. */
-export function findGroup(log: LogHistory, name: string): GroupId | undefined {
+export function findGroup(log: LogHistory, name: string): GroupRecord | undefined {
   for (const base of log.bases.toReversed()) {
     const catalogue = catalogueAt(log, base);
-    let id = catalogue.groups.get(name)?.id;
+    let record = catalogue.groups.get(name);
     for (const entries of log.entriesAfter(base)) {
       for (const { kind, data } of entries) {
         const payload = data.subarray(COMMAND_HEADER_BYTES);
         if (kind !== 'command' || !isOfCatalogue(payload)) continue;
         applyMarked(catalogue, payload);
-        id = catalogue.groups.get(name)?.id ?? id;
+        record = catalogue.groups.get(name) ?? record;
       }
     }
-    if (id !== undefined) return id;
+    if (record !== undefined) return record;
   }
   return undefined;
 }

@@ -5,6 +5,7 @@ import { type AnyStateMachine, isClusterError } from '@bellwether/cluster';
 import { machineReplayer, type SavedGroup, Survivors } from '@bellwether/cluster/internal';
 import { DataError } from '../../common/data-error.ts';
 import { onlyReplicaIn, ownDirectoryIn } from '../migrate/sources.ts';
+import { loadFolder } from './folder.ts';
 import { loadSqlite } from './sqlite.ts';
 import { TreeReplayer } from './tree-replayer.ts';
 
@@ -64,6 +65,8 @@ async function replayerOf(
   const options = { target, skipEntries: program.skipEntries };
   const machine = program.stateMachineFor?.(name);
   if (typeof machine?.apply === 'function') return machineReplayer(name, machine, options);
+  if (kind === 'folder')
+    return machineReplayer(name, new (await loadFolder()).FolderMachine(), options);
   if (kind !== 'sqlite')
     throw new DataError(`group ${name} can be read only by its state machine. ${REMEDY}`);
   // The database's file has the results of the transaction functions, which are missing here.

@@ -37,7 +37,7 @@ export type Source = ZookeeperSource | BellwetherSource;
 const SETTINGS = ['.cfg', '.conf', '.properties'];
 const OWN_FILE = /^(log-\d{16}\.seg|snapshot-\d{16}\.(state|snap))$/;
 /** The subdirectory in which a node started from a zoo.cfg keeps its data. */
-const OWN_SUBDIRECTORY = 'bellwether';
+export const OWN_SUBDIRECTORY = 'bellwether';
 
 /**
  * Finds the data at each path: a data directory, a `version-2`, a single file, or a zoo.cfg. A

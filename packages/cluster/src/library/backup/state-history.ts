@@ -95,6 +95,7 @@ export class StateHistory {
   /**
    * Passes the bytes of the state's snapshot at `index`, which lies in `range`, to `use`.
    *
+   * @param onReplayed gets the size of each piece that is read for the replay
    * @throws ClusterError RECOVERY_REFUSED, STATE_MACHINE_FAILED; the errors of `use`
    */
   async withStateAt(
@@ -102,10 +103,18 @@ export class StateHistory {
     range: StateRange,
     replayer: DurableReplayer,
     use: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
+    onReplayed: (bytes: number) => void = () => undefined,
   ): Promise<void> {
     const usable = this.#bases.filter((it) => it.index >= range.from.index && it.index <= index);
     for (const base of usable.toReversed()) {
-      const states = replayer.replayTo(index, base, flattened(this.#log.entriesAfter(base)));
+      const { chunks: read } = base;
+      const chunks = read && (() => observed(read(), (it) => onReplayed(it.length)));
+      const entries = flattened(this.#log.entriesAfter(base));
+      const states = replayer.replayTo(
+        index,
+        { index: base.index, chunks },
+        observed(entries, ({ data }) => onReplayed(data.length)),
+      );
       const next = await this.#unlessLost(() => states.next());
       if (next?.done !== false) continue;
       try {
@@ -159,6 +168,16 @@ export function* snapshotChunks(log: LogHistory, base: HistoryBase): Generator<U
     for (let chunk = reader?.readChunk(); chunk; chunk = reader?.readChunk()) yield chunk;
   } finally {
     reader?.close();
+  }
+}
+
+async function* observed<Item>(
+  items: Iterable<Item> | AsyncIterable<Item>,
+  onItem: (item: Item) => void,
+): AsyncGenerator<Item> {
+  for await (const item of items) {
+    onItem(item);
+    yield item;
   }
 }
 
