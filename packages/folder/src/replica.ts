@@ -57,6 +57,9 @@ export interface FolderStatus {
   readonly bytes: number;
   /** True if a takeover would have little to write. */
   readonly isReady: boolean;
+  readonly isActive: boolean;
+  /** In this replica's present tenure. */
+  readonly sentBytes: number;
   readonly problem: string | undefined;
 }
 
@@ -101,6 +104,8 @@ export class FolderReplica {
       files: tree.files,
       bytes: tree.bytes,
       isReady: this.#mirror?.isReady ?? true,
+      isActive: this.#tenure !== undefined,
+      sentBytes: this.#follower?.sentBytes ?? 0,
       problem:
         this.machine.databaseFacts.problem() ?? this.#follower?.problem ?? this.#mirror?.problem,
     };

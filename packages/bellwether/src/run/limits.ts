@@ -60,6 +60,22 @@ export const PROCESS_LIMITS = {
   progressMs: 10_000,
 } as const;
 
+/** Limits of the supervisor's work on the program's folders. */
+export const DATA_LIMITS = {
+  lookMs: 100,
+  /** Before the first start, the folders are listed again after this long, or longer if large. */
+  surveyMs: 1_000,
+  /** The log says what a replica waits for after this long, and an adoption's progress this often. */
+  quietMs: 5_000,
+  progressMs: 5_000,
+  /** Replication that has not advanced for this long is reported, and delays no planned move. */
+  stalledMs: 5_500,
+  /** The least time between two looks at the program's ports, mappings and open files. */
+  inspectMs: 2_000,
+  setAsideMs: 600_000,
+  warningsMax: 100,
+} as const;
+
 /** Limits of the forwarded ports. */
 export const FORWARD_LIMITS = {
   /** Clients per replica. A small one accepts one for this much memory, and keeps these descriptors. */
@@ -67,6 +83,8 @@ export const FORWARD_LIMITS = {
   memoryBytesPerClient: 128 * KIB,
   ownDescriptors: 160,
   headerBytesMax: 64 * KIB,
+  /** The program's output that may wait at the gate, for each connection. */
+  heldBytesMax: 256 * KIB,
   /** Requests that a client has sent ahead on one connection. */
   pipelinedMax: 128,
   /** Above the idle timeouts of the usual load balancers, which should close first. */

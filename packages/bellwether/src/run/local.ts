@@ -135,13 +135,16 @@ function introduce(replicas: readonly LocalReplica[], { ports }: RunSettings, fi
   say(lines.join('\n'));
 }
 
-function argumentsOf(replica: LocalReplica, { ports, command }: RunSettings): readonly string[] {
+function argumentsOf(
+  replica: LocalReplica,
+  { ports, command, data }: RunSettings,
+): readonly string[] {
   const mappings = ports.flatMap(({ listen, target, kind }, at) => {
     const host = listen.address?.includes(':') ? `[${listen.address}]` : (listen.address ?? HOST);
     return ['--port', `${host}:${replica.ports[at]}:${target}/${kind}`];
   });
   const own = ['--supervised', '--replica-name', replica.name, '--admin', `${replica.adminPort}`];
-  return [...own, ...mappings, '--', ...command];
+  return [...own, ...(data ? ['--shared-data'] : []), ...mappings, '--', ...command];
 }
 
 /** The first replica has the given ports, and the others the next free ones. */

@@ -3,6 +3,8 @@ import type { ProgramProblem, ProgramReport } from '../app/index.ts';
 import { formatDuration } from '../common/text/duration.ts';
 import { counter, gauge, type Metric } from '../node/metrics/metric.ts';
 import { prometheusText } from '../node/metrics/prometheus-text.ts';
+import type { ProgramData } from './data/program-data.ts';
+import { DATA_METRICS, dataDetails, dataProblems, dataSummary } from './data/report.ts';
 import { cannotStart } from './decisions/standing.ts';
 import type { Router } from './forward/router.ts';
 import { holderAmong, placeOf, type ProgramRecord, type Replica } from './shared-state.ts';
@@ -17,11 +19,12 @@ export interface Situation {
   readonly record: ProgramRecord | undefined;
   readonly isConnected: boolean;
   readonly traffic: Router['counts'] & { readonly waiting: number; readonly clients: number };
+  readonly data: ProgramData | undefined;
   readonly nowMs: number;
 }
 
 export function reportOf(situation: Situation): ProgramReport {
-  const { own, isConnected } = situation;
+  const { own, isConnected, data } = situation;
   const leaving = own.isLeaving && !hasTakenBack(own);
   const whyNotServing = leaving
     ? 'this replica is stopping'
@@ -29,13 +32,22 @@ export function reportOf(situation: Situation): ProgramReport {
       ? undefined
       : 'this replica has no majority, and so cannot find the program';
   return {
-    summary: summaryOf(situation),
-    details: detailsOf(situation),
-    problems: problemsOf(situation),
+    summary: [summaryOf(situation), data && dataSummary(data)].filter(Boolean).join('; '),
+    details: { ...detailsOf(situation), data: data ? dataDetails(data) : null },
+    problems: [...problemsOf(situation), ...dataProblems(situation.replicas)],
     whyNotServing,
-    whyNotReady: whyNotServing ?? (cannotStart(own) ? `the program ${own.failure}` : undefined),
-    metrics: prometheusText(METRICS, situation, 'bellwether_run_'),
+    whyNotReady: whyNotServing ?? whyNotFit(own),
+    metrics:
+      prometheusText(METRICS, situation, 'bellwether_run_') +
+      (data ? prometheusText(DATA_METRICS, data, 'bellwether_run_data_') : ''),
   };
+}
+
+/** A rolling deploy waits for that. It must go on to replace the replicas that are too old. */
+function whyNotFit(own: Replica): string | undefined {
+  if (cannotStart(own)) return `the program ${own.failure}`;
+  const isPassed = ['dataTooNew', 'dataWaiting', undefined].includes(own.obstacle?.name);
+  return isPassed ? undefined : `this replica ${own.obstacle!.what}`;
 }
 
 const hasTakenBack = (it: Replica): boolean =>
@@ -86,6 +98,7 @@ function detailsOf({ replicas, record }: Situation): object {
       address: placeOf(it),
       isLeaving: it.isLeaving,
       failure: it.failure ?? null,
+      obstacle: it.obstacle?.name ?? null,
     })),
   };
 }
@@ -117,7 +130,9 @@ function problemsOf({ replicas, listed, isConnected }: Situation): readonly Prog
       : 'no replica runs the program';
   const advice = holder
     ? `requests wait meanwhile; see its output on ${holder.name}`
-    : 'it starts as soon as a majority of the replicas is connected';
+    : replicas.every((it) => it.obstacle)
+      ? 'it starts as soon as one of them has the data'
+      : 'it starts as soon as a majority of the replicas is connected';
   return [{ name, what, advice, isOutage }, ...problems];
 }
 

@@ -9,6 +9,7 @@ import { UserError } from '../common/user-error.ts';
 import { createAdminPort, dashboardAccess } from './admin-port.ts';
 import { Balancers } from './balancers.ts';
 import { clusterLog, inRunTerms } from './cluster-log.ts';
+import { ProgramData } from './data/program-data.ts';
 import { listenOn, PublicPorts } from './forward/public-ports.ts';
 import { Router } from './forward/router.ts';
 import { Forwarding } from './forwarding.ts';
@@ -33,6 +34,7 @@ export class Run {
   readonly #stopped = new AbortController();
   readonly #forced = new AbortController();
   #joined: { readonly app: RunApp; readonly supervisor: Supervisor } | undefined;
+  #data: ProgramData | undefined;
   #announced: string | undefined;
   #renewal: Given<KeyMaterial> | undefined;
   #isFatal = false;
@@ -46,7 +48,7 @@ export class Run {
 
   /** Resolves with the exit code. @throws UserError */
   async untilStopped(onJoined?: () => void): Promise<number> {
-    const { command, cluster, drainTimeoutMs } = this.#settings;
+    const { command, cluster, data, drainTimeoutMs } = this.#settings;
     ignoreClosedOutput();
     handleSignals({
       onStop: (type, signal) => this.stop(type, signal),
@@ -56,6 +58,10 @@ export class Run {
     if (warning !== undefined) this.#log.warn(warning);
     if (cluster.discovery === undefined)
       this.#log.info('the program runs alone, without failover: BELLWETHER_DISCOVERY is not set');
+    if (cluster.discovery === undefined && data !== undefined)
+      this.#log.warn(
+        'the folders of --data are neither replicated nor backed up while it runs alone',
+      );
     const pids = await killOrphans();
     if (pids.length > 0)
       this.#log.event('orphansKilled', 'killed a program that had lost its supervisor', { pids });
@@ -68,6 +74,7 @@ export class Run {
       await this.#balancers.untilInformed(this.#forced.signal);
     this.#router.stopWaiting('this replica is stopping');
     await this.#ports.close(drainTimeoutMs, this.#forced.signal);
+    await this.#data?.close();
     await app?.close();
     return this.#isFatal ? EXIT_FATAL : exitCode;
   }
@@ -136,9 +143,11 @@ export class Run {
       this.#announce(supervisor);
     };
     const address = listener ? listener.address : undefined;
-    const supervisor = new Supervisor({ app, settings, log, address, onChange });
+    const data = listener && settings.data ? new ProgramData(app, settings, log) : undefined;
+    const supervisor = new Supervisor({ app, settings, log, data, address, onChange });
     const forwarding = new Forwarding(app, this.#router, supervisor, this.#ports.budget);
     this.#joined = { app, supervisor };
+    this.#data = data;
     if (this.#renewal !== undefined) this.renewCertificates(this.#renewal);
     // Only a restart repairs a replica whose node has stopped.
     const onFatal = (reason: string): void => {
@@ -152,6 +161,12 @@ export class Run {
     const onClose = (): void => onFatal('this replica has left its cluster');
     app.once('close', onClose);
     supervisor.start();
+    data
+      ?.open(() => supervisor.onData())
+      .catch((error: unknown) => {
+        log.error("the program's data cannot be opened", { error });
+        onFatal('this replica cannot continue');
+      });
     return supervisor.exited.finally(() => app.off('close', onClose));
   }
 
@@ -173,6 +188,7 @@ export class Run {
     const { counts, waiting } = this.#router;
     const traffic = { ...counts, waiting, clients: this.#ports.clients };
     const listed = this.#settings.listedReplicas;
-    return reportOf({ own, listed, replicas, record, isConnected, traffic, nowMs: Date.now() });
+    const [data, nowMs] = [this.#data, Date.now()];
+    return reportOf({ own, listed, replicas, record, isConnected, traffic, data, nowMs });
   }
 }

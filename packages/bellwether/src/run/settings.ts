@@ -1,4 +1,5 @@
 import type { BlockList } from 'node:net';
+import type { FolderPlace } from '@bellwether/folder';
 import type { JoinOptions } from '../app/index.ts';
 import type { ListenConfig } from '../common/addresses.ts';
 import type { LogSettings } from '../common/log/logger.ts';
@@ -18,6 +19,16 @@ export interface ReadyCheck {
   readonly port: number;
   readonly path: string;
   readonly host: string;
+}
+
+/** The program's folders. */
+export interface DataSettings {
+  readonly folders: readonly FolderPlace[];
+  readonly exclude: readonly string[];
+  readonly convertsToWal: boolean;
+  readonly version: number;
+  /** With `--local`, all replicas use the same folders. */
+  readonly isShared: boolean;
 }
 
 /** The settings of one supervisor, with the defaults applied. */
@@ -41,12 +52,21 @@ export interface RunSettings {
   readonly waitingMax: number;
   /** The port for probes, metrics and the dashboard. */
   readonly admin: ListenConfig | undefined;
+  readonly data: DataSettings | undefined;
   readonly log: LogSettings;
   /** The replicas that a list in `discovery` names. */
   readonly listedReplicas: number;
   /** Without `discovery`, the program runs alone. */
   readonly cluster: Pick<
     JoinOptions,
-    'name' | 'replicaName' | 'discovery' | 'dataDir' | 'expectedReplicas' | 'tls' | 'witness'
+    | 'name'
+    | 'replicaName'
+    | 'discovery'
+    | 'dataDir'
+    | 'expectedReplicas'
+    | 'tls'
+    | 'witness'
+    | 'backups'
+    | 'history'
   >;
 }

@@ -4,14 +4,22 @@
  * are ignored.
  */
 import type { App, AppMember, SharedMap } from '../app/index.ts';
-import type { Candidate, Standing } from './decisions/standing.ts';
+import type { DataStanding } from './data/fitness.ts';
+import type { Candidate, Obstacle, Standing } from './decisions/standing.ts';
 
 export const FORMAT = 1;
 export const LOCK = 'program';
 export const RECORD = 'program';
 
+/** Present if the replica has `--data`. */
+export interface ReplicaData extends DataStanding {
+  /** They need an operator, but do not keep it from running the program. */
+  readonly problems: readonly Obstacle[];
+}
+
 export interface Metadata {
   readonly run: Standing & {
+    readonly data?: ReplicaData | undefined;
     readonly format: number;
     /** Of its listener for tunnels; absent if it runs alone. */
     readonly address?: string | undefined;
@@ -28,6 +36,8 @@ export interface ProgramRecord {
   /** Since when the program has been on this replica, and the time of its latest start. */
   readonly sinceMs: number;
   readonly startedMs: number;
+  /** The program has run with `--data`, and so must not run without. */
+  readonly hasData?: boolean;
   readonly moves: number;
   readonly restarts: number;
   readonly lastMove?: Change & { readonly from: string };
@@ -44,6 +54,7 @@ export interface Change {
 
 export interface Replica extends Candidate {
   readonly name: string;
+  readonly data?: ReplicaData | undefined;
   readonly address?: string | undefined;
 }
 
@@ -64,18 +75,31 @@ export function holderAmong(replicas: readonly Replica[]): Replica | undefined {
   return replicas.filter((it) => it.stage).sort((a, b) => b.tenure! - a.tenure!)[0];
 }
 
+export const WITHOUT_DATA: Obstacle = {
+  name: 'dataFolderMissing',
+  what: "has no --data, but the cluster replicates the program's folder",
+  advice: 'start it with the same --data as the others',
+};
+
 export const placeOf = ({ address = '' }: Pick<Replica, 'address'>): string =>
   address.replace(/^.*@/, '');
 
-export interface Start extends Pick<ProgramRecord, 'tenure' | 'replica' | 'place'> {
+export interface Start extends Pick<ProgramRecord, 'tenure' | 'replica' | 'place' | 'hasData'> {
   readonly atMs: number;
   /** Why the previous start of this tenure has ended. */
   readonly reason: string | undefined;
 }
 
 export function afterStart(old: ProgramRecord | undefined, start: Start): ProgramRecord {
-  const { tenure, replica, place, atMs } = start;
-  const own = { format: FORMAT, tenure, replica, place, startedMs: atMs };
+  const { tenure, replica, place, atMs, hasData } = start;
+  const own = {
+    format: FORMAT,
+    tenure,
+    replica,
+    place,
+    startedMs: atMs,
+    ...(hasData && { hasData }),
+  };
   if (old === undefined) return { ...own, sinceMs: atMs, moves: 0, restarts: 0 };
   if (old.tenure > tenure) return old;
   const { end, switchover, ...kept } = old;

@@ -3,9 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../common/log/logger.ts';
 import { formatDuration } from '../common/text/duration.ts';
 import { settlesWithin } from '../objects/within.ts';
+import type { ProgramData } from './data/program-data.ts';
 import { Decider } from './decisions/decider.ts';
 import type { Cause, Effect, RunEvent } from './decisions/events.ts';
-import type { Standing } from './decisions/standing.ts';
+import { isSound, type Obstacle } from './decisions/standing.ts';
 import { watchDisk } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
 import type { RunSettings } from './settings.ts';
@@ -13,13 +14,16 @@ import {
   afterStart,
   FORMAT,
   LOCK,
+  type Metadata,
   placeOf,
   type ProgramRecord,
   RECORD,
   recordsOf,
   type Replica,
+  type ReplicaData,
   replicasOf,
   type RunApp,
+  WITHOUT_DATA,
 } from './shared-state.ts';
 import { Tenure } from './tenure.ts';
 
@@ -31,6 +35,7 @@ export interface SupervisorParts {
   readonly app: RunApp;
   readonly settings: RunSettings;
   readonly log: Logger;
+  readonly data: ProgramData | undefined;
   /** Of this replica's listener for tunnels. */
   readonly address: string | undefined;
   /** Called after each step. */
@@ -51,7 +56,7 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
-  #published: Standing | undefined;
+  #published: Metadata | undefined;
   /** Why the previous start of this tenure has ended. */
   #restartReason: string | undefined;
 
@@ -84,7 +89,8 @@ export class Supervisor {
 
   /** This replica as it is, which may be ahead of what the others know. */
   get own(): Replica {
-    return { ...this.#decider.standing, ...this.#parts.app.replica, address: this.#parts.address };
+    const { app, address } = this.#parts;
+    return { ...this.#decider.standing, ...app.replica, address, data: this.#data };
   }
 
   get replicas(): readonly Replica[] {
@@ -105,10 +111,33 @@ export class Supervisor {
     this.#tenure?.forward(signal);
   }
 
+  /** Call it whenever the replica's folders may have changed. */
+  onData(): void {
+    const isSame = isDeepStrictEqual(this.#obstacle, this.#decider.standing.obstacle);
+    if (isSame) this.#publish();
+    else this.#onEvent({ type: 'data', obstacle: this.#obstacle });
+  }
+
+  get #obstacle(): Obstacle | undefined {
+    const { data } = this.#parts;
+    return data === undefined && this.record?.hasData ? WITHOUT_DATA : data?.obstacle;
+  }
+
+  get #data(): ReplicaData | undefined {
+    const { data } = this.#parts;
+    const stall = data?.stall ? [data.stall] : [];
+    return data && { ...data.standing, problems: [...stall, ...data.warnings.problems] };
+  }
+
   #look(): void {
-    const { record } = this;
-    const switchover = record?.switchover && { tenure: record.tenure, to: record.switchover.to };
+    const { record, own } = this;
     const candidates = replicasOf(this.#parts.app);
+    // The replica whose folder an operator has chosen must have the program to adopt it.
+    const chosen = candidates.find((it) => it.data?.isChosen && isSound(it) && !it.stage);
+    const switchover = chosen
+      ? { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id }
+      : record?.switchover && { tenure: record.tenure, to: record.switchover.to };
+    this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
       view: { candidates, switchover, isConnected: this.#isConnected },
@@ -207,7 +236,8 @@ export class Supervisor {
   #start(timeoutMs: number): void {
     const { name: replica, tenure = 0, address } = this.own;
     const place = placeOf({ address });
-    const start = { tenure, replica, place, atMs: Date.now(), reason: this.#restartReason };
+    const [hasData, reason] = [this.#parts.data !== undefined, this.#restartReason];
+    const start = { tenure, replica, place, hasData, atMs: Date.now(), reason };
     if (this.own.isFallback) {
       const text = 'this replica does not stop, because no other can run the program';
       this.#parts.log.event('stopPostponed', text);
@@ -230,7 +260,7 @@ export class Supervisor {
 
   async #release(cause: Cause | undefined): Promise<void> {
     const tenure = this.#tenure!;
-    tenure.close();
+    await tenure.close();
     if (cause !== undefined) {
       const end = this.#reasonOf(cause);
       const isOurs = (record?: ProgramRecord) => record?.tenure === tenure.hold.fencingToken;
@@ -261,9 +291,9 @@ export class Supervisor {
   /** The member's znode keeps the latest value, across outages and sessions. */
   #publish(): void {
     const { app, address } = this.#parts;
-    const { standing } = this.#decider;
-    if (isDeepStrictEqual(standing, this.#published)) return;
-    this.#published = standing;
-    app.members.setMetadata({ run: { ...standing, format: FORMAT, address } }).catch(() => {});
+    const run = { ...this.#decider.standing, format: FORMAT, address, data: this.#data };
+    if (isDeepStrictEqual({ run }, this.#published)) return;
+    this.#published = { run };
+    app.members.setMetadata({ run }).catch(() => {});
   }
 }

@@ -40,6 +40,7 @@ export async function switchOver(
   const to = targetAmong(replicas, from, options.target);
   if (to === from) return { from: from.name, to: to.name, hasMoved: false };
   if (to.isDiskFull) throw new UserError(`the disk of ${to.name} is full`);
+  if (to.obstacle) throw new UserError(`${to.name} ${to.obstacle.what}: ${to.obstacle.advice}`);
   const record = await recordsOf(app).update(RECORD, (old) =>
     old?.tenure === from.tenure && !old!.switchover ? { ...old!, switchover: { to: to.id } } : old,
   );
@@ -64,7 +65,10 @@ function targetAmong(
   if (name === undefined) {
     const [best] = succession(replicas.filter((it) => it !== from && !it.isLeaving));
     if (best !== undefined) return replicas.find(({ id }) => id === best)!;
-    throw new UserError(`there is no standby, so the program stays on ${from.name}`);
+    const unfit = replicas.flatMap((it) => (it.obstacle ? `; ${it.name} ${it.obstacle.what}` : []));
+    throw new UserError(
+      `there is no standby, so the program stays on ${from.name}${unfit.join('')}`,
+    );
   }
   const named = replicas.filter((it) => it.name === name || placeOf(it) === name);
   if (named.length === 1 && (!named[0]!.isLeaving || named[0] === from)) return named[0]!;

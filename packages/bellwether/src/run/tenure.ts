@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Hold } from '@bellwether/client/recipes';
 import type { Logger } from '../common/log/logger.ts';
+import { ActiveData } from './data/active-data.ts';
+import type { ProgramData } from './data/program-data.ts';
 import type { Failure, RunEvent } from './decisions/events.ts';
 import { ProgramPorts } from './forward/program-ports.ts';
 import { PROCESS_LIMITS } from './limits.ts';
@@ -9,12 +11,13 @@ import { deletedDirectory } from './process/command.ts';
 import { monotonicMs } from './process/guard.ts';
 import { Instance } from './process/instance.ts';
 import type { RunSettings } from './settings.ts';
-import type { RunApp } from './shared-state.ts';
+import { RECORD, recordsOf, type RunApp, WITHOUT_DATA } from './shared-state.ts';
 
 export interface TenureParts {
   readonly app: RunApp;
   readonly settings: RunSettings;
   readonly log: Logger;
+  readonly data: ProgramData | undefined;
   readonly onEvent: (event: RunEvent) => void;
 }
 
@@ -24,6 +27,7 @@ const LAST_EVENTS = ['exit', 'uncaughtExceptionMonitor'];
 export class Tenure {
   readonly hold: Hold;
   readonly #parts: TenureParts;
+  readonly #data: ActiveData | undefined;
   readonly #timer: NodeJS.Timeout;
   /** Aborts when the current start is stopped. */
   #stopped = new AbortController();
@@ -34,6 +38,9 @@ export class Tenure {
   constructor(hold: Hold, parts: TenureParts) {
     this.hold = hold;
     this.#parts = parts;
+    const { app, data } = parts;
+    const own = { hold, replica: app.replica.name, instance: () => this.#instance };
+    this.#data = data && new ActiveData({ ...parts, ...own, data });
     this.#timer = setInterval(() => this.#renew(), PROCESS_LIMITS.renewMs);
     hold.signal.addEventListener('abort', this.#renew);
     // A process that ends gives up its locks, without waiting for its guard.
@@ -81,8 +88,10 @@ export class Tenure {
     this.#instance?.forward(signal);
   }
 
-  /** Stops watching the lease. No process may be left. */
-  close(): void {
+  /** Replicates the program's last changes, and stops watching the lease. No process may be left. */
+  async close(): Promise<void> {
+    await this.#data?.flush();
+    await this.#data?.close();
     clearInterval(this.#timer);
     this.hold.signal.removeEventListener('abort', this.#renew);
     for (const event of LAST_EVENTS) process.off(event, this.kill);
@@ -97,9 +106,10 @@ export class Tenure {
   ): Promise<Failure> {
     const { app, settings, log } = this.#parts;
     const [token, taken] = await Promise.all([this.#newToken(signal), takenPort(settings)]);
+    const unprepared = taken ? undefined : await this.#prepareData(signal);
     this.#renew();
     signal.throwIfAborted();
-    const obstacle = taken ?? deletedDirectory(settings);
+    const obstacle = taken ?? unprepared ?? deletedDirectory(settings);
     if (obstacle !== undefined) return obstacle;
     const variables = {
       BELLWETHER_FENCING_TOKEN: `${token}`,
@@ -119,10 +129,23 @@ export class Tenure {
     const failure = await checks.untilReady(timeoutMs, warn);
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
-    this.#ports = new ProgramPorts(token, settings.ports, log);
+    this.#data?.onReady();
+    this.#ports = new ProgramPorts(token, settings.ports, log, this.#data?.gate);
     log.event('programReady', 'the program is ready');
     report({ type: 'ready' });
     return checks.untilUnhealthy(this.#ports, warn);
+  }
+
+  /** Resolves with the failure, if there is one. */
+  async #prepareData(signal: AbortSignal): Promise<Failure | undefined> {
+    try {
+      if (this.#data !== undefined) return void (await this.#data.prepare());
+      const record = await recordsOf(this.#parts.app).read(RECORD, { signal });
+      if (record?.hasData) throw new Error(`this replica ${WITHOUT_DATA.what}`);
+      return undefined;
+    } catch (error) {
+      return { message: `cannot be started: ${(error as Error).message}`, exitCode: 1 };
+    }
   }
 
   /**

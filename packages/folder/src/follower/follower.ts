@@ -58,6 +58,10 @@ export class Follower {
     return this.#running === undefined ? 0 : performance.now() - sinceMs;
   }
 
+  get sentBytes(): number {
+    return this.#session.outbox.sentBytes;
+  }
+
   get isStarted(): boolean {
     return !this.#isHeld;
   }

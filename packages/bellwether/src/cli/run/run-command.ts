@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { LOG_FORMATS, LOG_LEVELS } from '../../common/log/logger.ts';
 import { RUN_DEFAULTS } from '../../run/limits.ts';
 import { choiceOption, directoryArgument, wholeArgument } from '../arguments.ts';
+import { dataOptions } from './data-flags.ts';
 import {
   adminArgument,
   durationArgument,
@@ -19,8 +20,12 @@ that one. If it fails, another starts the program, and requests wait for that. W
 the program runs alone. It needs Linux. See docs/guides/run.md.
 
 The program must stay in the foreground, and listen on 127.0.0.1 or on all addresses. It gets
-BELLWETHER_FENCING_TOKEN and BELLWETHER_REPLICA, and PORT if that is not set. Its files and its memory
-do not move with it. SIGTERM moves it to another replica, and ends this one.`;
+BELLWETHER_FENCING_TOKEN and BELLWETHER_REPLICA, and PORT if that is not set. SIGTERM moves it to
+another replica, and ends this one.
+
+Its memory does not move with it, and its files do only with --data. Whatever it has written to
+those folders before it answers a client is then there after any failover. The first start adopts
+the one folder that is not empty. See docs/guides/run-data.md.`;
 
 const TIMES = 'Options for times and limits:';
 const CLUSTER = 'Options for the cluster:';
@@ -56,7 +61,10 @@ function clusterOptions(): readonly Option[] {
     new Option('--discovery <name>', 'a DNS name or a list of hosts').env('BELLWETHER_DISCOVERY'),
     new Option('--name <name>', "the application's name (default: app)"),
     new Option('--replica-name <name>', "this replica's name (default: the host name)"),
-    new Option('--state-dir <dir>', 'keeps its votes (default: below ~/.local/state/bellwether)')
+    new Option(
+      '--state-dir <dir>',
+      'keeps its votes and its copy of the data (default: below ~/.local/state/bellwether)',
+    )
       .argParser((text) => text && directoryArgument(text))
       .env('BELLWETHER_DATA_DIR'),
     new Option(
@@ -99,7 +107,8 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
         .env('BELLWETHER_LOG_FORMAT'),
     )
     .addOption(new Option('--supervised', 'report to the parent process').hideHelp());
-  for (const option of [...timeOptions(), ...clusterOptions()]) command.addOption(option);
+  for (const option of [...dataOptions(), ...timeOptions(), ...clusterOptions()])
+    command.addOption(option);
   command.addHelpText('after', RUN_HELP).action(async (words: string[], flags: RunFlags) => {
     const { supervise } = await import('./supervise.ts');
     onExitCode(await supervise(words as [string, ...string[]], flags));

@@ -1,17 +1,19 @@
 import { realpathSync } from 'node:fs';
 import { BlockList } from 'node:net';
-import { homedir, hostname } from 'node:os';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { optionsFromEnvironment } from '@bellwether/cluster';
 import { parseDiscovery } from '@bellwether/cluster/internal';
 import type { ListenConfig } from '../../common/addresses.ts';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
+import { stateHomeOf } from '../../common/state-home.ts';
 import { UserError } from '../../common/user-error.ts';
 import { RUN_DEFAULTS } from '../../run/limits.ts';
 import type { ForwardedPort, ReadyCheck, RunSettings } from '../../run/settings.ts';
+import { type DataFlags, dataSettingsOf } from './data-flags.ts';
 
-export interface RunFlags {
+export interface RunFlags extends DataFlags {
   readonly port?: readonly ForwardedPort[];
   readonly ready?: string;
   readonly trustProxy?: BlockList;
@@ -51,11 +53,13 @@ export function runSettingsOf(
 ): RunSettings {
   const { port: ports = [] } = flags;
   const cluster = clusterOf(flags, environment);
+  const workingDirectory = logicalDirectory(environment);
+  const { data, ...recovery } = dataOf(flags, workingDirectory ?? '.');
   // Alone, ending a slow start could only do harm.
   const startTimeoutMs = cluster.discovery === undefined ? Infinity : RUN_DEFAULTS.startTimeoutMs;
   return {
     command,
-    workingDirectory: logicalDirectory(environment),
+    workingDirectory,
     ports,
     ready: flags.ready === undefined ? undefined : readyCheckOf(flags.ready, ports),
     trustedProxies: flags.trustProxy ?? new BlockList(),
@@ -69,10 +73,19 @@ export function runSettingsOf(
     waitTimeoutMs: flags.waitTimeout ?? RUN_DEFAULTS.waitTimeoutMs,
     waitingMax: flags.maxWaiting ?? RUN_DEFAULTS.waitingMax,
     admin: flags.admin,
+    data,
     log: { level: flags.logLevel, format: flags.logFormat },
     listedReplicas: listedIn(cluster.discovery),
-    cluster,
+    cluster: cluster.discovery === undefined ? cluster : { ...cluster, ...recovery },
   };
+}
+
+function dataOf(flags: DataFlags, base: string): ReturnType<typeof dataSettingsOf> {
+  try {
+    return dataSettingsOf(flags, base);
+  } catch (error) {
+    throw refusal((error as Error).message);
+  }
 }
 
 function readyCheckOf(text: string, ports: readonly ForwardedPort[]): ReadyCheck {
@@ -150,18 +163,10 @@ function variablesOf(environment: NodeJS.ProcessEnv): ReturnType<typeof optionsF
 
 /** Not the working directory, which a deploy replaces and the program may serve. */
 function stateDirectory(flags: RunFlags, port: number | undefined, environment: NodeJS.ProcessEnv) {
-  const { STATE_DIRECTORY: ofUnit, XDG_STATE_HOME: ofUser } = environment;
-  const base = ofUnit?.split(':')[0] || ofUser || join(homeDirectory(), '.local', 'state');
+  const home = stateHomeOf(environment);
   const folder = [flags.name ?? 'app', port, flags.replicaName].filter(Boolean).join('-');
-  return join(base, 'bellwether', encodeURIComponent(folder));
-}
-
-function homeDirectory(): string {
-  try {
-    return homedir();
-  } catch {
-    throw refusal(
-      "this user has no home directory: choose one for the replica's state with --state-dir",
-    );
-  }
+  if (home !== undefined) return join(home, encodeURIComponent(folder));
+  throw refusal(
+    "this user has no home directory: choose one for the replica's state with --state-dir",
+  );
 }

@@ -273,6 +273,18 @@ const RUN_EVENTS = {
     repeats: 'none',
     advice: 'start a replica with a release that works, or send the signal again',
   },
+  dataWaiting: STEP,
+  dataObstacle: { level: 'warn', repeats: 'none' },
+  dataReady: STEP,
+  dataAdopting: STEP,
+  dataAdopted: STEP,
+  dataConverted: STEP,
+  dataSetAside: { level: 'warn', repeats: 'any' },
+  dataMarkerIgnored: { level: 'warn' },
+  dataStalled: { level: 'error' },
+  dataSlow: { level: 'warn' },
+  dataNotCovered: { level: 'warn' },
+  dataBypass: { level: 'warn' },
 } as const;
 
 export type LogEvent = keyof typeof OWN_EVENTS | keyof typeof RUN_EVENTS | LogNoteEvent;

@@ -1,7 +1,15 @@
 import { assert } from '../../common/assert.ts';
 import { DECISION_LIMITS } from '../limits.ts';
 import type { Cause, Effect, Failure, RunEvent, View } from './events.ts';
-import { type Candidate, isSound, type Stage, type Standing, succession } from './standing.ts';
+import {
+  type Candidate,
+  isAvailable,
+  isSound,
+  type Obstacle,
+  type Stage,
+  type Standing,
+  succession,
+} from './standing.ts';
 
 export interface DeciderSettings {
   readonly id: string;
@@ -73,6 +81,7 @@ export class Decider {
   /** The tenures in a row that it began while leaving, or with a full disk. */
   #turnsUnfit = 0;
   #isDiskFull = false;
+  #obstacle: Obstacle | undefined;
   #stop: 'none' | 'asked' | 'forced' = 'none';
   #askedMs = 0;
   #isFallback = false;
@@ -100,6 +109,7 @@ export class Decider {
       stage: isUnused ? undefined : STAGES[name],
       isSettling: name === 'settling',
       isDiskFull: this.#isDiskFull,
+      obstacle: this.#obstacle,
       tenure: this.#tenure?.number,
       token: this.#tenure?.token,
       isLeaving: this.#stop !== 'none',
@@ -135,6 +145,8 @@ export class Decider {
         return this.#onStop(event.type);
       case 'disk':
         return void (this.#isDiskFull = event.isFull);
+      case 'data':
+        return void (this.#obstacle = event.obstacle);
       case 'acquired':
         return this.#onAcquired(event.tenure);
       case 'expiring':
@@ -205,7 +217,7 @@ export class Decider {
       this.#stop = 'asked';
       this.#exitCode = cause.failure.exitCode || 1;
     }
-    const hasAlternative = this.#others().some((it) => !it.isLeaving || it.isFallback);
+    const hasAlternative = this.#others().some(isAvailable);
     const shouldMove = hasAlternative && (!hasRun || failures >= failuresMax);
     if (shouldMove || this.#stop !== 'none') return this.#release(cause);
     this.#phase = { name: 'waiting' };

@@ -1,5 +1,5 @@
 /* The inputs and outputs of `Decider`. */
-import type { Candidate } from './standing.ts';
+import type { Candidate, Obstacle } from './standing.ts';
 
 /** The cluster as one replica sees it. It may be stale. */
 export interface View {
@@ -20,6 +20,7 @@ export type RunEvent =
   /** A further stop signal, or a fatal error of the replica. */
   | { readonly type: 'force' }
   | { readonly type: 'disk'; readonly isFull: boolean }
+  | { readonly type: 'data'; readonly obstacle: Obstacle | undefined }
   | { readonly type: 'acquired'; readonly tenure: number }
   /** The lease is about to end, or has ended. */
   | { readonly type: 'expiring' }

@@ -3,6 +3,13 @@
 /** The state of the program on the replica that has its lock. */
 export type Stage = 'waiting' | 'starting' | 'running' | 'draining' | 'stopping';
 
+/** A condition of one replica. `what` completes a sentence about that replica. */
+export interface Obstacle {
+  readonly name: string;
+  readonly what: string;
+  readonly advice: string;
+}
+
 /** One supervisor's account of itself. It is advice: only the lock excludes a second instance. */
 export interface Standing {
   /** Present while it has the lock. */
@@ -13,6 +20,8 @@ export interface Standing {
   /** The program serves until its long requests have ended, and then moves. */
   readonly isSettling: boolean;
   readonly isDiskFull: boolean;
+  /** Why its folders do not allow it to take the program. */
+  readonly obstacle?: Obstacle | undefined;
   /** It has been asked to stop. */
   readonly isLeaving: boolean;
   /** It is leaving, but takes the program back if no other replica can start it. */
@@ -29,9 +38,12 @@ export interface Candidate extends Standing {
   readonly id: string;
 }
 
+export const isAvailable = (it: Standing): boolean =>
+  (!it.isLeaving || it.isFallback) && it.obstacle === undefined;
+
 /** It stays, and nothing speaks against it. */
 export const isSound = (it: Standing): boolean =>
-  !it.isLeaving && !it.isDiskFull && it.failure === undefined;
+  !it.isLeaving && !it.isDiskFull && it.failure === undefined && it.obstacle === undefined;
 
 /** The program has failed there, and has never worked there: a sign of a bad release. */
 export const cannotStart = (it: Standing): boolean => it.failure !== undefined && !it.hasRun;
@@ -51,7 +63,7 @@ export function succession(candidates: readonly Candidate[], target?: string): r
     return it.hasRun && !isDeploy ? -1 : 0;
   };
   return candidates
-    .filter((it) => !it.isLeaving || it.isFallback)
+    .filter(isAvailable)
     .reverse()
     .sort((a, b) => costOf(a) - costOf(b))
     .map(({ id }) => id);

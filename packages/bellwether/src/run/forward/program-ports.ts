@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os';
 import type { Logger } from '../../common/log/logger.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import { connectLocally } from '../process/listening.ts';
+import type { Gate } from '../process/program-socket.ts';
 import type { ForwardedPort, PortKind } from '../settings.ts';
 
 /** The port that a client has reached, as its replica knows it. */
@@ -25,6 +26,7 @@ export class ProgramPorts {
   readonly token: number;
   readonly #ports: readonly ForwardedPort[];
   readonly #log: Logger;
+  readonly #gate: Gate | undefined;
   /** The HTTP connections, which a replica closes when their request has been answered. */
   readonly #finite = new Set<Socket>();
   /** Those that no drain waits for. */
@@ -35,10 +37,11 @@ export class ProgramPorts {
   #heard = { bytes: 0, atMs: 0 };
   #bytesOfClosed = 0;
 
-  constructor(token: number, ports: readonly ForwardedPort[], log: Logger) {
+  constructor(token: number, ports: readonly ForwardedPort[], log: Logger, gate?: Gate) {
     this.token = token;
     this.#ports = ports;
     this.#log = log;
+    this.#gate = gate;
   }
 
   /** The number of connections that `drain` waits for. */
@@ -56,6 +59,7 @@ export class ProgramPorts {
       if (this.#state !== 'closed' && target !== this.#ports[0]!.target) this.#log.warn(message);
       throw new Error(message, { cause: error });
     });
+    socket.gate = this.#gate;
     if (this.#state === 'closed') socket.destroy();
     this.#checkOpen();
     if (kind !== 'http') return socket;

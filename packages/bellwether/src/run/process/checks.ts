@@ -8,7 +8,7 @@ import type { ProgramPorts } from '../forward/program-ports.ts';
 import { PROCESS_LIMITS } from '../limits.ts';
 import type { ReadyCheck, RunSettings } from '../settings.ts';
 import type { Instance } from './instance.ts';
-import { connectLocally, listeningAddresses } from './listening.ts';
+import { connectLocally, linksOf, listeningAddresses } from './listening.ts';
 
 /** A check that has failed before the program could answer it. */
 const NOT_LISTENING = 'nothing listens';
@@ -130,7 +130,7 @@ export class Checks {
 
   #explain(fault: string): string {
     if (fault !== NOT_LISTENING) return fault;
-    const addresses = listeningAddresses(this.#instance.pids());
+    const addresses = listeningAddresses(new Set(this.#instance.pids().flatMap(linksOf)));
     const port = `port ${this.#port}`;
     if (addresses.length === 0) return `it does not listen on ${port}, or on any other`;
     const isOtherHost = addresses.some((it) => it.endsWith(`:${this.#port}`));

@@ -30,6 +30,7 @@ export class Instance {
   #child: ChildProcess | undefined;
   #deadlineMs: number | undefined;
   #isKilled = false;
+  #paused: readonly number[] | undefined;
 
   constructor({ settings, variables, deadlineMs, onFailed }: InstanceOptions) {
     const id = newRunId();
@@ -57,7 +58,13 @@ export class Instance {
 
   /** True if a process of the latest `pids` is stopped by a signal. */
   get isFrozen(): boolean {
-    return this.#tree.known().some(({ state }) => state === 'T');
+    return this.#paused === undefined && this.#tree.known().some(({ state }) => state === 'T');
+  }
+
+  /** Those of the latest `pids` that are left. It needs no scan. */
+  get knownPids(): readonly number[] {
+    const known = this.#tree.known().map(({ pid }) => pid);
+    return known.length > 0 ? known : this.pids();
   }
 
   pids(): readonly number[] {
@@ -76,6 +83,18 @@ export class Instance {
   /** Signals only the first process, as `systemctl reload` and `docker kill` do. */
   forward(signal: NodeJS.Signals): void {
     this.#child?.kill(signal);
+  }
+
+  /** Stops its process group, and its known processes outside that. */
+  pause(): void {
+    const isAlive = this.#child?.exitCode === null && this.#child.signalCode === null;
+    this.#paused = [...(isAlive && this.pid ? [-this.pid] : []), ...this.knownPids];
+    for (const pid of this.#paused) trySignal(pid, 'SIGSTOP');
+  }
+
+  resume(): void {
+    for (const pid of this.#paused ?? []) trySignal(pid, 'SIGCONT');
+    this.#paused = undefined;
   }
 
   kill(): void {
@@ -112,11 +131,7 @@ export class Instance {
     for (const { pid, parent } of left) {
       if (pids.has(parent) || told.has(pid)) continue;
       told.add(pid);
-      try {
-        process.kill(pid, signal);
-      } catch {
-        // It has just ended, or it is another user's.
-      }
+      trySignal(pid, signal);
     }
   }
 
@@ -146,6 +161,14 @@ export class Instance {
     const isDaemon = code === 0 && this.pids().length > 0;
     const hint = isDaemon ? ' and left processes behind: make it run in the foreground' : '';
     return { message: `exited with code ${code}${hint}`, exitCode };
+  }
+}
+
+function trySignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // It has just ended, or it is another user's.
   }
 }
 

@@ -1,34 +1,12 @@
 /* The ports on which a program listens. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { Socket, SocketAddress, type TcpSocketConnectOpts } from 'node:net';
+import { SocketAddress, type TcpSocketConnectOpts } from 'node:net';
 import { endianness } from 'node:os';
+import { ProgramSocket } from './program-socket.ts';
 
 /** A program that listens on "localhost" may have either. */
 const LOOPBACK = ['127.0.0.1', '::1'];
 const LISTEN_STATE = '0A';
-
-type OnWritten = (error?: Error | null) => void;
-
-/**
- * A program may answer and close while a request's body still comes. A failed write would discard
- * that answer, so its error waits until the answer has been read.
- */
-class ProgramSocket extends Socket {
-  override _write(chunk: Buffer, encoding: BufferEncoding, onWritten: OnWritten): void {
-    super._write(chunk, encoding, this.#afterReading(onWritten));
-  }
-
-  override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], onWritten: OnWritten) {
-    super._writev!(chunks, this.#afterReading(onWritten));
-  }
-
-  #afterReading(onWritten: OnWritten): OnWritten {
-    return (error) => {
-      if (error && !this.readableEnded && !this.destroyed) this.once('end', () => onWritten(error));
-      else onWritten(error);
-    };
-  }
-}
 
 /**
  * Connects to a port of the program.
@@ -40,7 +18,7 @@ export async function connectLocally(
   port: number,
   signal: AbortSignal,
   localAddress?: string,
-): Promise<Socket> {
+): Promise<ProgramSocket> {
   try {
     return await connectTo({ host: LOOPBACK[0], port, localAddress }, signal);
   } catch (error) {
@@ -50,7 +28,7 @@ export async function connectLocally(
   }
 }
 
-function connectTo(options: TcpSocketConnectOpts, signal: AbortSignal): Promise<Socket> {
+function connectTo(options: TcpSocketConnectOpts, signal: AbortSignal): Promise<ProgramSocket> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
     const socket = new ProgramSocket().setNoDelay().connect(options);
@@ -70,9 +48,12 @@ function connectTo(options: TcpSocketConnectOpts, signal: AbortSignal): Promise<
   });
 }
 
-/** The TCP addresses on which these processes listen, such as `0.0.0.0:3000`. */
-export function listeningAddresses(pids: readonly number[]): readonly string[] {
-  const links = new Set(pids.flatMap(linksOf));
+/**
+ * The TCP addresses on which some processes listen, such as `0.0.0.0:3000`.
+ *
+ * @param links what their descriptors refer to
+ */
+export function listeningAddresses(links: ReadonlySet<string>): readonly string[] {
   const rows = ['tcp', 'tcp6'].flatMap((table) =>
     orEmpty(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')),
   );
@@ -82,7 +63,7 @@ export function listeningAddresses(pids: readonly number[]): readonly string[] {
     .map((fields) => addressOf(fields[1]!));
 }
 
-const linksOf = (pid: number): readonly string[] =>
+export const linksOf = (pid: number): readonly string[] =>
   orEmpty(() => readdirSync(`/proc/${pid}/fd`)).flatMap((descriptor) =>
     orEmpty(() => [readlinkSync(`/proc/${pid}/fd/${descriptor}`)]),
   );

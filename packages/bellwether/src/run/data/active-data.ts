@@ -1,0 +1,195 @@
+import { realpathSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Hold } from '@bellwether/client/recipes';
+import { FolderError, type FolderStatus, type Follower, type Program } from '@bellwether/folder';
+import type { Logger } from '../../common/log/logger.ts';
+import { formatBytes } from '../../common/text/bytes.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { settlesWithin } from '../../objects/within.ts';
+import { DATA_LIMITS } from '../limits.ts';
+import type { Instance } from '../process/instance.ts';
+import type { RunSettings } from '../settings.ts';
+import { describeFiles } from './fitness.ts';
+import { findHazards } from './hazards.ts';
+import type { ProgramData } from './program-data.ts';
+
+export interface ActiveParts {
+  readonly data: ProgramData;
+  readonly settings: RunSettings;
+  readonly log: Logger;
+  readonly hold: Hold;
+  readonly replica: string;
+  readonly instance: () => Instance | undefined;
+}
+
+/** The folders during one tenure, which may have several starts of the program. */
+export class ActiveData {
+  readonly #parts: ActiveParts;
+  readonly #timer: NodeJS.Timeout;
+  #activation: Promise<Follower> | undefined;
+  #follower: Follower | undefined;
+  /** The data's version at the takeover. */
+  #version = 0;
+  #mapped: readonly string[] = [];
+  #inspectMs = Infinity;
+
+  constructor(parts: ActiveParts) {
+    this.#parts = parts;
+    this.#timer = setInterval(() => this.#look(), DATA_LIMITS.lookMs);
+  }
+
+  /** Resolves when the program may start. @throws with the reason why it cannot */
+  async prepare(): Promise<void> {
+    const { data } = this.#parts;
+    const follower = await (this.#activation ??= this.#activate());
+    for (const { path } of data.settings.folders) {
+      if (data.replica.covers(realpathSync(path)) === 'replicated') continue;
+      throw new Error(`${path} leads to another folder than it did: restart this replica`);
+    }
+    if (data.settings.convertsToWal) await data.replica.convertToWal();
+    // The changes of a new version count only once it is ready, so a failed migration has no effect.
+    if (data.settings.version <= this.#version) follower.start();
+  }
+
+  onReady(): void {
+    this.#follower!.start();
+    this.#inspectMs = 0;
+  }
+
+  /** Resolves when what the program has sent so far may go to its clients. */
+  readonly gate = async (): Promise<void> => {
+    const { hold, data } = this.#parts;
+    const startedMs = performance.now();
+    await this.#follower!.untilReplicated();
+    if (!this.#isHeld) throw hold.signal.reason ?? new Error('the lease has ended');
+    data.counts.outputs += 1;
+    data.counts.waitedMs += performance.now() - startedMs;
+  };
+
+  /** Sends what the program has written last. Call it when no process is left. */
+  async flush(): Promise<void> {
+    const follower = this.#follower;
+    if (follower?.isStarted !== true) return;
+    for (const path of this.#mapped) this.#parts.data.replica.doubt(path);
+    let isSent = false;
+    const sent = follower.untilReplicated().then(
+      () => void (isSent = true),
+      () => undefined,
+    );
+    const mayWait = (): boolean => this.#isHeld && follower.stalledMs < DATA_LIMITS.stalledMs;
+    while (mayWait() && !(await settlesWithin(sent, DATA_LIMITS.lookMs)));
+    if (isSent) return;
+    const text =
+      "the program's last changes could not be replicated; no client has had an answer since";
+    this.#parts.log.event('dataStalled', text);
+  }
+
+  async close(): Promise<void> {
+    const { data } = this.#parts;
+    clearInterval(this.#timer);
+    this.#follower = data.stall = undefined;
+    data.warnings.onHazards(undefined);
+    await data.replica.deactivate();
+  }
+
+  get #isHeld(): boolean {
+    const { hold } = this.#parts;
+    return !hold.signal.aborted && hold.validForMs > 0;
+  }
+
+  async #activate(): Promise<Follower> {
+    const { data, hold, replica, log } = this.#parts;
+    const progress = new AbortController();
+    let adopted: readonly string[] = [];
+    const approve = (status: FolderStatus): void => {
+      const obstacle = data.judge({ ...status, isReady: true });
+      if (obstacle !== undefined) throw new FolderError(`this replica ${obstacle.what}`);
+      adopted = [...new Set([...status.unadopted, ...status.chosen])];
+      this.#version = adopted.length > 0 ? Infinity : status.version;
+      if (adopted.length > 0) void this.#reportAdoption(adopted, progress.signal);
+    };
+    const { version } = data.settings;
+    try {
+      const takeover = { token: hold.fencingToken, replica, version, approve };
+      this.#follower = await data.replica.activate({ ...takeover, program: this.#program() });
+      if (adopted.length > 0)
+        log.event('dataAdopted', `a majority has the data: ${describeFiles(data.replica.status!)}`);
+      return this.#follower;
+    } catch (error) {
+      await data.replica.deactivate();
+      this.#activation = undefined;
+      throw error;
+    } finally {
+      progress.abort();
+    }
+  }
+
+  async #reportAdoption(names: readonly string[], signal: AbortSignal) {
+    const { data, log } = this.#parts;
+    const paths = data.settings.folders
+      .filter((it) => names.includes(it.name))
+      .map((it) => it.path);
+    const { offer } = data.standing;
+    const size = offer === undefined ? '' : `, with ${describeFiles(offer)}`;
+    log.event('dataAdopting', `the cluster adopts ${paths.join(' and ')}${size}`);
+    while (await delay(DATA_LIMITS.progressMs, true, { signal }).catch(() => false)) {
+      const sent = formatBytes(data.replica.status?.sentBytes ?? 0);
+      log.event(
+        'dataAdopting',
+        `${sent}${offer ? ` of ${formatBytes(offer.bytes)}` : ''} are sent`,
+      );
+    }
+  }
+
+  #program(): Program {
+    const { instance, data } = this.#parts;
+    let sinceMs = 0;
+    return {
+      pause() {
+        sinceMs = performance.now();
+        instance()?.pause();
+      },
+      resume() {
+        instance()?.resume();
+        data.counts.pausedMs += performance.now() - sinceMs;
+      },
+      pids: () => instance()?.knownPids ?? [],
+    };
+  }
+
+  #look(): void {
+    const { data, settings, log } = this.#parts;
+    const follower = this.#follower;
+    if (follower === undefined) return;
+    const isStalled = follower.stalledMs > DATA_LIMITS.stalledMs;
+    const cause = data.status?.problem ?? 'no majority takes them';
+    const advice = data.status?.problem
+      ? 'no answer leaves until that is corrected'
+      : 'answers wait meanwhile; see whether the other replicas have room on their disks';
+    const stall = { name: 'dataStalled', what: `cannot replicate changes: ${cause}`, advice };
+    if (isStalled && stall.what !== data.stall?.what)
+      log.event('dataStalled', `this replica ${stall.what}; ${advice}`);
+    if (!isStalled && data.stall) log.event('dataReady', 'changes are replicated again');
+    data.stall = isStalled ? stall : undefined;
+    if (isStalled && follower.stalledMs > settings.waitTimeoutMs)
+      follower.refuse(
+        new Error(`no change was replicated for ${formatDuration(settings.waitTimeoutMs)}`),
+      );
+    if (performance.now() >= this.#inspectMs) void this.#inspect();
+  }
+
+  async #inspect(): Promise<void> {
+    const { data, settings, instance } = this.#parts;
+    const startedMs = performance.now();
+    this.#inspectMs = Infinity;
+    const ports = data.settings.isShared ? [] : settings.ports.map(({ target }) => target);
+    const hazards = await findHazards(instance()?.pids() ?? [], ports, data.replica);
+    if (this.#follower === undefined) return;
+    data.warnings.onHazards(hazards);
+    // A mapping that has ended since the last look may have changed its file too.
+    for (const path of [...this.#mapped, ...hazards.mapped]) data.replica.doubt(path);
+    this.#mapped = hazards.mapped;
+    const nowMs = performance.now();
+    this.#inspectMs = nowMs + Math.max(DATA_LIMITS.inspectMs, 100 * (nowMs - startedMs));
+  }
+}

@@ -1,0 +1,143 @@
+import { isDeepStrictEqual } from 'node:util';
+import {
+  FOLDER_GROUP,
+  type FolderGroup,
+  FolderReplica,
+  type FolderStatus,
+} from '@bellwether/folder';
+import type { AnyGroup } from '@bellwether/cluster/internal';
+import type { Logger } from '../../common/log/logger.ts';
+import { UserError } from '../../common/user-error.ts';
+import type { Obstacle } from '../decisions/standing.ts';
+import { DATA_LIMITS } from '../limits.ts';
+import type { DataSettings, RunSettings } from '../settings.ts';
+import { replicasOf, type RunApp } from '../shared-state.ts';
+import { COPYING, type DataStanding, obstacleOf } from './fitness.ts';
+import { Offers } from './offers.ts';
+import { Warnings } from './warnings.ts';
+
+/** One replica's folders, and whether they allow it to take the program. */
+export class ProgramData {
+  readonly replica: FolderReplica;
+  readonly warnings: Warnings;
+  readonly settings: DataSettings;
+  readonly counts = { outputs: 0, waitedMs: 0, pausedMs: 0 };
+  obstacle: Obstacle | undefined = COPYING;
+  standing: DataStanding = {};
+  status: FolderStatus | undefined;
+  /** A problem of the active replica, for which its clients wait. */
+  stall: Obstacle | undefined;
+  readonly #app: RunApp;
+  readonly #log: Logger;
+  readonly #expected: number;
+  readonly #offers: Offers;
+  readonly #closed = new AbortController();
+  #group: AnyGroup | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #onChange = (): void => undefined;
+  #obstacleSinceMs = performance.now();
+  #isAnnounced = false;
+
+  /** @throws UserError */
+  constructor(app: RunApp, settings: RunSettings, log: Logger) {
+    const { dataDir, backups, expectedReplicas } = settings.cluster;
+    this.#app = app;
+    this.#log = log;
+    this.settings = settings.data!;
+    this.warnings = new Warnings(log);
+    this.#expected = settings.listedReplicas || (expectedReplicas ?? 2);
+    try {
+      this.replica = new FolderReplica({
+        ...this.settings,
+        stateDirectory: dataDir!,
+        ownDirectories: [dataDir!, ...(backups ? [backups.directory] : [])],
+        onNotice: (notice) => this.warnings.onNotice(notice),
+      });
+    } catch (error) {
+      throw new UserError(`--data: ${(error as Error).message}`);
+    }
+    this.#offers = new Offers(this.replica);
+  }
+
+  /** Resolves when this replica has the cluster's copy, or is closed. */
+  async open(onChange: () => void): Promise<void> {
+    const { signal } = this.#closed;
+    const options = { signal, compareReplicas: 'results' } as const;
+    const request = { name: FOLDER_GROUP, kind: 'folder', options } as const;
+    this.#onChange = onChange;
+    this.#timer = setInterval(this.#look, DATA_LIMITS.lookMs);
+    this.#app.members.on('change', this.#look);
+    try {
+      const attached = await this.#app.groupHost.attach({
+        ...request,
+        stateMachine: this.replica.machine,
+      });
+      await attached.recordUse();
+      attached.onOpened({});
+      signal.throwIfAborted();
+      this.#group = attached.cluster;
+      this.replica.start(attached.cluster as FolderGroup);
+      this.#look();
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  /** Why this replica must not take the program with its folders in that state. */
+  judge(status: FolderStatus): Obstacle | undefined {
+    const { id, name } = this.#app.replica;
+    return obstacleOf({
+      status: { ...status, problem: status.problem ?? this.#offers.problem },
+      own: { name, data: this.standing },
+      others: replicasOf(this.#app).filter((it) => it.id !== id),
+      expected: this.#expected,
+      voters: this.#group!.status.raft.membership.voters.length,
+      version: this.settings.version,
+      paths: new Map(this.settings.folders.map((it) => [it.name, it.path])),
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    clearInterval(this.#timer);
+    await this.replica.close();
+  }
+
+  readonly #look = (): void => {
+    if (this.#closed.signal.aborted) return;
+    const status = (this.status = this.#group && this.replica.status);
+    const hasRival = (): boolean =>
+      replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);
+    if (status?.isActive === false)
+      this.#offers.update(status.unadopted, status.unadopted.length > 0 && hasRival());
+    const offer = status?.unadopted.length ? this.#offers.current : undefined;
+    const before = this.obstacle;
+    this.standing = { offer, isChosen: status !== undefined && status.chosen.length > 0 };
+    this.obstacle =
+      status === undefined ? COPYING : status.isActive ? undefined : this.judge(status);
+    if (!isDeepStrictEqual(before, this.obstacle)) this.#onObstacle(before);
+    this.#announce();
+    this.#onChange();
+  };
+
+  #onObstacle(before: Obstacle | undefined): void {
+    if (this.obstacle === undefined && this.#isAnnounced)
+      this.#log.event('dataReady', 'this replica can now run the program');
+    if (before?.what === this.obstacle?.what) return;
+    this.#obstacleSinceMs = performance.now();
+    this.#isAnnounced = false;
+  }
+
+  /** An obstacle that passes quickly is a part of every start. */
+  #announce(): void {
+    const { obstacle } = this;
+    if (obstacle === undefined || this.#isAnnounced) return;
+    const isPassing = obstacle.name === 'dataCopying' || obstacle.name === 'dataWaiting';
+    if (isPassing && performance.now() - this.#obstacleSinceMs < DATA_LIMITS.quietMs) return;
+    this.#isAnnounced = true;
+    this.#log.event(
+      isPassing ? 'dataWaiting' : 'dataObstacle',
+      `this replica ${obstacle.what}: ${obstacle.advice}`,
+    );
+  }
+}

@@ -1,0 +1,114 @@
+import { ADOPT_MARKER, type Notice } from '@bellwether/folder';
+import type { Logger } from '../../common/log/logger.ts';
+import { formatBytes } from '../../common/text/bytes.ts';
+import type { Obstacle } from '../decisions/standing.ts';
+import { DATA_LIMITS } from '../limits.ts';
+import type { Hazards } from './hazards.ts';
+
+/** Tells the operator each finding once, and keeps those that put data at risk for `health`. */
+export class Warnings {
+  readonly #log: Logger;
+  readonly #said = new Set<string>();
+  #aside:
+    { readonly kept: string; readonly first: string; count: number; atMs: number } | undefined;
+  #hazards: Hazards | undefined;
+
+  constructor(log: Logger) {
+    this.#log = log;
+  }
+
+  /** Each `what` completes "this replica ...". */
+  get problems(): readonly Obstacle[] {
+    const [aside, { mapped = [], outside = [] } = {}] = [this.#aside, this.#hazards];
+    const isRecent = aside !== undefined && performance.now() - aside.atMs < DATA_LIMITS.setAsideMs;
+    return [
+      ...(isRecent ? [ofSetAside(aside)] : []),
+      ...mapped.slice(0, 1).map(ofMapped),
+      ...outside.slice(0, 1).map(ofOutside),
+    ];
+  }
+
+  onNotice(notice: Notice): void {
+    const { type, path } = notice;
+    if (type === 'setAside') return this.#onSetAside(path, notice.kept);
+    if (type === 'converted') return this.#log.event('dataConverted', `${path} now uses a WAL`);
+    if (type === 'markerIgnored') {
+      const advice = 'stop this replica, put the files and the marker in place, and start it again';
+      return this.#log.event(
+        'dataMarkerIgnored',
+        `${path} was deleted, because the folder is in use: ${advice}`,
+      );
+    }
+    if (this.#hazards?.mapped.includes(path) || !this.#isNew(type, path)) return;
+    if (type === 'missed') {
+      const causes = 'mapped memory, a link outside the folder or another machine';
+      const text = `${path} had changed without an event, as through ${causes}`;
+      return this.#log.event('dataNotCovered', `${text}. A failover can lose such changes`);
+    }
+    const advice =
+      type === 'slowDatabase'
+        ? 'add --sqlite-wal, which avoids that'
+        : 'if it is a log or a cache, add --exclude';
+    const cost = `each change of ${path} takes a comparison of ${formatBytes(notice.bytes)}`;
+    this.#log.event('dataSlow', `${cost}, for which answers wait: ${advice}`);
+  }
+
+  /** Undefined while the program does not run here. */
+  onHazards(hazards: Hazards | undefined): void {
+    this.#hazards = hazards;
+    const say = ({ what, advice }: Obstacle): void =>
+      this.#log.event('dataNotCovered', `this replica ${what}: ${advice}`);
+    for (const path of hazards?.mapped ?? []) if (this.#isNew('mapped', path)) say(ofMapped(path));
+    for (const path of hazards?.outside ?? [])
+      if (this.#isNew('outside', path)) say(ofOutside(path));
+    for (const address of hazards?.exposed ?? []) {
+      if (!this.#isNew('exposed', address)) continue;
+      const risk =
+        'a client that connects there can get an answer for a write that a failover loses';
+      const advice = 'make it listen on 127.0.0.1, or block that port';
+      this.#log.event('dataBypass', `the program listens on ${address}, and ${risk}: ${advice}`);
+    }
+  }
+
+  #onSetAside(path: string, kept: string): void {
+    const atMs = performance.now();
+    if (this.#aside?.kept === kept) return void (this.#aside.count += 1);
+    this.#aside = { kept, first: path, count: 1, atMs };
+    const text = `${path} differed from the cluster's data. It and any other such files are kept in ${kept}`;
+    const advice = `To change the data, do that where the program runs, or use ${ADOPT_MARKER}`;
+    this.#log.event('dataSetAside', `${text}. ${advice}: see docs/guides/run-data.md`);
+  }
+
+  #isNew(kind: string, subject: string): boolean {
+    const key = `${kind} ${subject}`;
+    if (this.#said.has(key) || this.#said.size >= DATA_LIMITS.warningsMax) return false;
+    this.#said.add(key);
+    return true;
+  }
+}
+
+const ofSetAside = ({
+  kept,
+  first,
+  count,
+}: {
+  kept: string;
+  first: string;
+  count: number;
+}): Obstacle => ({
+  name: 'dataSetAside',
+  what: `has set aside ${first}${count > 1 ? ` and ${count - 1} more` : ''}, which differed from the cluster's data`,
+  advice: `see whether you need the files in ${kept}; this is forgotten after ten minutes`,
+});
+
+const ofMapped = (path: string): Obstacle => ({
+  name: 'dataNotCovered',
+  what: `runs a program that can change ${path} through mapped memory, and a failover can lose or damage it`,
+  advice: 'switch that off in the program, or add --exclude if the file is not needed',
+});
+
+const ofOutside = (path: string): Obstacle => ({
+  name: 'dataNotCovered',
+  what: `runs a program that has the database ${path} open, which is not replicated`,
+  advice: 'add --data for its folder, and --exclude for what is not needed there',
+});

@@ -1,0 +1,71 @@
+import { Socket } from 'node:net';
+import { FORWARD_LIMITS } from '../limits.ts';
+
+type OnWritten = (error?: Error | null) => void;
+
+/** Resolves when the output that the program has sent before the call may go to its clients. */
+export type Gate = () => Promise<void>;
+
+/** A connection to the program. */
+export class ProgramSocket extends Socket {
+  /** Set it before anything can arrive. Its end counts as output too. */
+  gate: Gate | undefined;
+  #held: (Buffer | null)[] = [];
+  #heldBytes = 0;
+  #isHolding = false;
+  /** A reset that has come after the output that is being held. */
+  #reset: Error | undefined;
+
+  override push(chunk: Buffer | null): boolean {
+    if (this.gate === undefined) return super.push(chunk);
+    this.#held.push(chunk);
+    this.#heldBytes += chunk?.length ?? 0;
+    if (!this.#isHolding) void this.#pass(this.gate);
+    return this.#heldBytes + this.readableLength < FORWARD_LIMITS.heldBytesMax;
+  }
+
+  override destroy(error?: NodeJS.ErrnoException): this {
+    if (!this.#isHolding || error?.syscall !== 'read') return super.destroy(error);
+    this.#reset = error;
+    return this;
+  }
+
+  override _write(chunk: Buffer, encoding: BufferEncoding, onWritten: OnWritten): void {
+    super._write(chunk, encoding, this.#afterReading(onWritten));
+  }
+
+  override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], onWritten: OnWritten) {
+    super._writev!(chunks, this.#afterReading(onWritten));
+  }
+
+  async #pass(gate: Gate): Promise<void> {
+    this.#isHolding = true;
+    try {
+      while (this.#held.length > 0 && !this.destroyed) {
+        const chunks = this.#held.splice(0);
+        await gate();
+        for (const chunk of chunks) {
+          this.#heldBytes -= chunk?.length ?? 0;
+          if (!this.destroyed) super.push(chunk);
+        }
+      }
+    } catch (cause) {
+      super.destroy(new Error("the program's output cannot be released", { cause }));
+    }
+    this.#isHolding = false;
+    if (this.#reset !== undefined) super.destroy(this.#reset);
+    // The socket has asked for the end before it was there.
+    else this.read(0);
+  }
+
+  /**
+   * A program may answer and close while a request's body still comes. A failed write would discard
+   * that answer, so its error waits until the answer has been read.
+   */
+  #afterReading(onWritten: OnWritten): OnWritten {
+    return (error) => {
+      if (error && !this.readableEnded && !this.destroyed) this.once('end', () => onWritten(error));
+      else onWritten(error);
+    };
+  }
+}
