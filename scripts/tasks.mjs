@@ -60,6 +60,11 @@ const GROUPS = {
     ),
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
     run: task('a program under "bellwether run"', [BUNDLE], 'bench/dist/supervisor/run.js'),
+    'run-data': task(
+      'a program and its folder under "bellwether run --data"',
+      [BUNDLE, [...SQLITE_DRIVER, '--optimized']],
+      'bench/dist/supervisor/data/run.js',
+    ),
   },
   proof: {
     integration: tests(
@@ -82,7 +87,7 @@ const GROUPS = {
       'packages',
     ),
     browser: tests(
-      'the dashboard, playground and example shop in Chromium',
+      'the dashboard, playground and examples in Chromium',
       [BUNDLE, SQLITE_DRIVER],
       VITEST,
       'browser',

@@ -6,6 +6,8 @@ export const NODES = 3;
 export const SESSION_TIMEOUT_MS = 30_000;
 /** Time allowed for a new ensemble to elect a leader. */
 export const READY_TIMEOUT_MS = 60_000;
+/** Time allowed for supervisors to copy a large folder. */
+export const ADOPTION_MS_MAX = 1_800_000;
 /** Time allowed for the clients to connect and create their znodes. */
 export const SETUP_TIMEOUT_MS = 30_000;
 /** Time allowed for in-flight requests to complete after a load ends. */

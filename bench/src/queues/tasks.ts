@@ -12,7 +12,8 @@ type Job = 'empty' | 'refill' | 'timed';
 
 const PUTS_IN_FLIGHT = 100;
 const BULK_ITEMS = 500;
-const IDLE_MS = 10;
+/** Between two lone calls. */
+export const IDLE_MS = 10;
 /** Each process numbers its items from its pid times this. */
 const IDS_EACH = 1e9;
 
@@ -59,13 +60,18 @@ async function putItems(count: number, mode: PutMode): Promise<void> {
   }
 }
 
-/** Returns the duration of each call. The cluster is idle before each. */
-async function callAlone(ms: number, call: () => Promise<unknown>): Promise<number[]> {
+/** Returns the duration of each call. The cluster is idle for `idleMs` before each. */
+async function callAlone(
+  ms: number,
+  call: () => Promise<unknown>,
+  idleMs = IDLE_MS,
+): Promise<number[]> {
   const timesMs: number[] = [];
-  for (const endMs = machineMs() + ms; machineMs() < endMs; await sleep(IDLE_MS)) {
+  for (const endMs = machineMs() + ms; machineMs() < endMs;) {
     const sinceMs = machineMs();
     await call();
     timesMs.push(machineMs() - sinceMs);
+    if (idleMs > 0) await sleep(idleMs);
   }
   return timesMs;
 }
@@ -94,10 +100,10 @@ export const queueTasks = (app: () => App, entry: URL) => ({
     await Promise.all(refills);
   },
 
-  async writeAlone(ms: number): Promise<number[]> {
+  async writeAlone(ms: number, idleMs?: number): Promise<number[]> {
     const { client } = app();
     await client.ensurePath('/lone');
-    return callAlone(ms, () => client.setData('/lone', 'x'));
+    return callAlone(ms, () => client.setData('/lone', 'x'), idleMs);
   },
 
   putItems,

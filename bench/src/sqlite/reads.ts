@@ -21,11 +21,16 @@ export interface PlainDatabase {
 
 type Opener = new (file: string) => PlainDatabase;
 
-/** Opens the file with the driver that `openDatabase` prefers, in WAL mode like a replica. */
-export function openPlain(file: string): PlainDatabase {
+/** Opens the file with the driver that `openDatabase` prefers. */
+export function openWithDriver(file: string): PlainDatabase {
   const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: Opener } | undefined;
   const require = createRequire(import.meta.url);
-  const plain = new (builtin?.DatabaseSync ?? (require('better-sqlite3') as Opener))(file);
+  return new (builtin?.DatabaseSync ?? (require('better-sqlite3') as Opener))(file);
+}
+
+/** The same in WAL mode, like a replica. */
+export function openPlain(file: string): PlainDatabase {
+  const plain = openWithDriver(file);
   plain.exec('PRAGMA journal_mode = WAL');
   return plain;
 }

@@ -14,11 +14,14 @@ const HEAD_END = '\r\n\r\n';
 /**
  * Sends one request at a time on a bare socket, and at least one. wrk is not used for this, since
  * it adds the requests that a pause has prevented to its percentiles.
+ *
+ * @param idleMs the time from an answer to the next request
  */
 export function timeRequests(
   port: number,
   method: keyof typeof REQUESTS,
   durationMs: number,
+  idleMs = 0,
 ): Promise<LatencyHistogram> {
   const latencies = new LatencyHistogram();
   const endMs = performance.now() + durationMs;
@@ -42,8 +45,9 @@ export function timeRequests(
       if (!answer.includes(HEAD_END) || answer.endsWith(HEAD_END) || !answer.endsWith('\n')) return;
       if (!answer.startsWith('HTTP/1.1 200 ')) return fail(`failed: ${answer}`);
       latencies.record((nowMs - sentMs) * 1000);
-      if (nowMs < endMs) send();
-      else resolve(latencies);
+      if (nowMs >= endMs) resolve(latencies);
+      else if (idleMs > 0) setTimeout(send, idleMs);
+      else send();
     });
   }).finally(() => socket.destroy());
 }

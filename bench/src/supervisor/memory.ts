@@ -47,11 +47,11 @@ export function measureMemory(settleSeconds: number): Promise<string> {
   );
 }
 
-const pidOf = ({ process }: Member): number => process.pid!;
+export const pidOf = ({ process }: Member): number => process.pid!;
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 const format = (mb: number): string => mb.toFixed(1);
 
-function guardOf(active: Member): number {
+export function guardOf(active: Member): number {
   const isGuard = (pid: number): boolean =>
     readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('lease-guard');
   const guard = nodeProcesses(pidOf(active)).find(isGuard);

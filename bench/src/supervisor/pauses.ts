@@ -40,8 +40,13 @@ const PLANNED: readonly Fault[] = [
   { name: 'SIGTERM', stop: 'SIGTERM', inject: ({ active }) => active.process.stop() },
 ];
 
+export const KILL: Fault = {
+  name: 'replica killed',
+  inject: ({ active }) => active.process.kill(),
+};
+
 const LOST: readonly Fault[] = [
-  { name: 'replica killed', inject: ({ active }) => active.process.kill() },
+  KILL,
   // All replicas share the program's port, so the guard must be able to kill the program.
   { name: 'replica frozen', inject: ({ active }) => active.process.signal('SIGSTOP', 'main') },
 ];
@@ -112,7 +117,7 @@ function figuresOf(samples: readonly Sample[]): string[] {
 }
 
 /** Moves the program to a replica with this role. The loss of the leader adds an election. */
-async function activate(trio: Trio, role: 'leader' | 'follower'): Promise<Member> {
+export async function activate(trio: Trio, role: 'leader' | 'follower'): Promise<Member> {
   const { leader, active } = await whenRunning(trio);
   if ((active === leader) === (role === 'leader')) return active;
   const next = role === 'leader' ? leader : trio.others(leader)[0]!;
@@ -120,7 +125,7 @@ async function activate(trio: Trio, role: 'leader' | 'follower'): Promise<Member
   return next;
 }
 
-async function measureFault(trio: Trio, active: Member, fault: Fault): Promise<Sample> {
+export async function measureFault(trio: Trio, active: Member, fault: Fault): Promise<Sample> {
   const ownMs = await timeProgramAlone(fault.stop);
   const visitors = trio
     .others(active)

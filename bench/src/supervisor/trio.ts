@@ -18,8 +18,8 @@ import { READY_TIMEOUT_MS } from '../limits.ts';
 
 export const HOST = '127.0.0.1';
 const NAMES = ['a', 'b', 'c'];
-/** Discovery, peers, and the port that the replica forwards. */
-const PORTS_PER_REPLICA = 3;
+/** Discovery, peers, the port that the replica forwards, and `--admin`. */
+const PORTS_PER_REPLICA = 4;
 
 const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 export const WEB_PROGRAM: Command = [process.execPath, beside('web-process.js')];
@@ -42,11 +42,15 @@ export async function withDirectory<T>(body: (directory: string) => Promise<T>):
   }
 }
 
-interface Place {
+export interface Place {
   readonly name: string;
   /** Where a supervisor accepts the program's clients. */
   readonly port: number;
+  readonly adminPort: number;
+  /** For the replica's state. */
   readonly directory: string;
+  /** For the program's files. It does not exist yet. */
+  readonly folder: string;
 }
 
 export interface Member extends Place {
@@ -89,7 +93,13 @@ export class Trio {
       BELLWETHER_SECRET: randomBytes(32).toString('hex'),
     };
     this.members = NAMES.map((name, at) => {
-      const place = { name, port: ports[at]! + 2, directory: join(directory, name) };
+      const place = {
+        name,
+        port: ports[at]! + 2,
+        adminPort: ports[at]! + 3,
+        directory: join(directory, name),
+        folder: join(directory, `${name}-program`, 'data'),
+      };
       const environment = { ...this.#environment, BELLWETHER_PORT: `${ports[at]}` };
       const options = { name: `replica ${name}`, environment };
       return { ...place, process: new ManagedProcess(commandOf(place), options) };
@@ -157,15 +167,24 @@ function withTrio<T>(
 }
 
 /** Runs `body` on three replicas of `bellwether run`, which are not started yet. */
-export async function withSupervisors<T>(
+export function withSupervisors<T>(
   flags: readonly string[],
   body: (trio: Trio, programPort: number) => Promise<T>,
 ): Promise<T> {
+  return withSupervisorsOf(() => [...flags, '--', ...WEB_PROGRAM], body);
+}
+
+/** The same for any program. `argumentsOf` gives a replica's flags, `--` and the command. */
+export async function withSupervisorsOf<T>(
+  argumentsOf: (place: Place) => readonly string[],
+  body: (trio: Trio, programPort: number) => Promise<T>,
+): Promise<T> {
   const programPort = (await findFreePorts(1))[0]!;
-  const commandOf = ({ name, port, directory }: Place): Command => {
+  const commandOf = (place: Place): Command => {
+    const { name, port, directory } = place;
     const own = ['--replica-name', name, '--state-dir', directory];
     const mapping = ['--port', `${HOST}:${port}:${programPort}`];
-    return bellwether('run', ...own, ...mapping, ...flags, '--', ...WEB_PROGRAM);
+    return bellwether('run', ...own, ...mapping, ...argumentsOf(place));
   };
   return withTrio(commandOf, (trio) => body(trio, programPort));
 }
