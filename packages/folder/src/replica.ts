@@ -265,7 +265,7 @@ export class FolderReplica {
   async #endMirror(): Promise<void> {
     await this.#mirror?.close();
     this.#mirror = undefined;
-    for (const path of [...this.#local.known.all.keys()]) this.#local.forget(path);
+    for (const path of this.#local.known.all.keys()) this.#local.forget(path);
     this.#local.watch.clear();
   }
 

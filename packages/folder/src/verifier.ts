@@ -22,7 +22,8 @@ export interface VerifierParts {
 export async function verify({ local, store, doubt, signal }: VerifierParts, stepMs: number) {
   const rest = (): Promise<void> =>
     stepMs > 0 ? delay(stepMs, undefined, { signal, ref: false }) : pace();
-  for (const path of [...(store()?.tree.draft.keys() ?? [])]) {
+  const paths = [...(store()?.tree.draft.keys() ?? [])];
+  for (const path of paths) {
     const isKnown = (): boolean => local.known.get(path) !== undefined;
     if (store()?.tree.published(path)?.kind === 'directory' && isKnown()) {
       const names = new Set(await local.list(path).catch(() => []));

@@ -59,7 +59,14 @@ export {
 export { removeDirectory, removeInUse, wipeData } from './directories.ts';
 export { ManagedProcess, type Signal } from './managed-process.ts';
 export { poll } from './poll.ts';
-export { type Operation, PlainSqlite, RandomSql, summaryOf } from './random-sql.ts';
+export {
+  openPlainDatabase,
+  type Operation,
+  type PlainDatabase,
+  PlainSqlite,
+  RandomSql,
+  summaryOf,
+} from './random-sql.ts';
 export { Replica } from './replica.ts';
 export { withReplicas, type Member, type MemberPlace, type ReplicaSet } from './replica-set.ts';
 export { runToEnd, ServerProcess, type CommandResult } from './server-process.ts';

@@ -148,7 +148,7 @@ export class RandomSql {
 /** A statement's changes and rows, or the primary result code of its error. */
 type Expected = { changes: number; rows: unknown[][] } | string;
 
-interface PlainDatabase {
+export interface PlainDatabase {
   exec(sql: string): void;
   close(): void;
   readonly inTransaction?: boolean;
@@ -185,14 +185,7 @@ export class PlainSqlite {
   readonly #database: PlainDatabase;
 
   constructor(file: string) {
-    type Class = new (file: string) => PlainDatabase;
-    const builtIn = process.getBuiltinModule('node:sqlite') as
-      { DatabaseSync: Class; StatementSync: { prototype: object } } | undefined;
-    const isUsable = builtIn !== undefined && 'setReturnArrays' in builtIn.StatementSync.prototype;
-    const load = createRequire(import.meta.url);
-    this.#database = new (isUsable ? builtIn.DatabaseSync : (load('better-sqlite3') as Class))(
-      file,
-    );
+    this.#database = openPlainDatabase(file);
     this.#database.exec('PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL');
   }
 
@@ -266,4 +259,14 @@ export class PlainSqlite {
 function simplified(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value);
   return typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;
+}
+
+/** With the driver that this Node.js has. */
+export function openPlainDatabase(file: string): PlainDatabase {
+  type Class = new (file: string) => PlainDatabase;
+  const builtIn = process.getBuiltinModule('node:sqlite') as
+    { DatabaseSync: Class; StatementSync: { prototype: object } } | undefined;
+  const isUsable = builtIn !== undefined && 'setReturnArrays' in builtIn.StatementSync.prototype;
+  const load = createRequire(import.meta.url);
+  return new (isUsable ? builtIn.DatabaseSync : (load('better-sqlite3') as Class))(file);
 }

@@ -139,9 +139,9 @@ export class Tenure {
   /** Resolves with the failure, if there is one. */
   async #prepareData(signal: AbortSignal): Promise<Failure | undefined> {
     try {
-      if (this.#data !== undefined) return void (await this.#data.prepare());
-      const record = await recordsOf(this.#parts.app).read(RECORD, { signal });
-      if (record?.hasData) throw new Error(`this replica ${WITHOUT_DATA.what}`);
+      if (this.#data !== undefined) await this.#data.prepare();
+      else if ((await recordsOf(this.#parts.app).read(RECORD, { signal }))?.hasData)
+        throw new Error(`this replica ${WITHOUT_DATA.what}`);
       return undefined;
     } catch (error) {
       return { message: `cannot be started: ${(error as Error).message}`, exitCode: 1 };

@@ -23,7 +23,9 @@ interface Found {
 interface Round {
   readonly reasons: ReadonlyMap<string, Reason>;
   readonly found: Map<string, Found>;
-  readonly gone: string[];
+  readonly gone: Set<string>;
+  /** Those of `reasons` that have been visited with their directory. */
+  readonly listed: Set<string>;
 }
 
 const NO_ATTRIBUTES = { mode: 0, uid: 0, gid: 0, mtimeUs: 0, size: 0 } as const;
@@ -52,10 +54,16 @@ export class Capture {
    */
   async round(busiest: string): Promise<string | undefined> {
     const { changes, local } = this.#parts;
-    const round: Round = { reasons: changes.take(), found: new Map(), gone: [] };
+    const round: Round = {
+      reasons: changes.take(),
+      found: new Map(),
+      gone: new Set(),
+      listed: new Set(),
+    };
     this.missed.length = 0;
     try {
-      for (const [path, reason] of round.reasons) await this.#visit(path, reason, round);
+      for (const [path, reason] of round.reasons)
+        if (!round.listed.has(path)) await this.#visit(path, reason, round);
       await this.#copyMoved(round.found);
       for (const path of round.gone) await this.#remove(path);
       const last = this.contents.isLog(busiest) ? round.found.get(busiest) : undefined;
@@ -79,14 +87,16 @@ export class Capture {
   async #visit(path: string, reason: Reason, round: Round): Promise<void> {
     const { local, step } = this.#parts;
     await step();
+    round.gone.delete(path);
     if (this.#visitDatabaseOf(path, round)) return;
     const stats = local.stat(path);
     const kind = stats && kindOf(stats);
+    if (kind === undefined || kind === 'directory') round.found.delete(path);
     const isRoot = parentOf(path) === '';
     if (kind === 'directory' && local.isReal(path))
       return this.#visitDirectory(path, stats!, round);
     if (isRoot) throw new FolderError(`${local.describe(path)} is gone: put it back`);
-    if (kind === undefined || kind === 'directory') return void round.gone.push(path);
+    if (kind === undefined || kind === 'directory') return void round.gone.add(path);
     const { ino, ctimeMs, size } = stats!;
     const known = local.known.get(path);
     const isSameFile = known?.ino === ino;
@@ -123,8 +133,16 @@ export class Capture {
     outbox.put(path, attributesOf(stats));
     local.remember(path, { ino: stats.ino, ctimeMs: NaN, entry: undefined }, 'other');
     if (!isUnwatched) return;
-    for (const child of new Set([...(await local.list(path)), ...local.known.childrenOf(path)]))
-      if (!round.reasons.has(child)) await this.#visit(child, 'scan', round);
+    // A name that this round has visited already may have changed before the watch began.
+    for (const child of new Set([...(await local.list(path)), ...local.known.childrenOf(path)])) {
+      const reason = round.reasons.get(child);
+      if (reason !== undefined) round.listed.add(child);
+      await this.#visit(
+        child,
+        reason === undefined || reason === 'scan' ? 'scan' : 'rename',
+        round,
+      );
+    }
   }
 
   /** A file that has been renamed is not sent again. Each is copied before it is overwritten. */
@@ -173,14 +191,14 @@ export class Capture {
       const isTimed = isSettled(stats.ctimeMs) && (!isCurrent || stats.ctimeMs === ctimeMs);
       const known = { ino: stats.ino, ctimeMs: NaN, entry: undefined };
       const isKept = isCurrent && stats.ino === ino && outbox.get(path)?.kind === 'file';
-      const { writes } = outbox;
+      const [{ writes }, wasLog] = [outbox, this.contents.isDatabase(path)];
       this.#add(path);
       this.#links.set(path, undefined);
       local.remember(path, known, 'file');
       await this.contents.read(path, descriptor, reason, isKept);
       const isLog = this.contents.isLog(path);
       if (isTimed && !isLog && reason !== 'wal') known.ctimeMs = stats.ctimeMs;
-      if (reason === 'doubt' && !isLog && outbox.writes > writes) this.missed.push(path);
+      if (reason === 'doubt' && !wasLog && !isLog && outbox.writes > writes) this.missed.push(path);
     } finally {
       fs.closeSync(descriptor);
       await step();
@@ -206,7 +224,7 @@ export class Capture {
     const target = local.pathOfInode(ino);
     const first = target === undefined || target === path ? undefined : local.stat(target);
     if (first?.ino !== ino || first.dev !== dev) return false;
-    this.#onReplaced(path);
+    if (this.#links.targetOf(path) !== target) this.#onReplaced(path);
     this.#add(path);
     outbox.put(path, { kind: 'hardLink', ...NO_ATTRIBUTES, target: target! });
     local.remember(path, { ino, ctimeMs: NaN, entry: undefined }, 'other');
@@ -230,6 +248,9 @@ export class Capture {
 
   /** The name no longer stands for the file that it did. */
   #onReplaced(path: string): void {
+    const target = this.#links.targetOf(path);
+    // It may have been written under this name first.
+    if (target !== undefined) this.contents.doubt(target, 0, 'change');
     this.contents.forget(path);
     for (const other of this.#links.to(path)) this.#parts.changes.add(other, 'scan');
   }

@@ -179,10 +179,11 @@ export class Follower {
     this.#mustPublish = false;
   }
 
-  async #recover(error: Error): Promise<void> {
+  async #recover(failure: Error): Promise<void> {
     const { signal } = this.#parts;
     try {
-      if (![Interrupted, StoreClosed, StateDamaged].some((it) => error instanceof it)) throw error;
+      if (![Interrupted, StoreClosed, StateDamaged].some((it) => failure instanceof it))
+        throw failure;
       const { store, session } = await this.#parts.begin();
       this.#session.close();
       this.#session = new Session(this.#parts, store, session);

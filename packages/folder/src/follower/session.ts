@@ -42,6 +42,7 @@ export class Session {
   #busiest = '';
   #startedMs = 0;
   #isPaused = false;
+  #hasOverflowed = false;
 
   /** @param id the result of `begin`. What `local` knows must be true of the store's draft */
   constructor(parts: SessionParts, store: Store, id: number) {
@@ -77,6 +78,7 @@ export class Session {
   }
 
   onOverflow(): void {
+    this.#hasOverflowed = true;
     this.#capture.contents.doubtAll();
     for (const root of this.#parts.local.roots.keys()) this.#changes.add(root, 'scan');
   }
@@ -95,10 +97,13 @@ export class Session {
     try {
       for (let round = 1; this.#changes.size > 0; round++) {
         if (round > FOLDER_LIMITS.roundsMax) this.#pause();
+        // The round in which it happened may have watched only some directories again.
+        if (this.#hasOverflowed) local.watch.clear();
+        this.#hasOverflowed = false;
         const last = await this.#capture.round(this.#busiest);
         await local.watch.drain();
         contents.onDrained();
-        for (const path of missed)
+        for (const path of this.#hasOverflowed ? [] : missed)
           if (!this.#changes.get(path)) onNotice({ type: 'missed', path: local.describe(path) });
         if (last !== undefined && this.#hasOnlyGrown(last)) return;
       }
@@ -115,7 +120,8 @@ export class Session {
   /** All other files were as they had been read at the moment up to which this log was read. */
   #hasOnlyGrown(path: string): boolean {
     const reason = this.#changes.size === 1 ? this.#changes.get(path) : undefined;
-    return (reason === 'wal' || reason === 'change') && this.#capture.contents.isLog(path);
+    const { contents } = this.#capture;
+    return reason === (contents.isDatabase(path) ? 'wal' : 'change') && contents.isLog(path);
   }
 
   /** A program that writes faster than the network would make each pass longer than the last. */

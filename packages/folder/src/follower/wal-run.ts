@@ -97,7 +97,8 @@ export class WalRun {
         open.set(frames.readUInt32BE(at), offset + FRAME_HEADER_BYTES);
         if (frames.readUInt32BE(at + 4) === 0) continue;
         pageCount = frames.readUInt32BE(at + 4);
-        for (const [page, place] of open) (this.pages.add(page), pages.set(page, place));
+        for (const [page, place] of open) pages.set(page, place);
+        for (const page of open.keys()) this.pages.add(page);
         open.clear();
         this.#onCommit(Buffer.from(frames.subarray(at, at + FRAME_HEADER_BYTES)), offset, sum);
       }

@@ -11,6 +11,10 @@ export class HardLinks {
       if (kind === 'hardLink') this.set(path, target);
   }
 
+  targetOf(path: string): string | undefined {
+    return this.#targets.get(path);
+  }
+
   to(target: string): readonly string[] {
     return [...(this.#names.get(target) ?? [])];
   }

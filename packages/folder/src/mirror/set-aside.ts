@@ -47,7 +47,8 @@ export class SetAside {
       await fs.promises.copyFile(`/proc/self/fd/${source}`, target);
       const copy = await fs.promises.open(target);
       await copy.utimes(stats.atime, secondsOf(attributesOf(stats)));
-      await copy.sync().finally(() => copy.close());
+      await copy.sync();
+      await copy.close();
     } finally {
       fs.closeSync(source);
     }

@@ -59,7 +59,7 @@ export class Stamp {
 
   #identity(): string {
     const local = this.#local;
-    const folders = [...local.roots].map(([name, place]) => [name, place, local.stat(name)?.ino]);
+    const folders = [...local.roots].map(([name, at]) => `${name} ${at} ${local.stat(name)?.ino}`);
     return JSON.stringify([folders.sort(), local.exclude.toSorted()]);
   }
 }

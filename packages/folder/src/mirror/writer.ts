@@ -37,6 +37,8 @@ export class Writer {
   readonly directories = new Set<string>();
   readonly #parts: WriterParts;
   readonly #links = new HardLinks();
+  /** The modification times of the inodes to which this replica has added or removed a name. */
+  readonly #relinked = new Map<number, number>();
 
   constructor(parts: WriterParts) {
     this.#parts = parts;
@@ -116,6 +118,7 @@ export class Writer {
     if (first?.entry?.kind !== 'file') return this.#clear(path, stats);
     if (stats?.ino !== first.ino) {
       await this.#clear(path, stats);
+      this.#relinked.set(first.ino, local.stat(entry.target)?.mtimeMs ?? NaN);
       local.inParent(entry.target, (from) => this.#inParent(path, (to) => fs.linkSync(from, to)));
     }
     const found = local.stat(path)!;
@@ -189,9 +192,11 @@ export class Writer {
       for (const child of names.map((name) => `${path}/${name}`))
         await this.#clear(child, local.stat(child), isMovedIn || local.isExcluded(child));
       this.#inParent(path, (place) => fs.rmdirSync(place));
-    } else if (isOwn || kindOf(stats) === undefined || isScratch(path, stats))
+    } else if (isOwn || kindOf(stats) === undefined || isScratch(path, stats)) {
+      if (stats.nlink > 1) this.#relinked.set(stats.ino, stats.mtimeMs);
+      else this.#relinked.delete(stats.ino);
       this.#inParent(path, (place) => unlessGone(() => fs.unlinkSync(place)));
-    else {
+    } else {
       this.directories.add(parentOf(path));
       onNotice({
         type: 'setAside',
@@ -206,6 +211,7 @@ export class Writer {
   #isOwn(path: string, stats: fs.Stats): boolean {
     const known = this.#parts.local.known.get(path);
     if (stats.ctimeMs <= this.ownUntilMs) return true;
+    if (this.#relinked.get(stats.ino) === stats.mtimeMs) return true;
     if (known?.ino !== stats.ino) return false;
     const { entry } = known;
     // A new owner or a further name changes only the inode's time.

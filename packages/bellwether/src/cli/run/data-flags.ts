@@ -26,7 +26,10 @@ export function dataOptions(): readonly Option[] {
     new Option(
       '--data <[name=]dir>',
       'replicate this folder, and hold answers until its changes are safe; repeatable',
-    ).argParser((text, earlier: readonly string[] = []) => [...earlier, directoryArgument(text)]),
+    ).argParser((text, earlier?: readonly string[]) => [
+      ...(earlier ?? []),
+      directoryArgument(text),
+    ]),
     new Option(
       '--exclude <pattern>',
       'leave out these names, as in .gitignore; repeatable',
