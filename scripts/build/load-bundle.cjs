@@ -4,7 +4,7 @@
 'use strict';
 
 const { existsSync, readFileSync } = process.getBuiltinModule('node:fs');
-const { join } = process.getBuiltinModule('node:path');
+const paths = process.getBuiltinModule('node:path');
 const { pathToFileURL } = process.getBuiltinModule('node:url');
 
 const IMPORT = /^import (?:(?:\* as )?([\w$]+),? )?(?:\{(.*)\} )?(?:from )?("[^"]+");$/gm;
@@ -13,7 +13,7 @@ const EXPORT = /^export \{(.*)\}(?: from ("[^"]+"))?;$/gm;
 /** The modules that have been loaded, and those that differ from the bundle's. */
 const loaded = new Map([['./import-chunk.js', { importChunk: async (file) => load(file) }]]);
 
-const pathOf = (file) => join(__dirname, '..', 'bundle', file);
+const pathOf = (file) => paths.join(__dirname, '..', 'bundle', file);
 
 /** False in a user's bundle. */
 const isInstalled = () => typeof __dirname === 'string' && existsSync(pathOf('import-chunk.js'));
