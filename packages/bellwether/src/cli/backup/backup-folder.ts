@@ -17,7 +17,7 @@ import type { Report } from './backup-all.ts';
 import {
   folderBytesIn,
   folderRows,
-  INTO_SERVICE,
+  intoServiceText,
   newFolder,
   type PlainFolder,
   writeFolder,
@@ -47,7 +47,11 @@ export async function backUpFolder(
   const saved = await save({ directory, progress }, options);
   const entry = saved.index === undefined ? [] : [['entry', String(saved.index)]];
   const rows = textTable([...folderRows(saved), ['from', saved.from], ...entry]);
-  return { text: [...rows, '', INTO_SERVICE].join('\n'), fields: saved, warnings: saved.notes };
+  return {
+    text: [...rows, '', intoServiceText(saved)].join('\n'),
+    fields: saved,
+    warnings: saved.notes,
+  };
 }
 
 async function save(target: Target, options: Options): Promise<Saved> {

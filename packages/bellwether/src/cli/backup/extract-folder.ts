@@ -2,9 +2,16 @@ import { textTable } from '../../common/text/text-table.ts';
 import { openInput } from '../../tools/migrate/input-file.ts';
 import { isClusterBackup, openAnyBackup } from '../../zookeeper/backup-format/cluster-file.ts';
 import { kindOfInput } from '../../zookeeper/backup-format/file-content.ts';
-import { folderBytesIn, folderRows, INTO_SERVICE, newFolder, writeFolder } from './plain-folder.ts';
+import {
+  folderBytesIn,
+  folderRows,
+  intoServiceText,
+  newFolder,
+  writeFolder,
+} from './plain-folder.ts';
 import type { Reporter } from './restore-cluster.ts';
 
+/** Writing the folder shows its own progress. */
 const UNSHOWN = { begin: () => undefined, add: () => undefined };
 
 /** Runs `restore --data`. @returns the JSON report */
@@ -17,7 +24,7 @@ export async function extractFolder(
   const file = await openInput(path);
   // An application without groups writes a tree. Other files fail with their own message.
   const isTree = ['snapshot', 'gzip'].includes(kindOfInput(file)) && !(await isClusterBackup(file));
-  const image = isTree ? undefined : await openAnyBackup(file, progress);
+  const image = isTree ? undefined : await openAnyBackup(file, options.check ? progress : UNSHOWN);
   const snapshot = await folderBytesIn(image, path);
   const { createdMs } = image!.manifest;
   const taken = new Date(createdMs).toISOString();
@@ -26,9 +33,10 @@ export async function extractFolder(
     say(`The folder of ${taken} would be written to ${to}.`);
     return { createdMs };
   }
-  // Reading the file shows a percentage.
-  const saved = await writeFolder(to, UNSHOWN, (save) => save(snapshot));
-  say([...textTable([...folderRows(saved), ['taken', taken]]), '', INTO_SERVICE].join('\n'));
+  const saved = await writeFolder(to, progress, (save) => save(snapshot));
+  say(
+    [...textTable([...folderRows(saved), ['taken', taken]]), '', intoServiceText(saved)].join('\n'),
+  );
   const { directory: _to, ...contents } = saved;
   return { createdMs, to, ...contents };
 }

@@ -28,6 +28,8 @@ export interface PlainFolder {
   readonly bytes: number;
 }
 
+const PROGRESS_EVERY_MS = 500;
+
 type Save = (snapshot: AsyncIterable<Uint8Array>) => Promise<void>;
 
 /** @throws UserError; DataError unless `wanted` is a new or empty directory */
@@ -53,7 +55,11 @@ export async function writeFolder(
   const discard = (): void => rmSync(unfinished, { recursive: true, force: true });
   let saved: Omit<PlainFolder, 'directory'> | undefined;
   const save: Save = async (snapshot) => {
-    saved = await saveFolder(withProgress(snapshot, progress), building);
+    // Flushing many files takes long, and reads no bytes.
+    const ticker = setInterval(() => progress.add(0), PROGRESS_EVERY_MS);
+    saved = await saveFolder(withProgress(snapshot, progress), building).finally(() =>
+      clearInterval(ticker),
+    );
   };
   // A killed run may have left it: in a container every run has the same pid.
   discard();
@@ -68,11 +74,15 @@ export async function writeFolder(
 }
 
 async function* withProgress(chunks: AsyncIterable<Uint8Array>, progress: Progress) {
+  let bytes = 0;
   progress.begin('writing the folder', 0);
   for await (const chunk of chunks) {
+    bytes += chunk.length;
     progress.add(chunk.length);
     yield chunk;
   }
+  progress.begin('flushing the files to disk', 0);
+  progress.add(bytes);
 }
 
 /** An existing directory is kept, because it may be a mount point. */
@@ -105,8 +115,12 @@ export function folderRows({ directory, folders, files, bytes }: PlainFolder): s
   ];
 }
 
-export const INTO_SERVICE = `To put it into service, which replaces the files on all replicas:
-  1. Stop one replica, and put this folder in place of its --data folder.
-  2. Create the empty file .bellwether-adopt in it.
+export function intoServiceText({ folders }: PlainFolder): string {
+  const [these, theirs, them] =
+    folders.length === 1 ? ['this folder', 'folder', 'it'] : ['these folders', 'folders', 'each'];
+  return `To put ${these} into service, which replaces the files on all replicas:
+  1. Stop one replica, and put ${these} in place of its --data ${theirs}.
+  2. Create the empty file .bellwether-adopt in ${them}.
   3. Start the replica. It takes the program over.
 See ${FOLDER_PAGE}.`;
+}

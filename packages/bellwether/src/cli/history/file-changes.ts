@@ -9,7 +9,7 @@ export interface ChangeRow extends FolderChange {
   count: number;
 }
 
-const { burstPauseMsMax, filePauseMsMax } = POINT_IN_TIME_LIMITS;
+const { burstPauseMsMax } = POINT_IN_TIME_LIMITS;
 
 /** Merges the changes of each file into rows, and keeps the latest rows. */
 export class FileChanges {
@@ -44,7 +44,7 @@ export class FileChanges {
     if (type === 'started') this.#open.clear();
     if (type === 'removed') this.#addRemoval(position);
     const open = type === 'changed' ? this.#open.get(path) : undefined;
-    const joins = open !== undefined && position.timeMs - open.last.timeMs <= filePauseMsMax;
+    const joins = open !== undefined && position.timeMs - open.last.timeMs <= burstPauseMsMax;
     const row = joins ? open : { type, path, first: position, last: position, count: 1 };
     if (position.index > row.last.index) row.count += 1;
     row.last = position;

@@ -1,9 +1,7 @@
 /** The bounds of searches in the history, and of subtree restores. */
 export const POINT_IN_TIME_LIMITS = {
-  /** Changes of one kind by one session are listed as one, unless it paused for longer. */
+  /** Changes of one kind by one session, or to one file, are listed as one until they pause. */
   burstPauseMsMax: 2_000,
-  /** The same for the writes to one file of a replicated folder. */
-  filePauseMsMax: 10_000,
   burstsListedDefault: 20,
   burstsListedMax: 10_000,
   /** A node that is replaying signals this often that it is still working. */
