@@ -20,6 +20,7 @@ const HELP: Readonly<Record<string, string>> = {
   'bench locks': 'bench/src/locks/run.ts',
   'bench repair': 'bench/src/repair/run.ts',
   'bench run': 'bench/src/supervisor/run.ts',
+  'bench run-data': 'bench/src/supervisor/data/options.ts',
   'bench size': 'bench/src/size/run.ts',
   'bench sqlite': 'bench/src/sqlite/run.ts',
   'bench warm-up': 'bench/src/warm-up/run.ts',
