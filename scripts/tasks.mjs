@@ -152,11 +152,12 @@ const GROUPS = {
       'interop/containers',
     ),
     chart: tests(
-      'the Helm chart (.ci/deploy installs the tools)',
+      'the Helm chart and the manifests of "run" (.ci/deploy installs the tools)',
       [BUILD],
       VITEST_WITH_IMAGE,
       'deploy',
       'deploy/chart-',
+      'deploy/run-manifests',
     ),
   },
   simulate: {

@@ -33,6 +33,7 @@ const SCRIPTS = [
 const STUBS = `
   npm() { :; }
   kubectl() { :; }
+  tar() { :; }
   docker() {
     [ "$1" = compose ] || return 0
     shift

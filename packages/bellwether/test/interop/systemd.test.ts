@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findFreePorts } from '@bellwether/testbed';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { runUnit } from '../deploy/run-setups.ts';
 import { ROOT } from '../docs/blocks.ts';
 import { systemd, titleOf } from './requirements.ts';
 import { serverCommand } from './server-command.ts';
@@ -38,6 +39,14 @@ describe.skipIf(systemd.missing !== undefined)(titleOf(systemd), () => {
     const args = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, '--no-pager', unit];
     const judged = spawnSync('systemd-analyze', args, { encoding: 'utf8' });
     expect(judged.status, judged.stdout + judged.stderr).toBe(0);
+  });
+
+  it('finds no errors in the unit of bellwether run', () => {
+    const unit = join(directory, 'shop.service');
+    writeFileSync(unit, runUnit().replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
+    const verified = spawnSync('systemd-analyze', ['verify', unit], { encoding: 'utf8' });
+    expect(verified.stderr + verified.stdout).toBe('');
+    expect(verified.status).toBe(0);
   });
 
   it("receives the node's readiness, status, watchdog and stop notifications", async () => {

@@ -1,0 +1,15 @@
+# An image with the program and Bellwether. Put this file beside the program's package.json.
+FROM docker.io/library/node:22-bookworm-slim
+
+RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -r /var/lib/apt/lists \
+ && install -d -o 1000 -g 1000 /var/lib/shop
+WORKDIR /app
+COPY package*.json ./
+RUN npm ci --omit=dev
+COPY . .
+
+# DATA_DIR stands for the setting that tells your program where its files are.
+ENV PATH=/app/node_modules/.bin:$PATH DATA_DIR=/var/lib/shop/data
+USER 1000:1000
+# An init process removes the entries of orphaned processes.
+ENTRYPOINT ["tini", "--"]

@@ -1,0 +1,114 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { titled } from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { blockOf } from '../docs/blocks.ts';
+import { Supervisors, WAIT, WHY_NO_RUN } from '../run/supervisors.ts';
+import { RUN_PAGE, runFile, runUnit } from './run-setups.ts';
+
+const VOLUME = '/var/lib/shop';
+const POD = 'spec template spec';
+const CONTAINER = `${POD} containers 0`;
+
+const IMPORT = /^tar .*/m.exec(blockOf(RUN_PAGE, 'cd deploy/run'))![0];
+
+const objects = ['kubernetes.yaml', 'kubernetes-import.yaml'].flatMap((name) =>
+  parseAllDocuments(runFile(name)),
+);
+const compose = parse(runFile('compose.yaml'), { merge: true }) as {
+  name: string;
+  services: Record<string, { command: string; volumes: string[] }>;
+};
+
+/** A field of the first object of that kind. */
+function field(kind: string, path: string): unknown {
+  const object = objects.find((one) => one.get('kind') === kind)!;
+  const value: unknown = object.getIn(path.split(' '));
+  expect(value, path).toBeDefined();
+  return JSON.parse(JSON.stringify(value));
+}
+
+const command = (field('StatefulSet', `${CONTAINER} args`) as string[]).flatMap((it) =>
+  it.split('='),
+);
+const valueOf = (flag: string): string => command[command.indexOf(flag) + 1]!;
+
+describe('the set-ups of bellwether run', () => {
+  it('have the same command', () => {
+    const ofUnit = /^ExecStart=\S*\/(.*)$/m.exec(runUnit().replaceAll('\\\n', ''))![1]!;
+    const ofCompose = Object.values(compose.services).map((it) => it.command);
+    for (const text of [ofUnit, ...ofCompose]) expect(text.split(/\s+/)).toEqual(command);
+  });
+
+  it("tell the program of the folder that is replicated, on each replica's own volume", () => {
+    for (const text of [runUnit(), runFile('Dockerfile')])
+      expect(text).toContain(`DATA_DIR=${valueOf('--data')}\n`);
+    for (const flag of ['--data', '--state-dir']) expect(valueOf(flag)).toContain(`${VOLUME}/`);
+    expect(field('StatefulSet', `${CONTAINER} volumeMounts 0 mountPath`)).toBe(VOLUME);
+    for (const [name, { volumes }] of Object.entries(compose.services))
+      expect(volumes).toEqual([`${name}:${VOLUME}`]);
+  });
+
+  it("import into the first replica's volume", () => {
+    expect(IMPORT).toContain(`-v ${compose.name}_${compose.services['shop1']!.volumes[0]} `);
+    const ofSet = (path: string): unknown => field('StatefulSet', path);
+    const claim = [ofSet('spec volumeClaimTemplates 0 metadata name'), ofSet('metadata name'), 0];
+    expect(field('PersistentVolumeClaim', 'metadata name')).toBe(claim.join('-'));
+    expect(field('PersistentVolumeClaim', 'spec')).toEqual(
+      ofSet('spec volumeClaimTemplates 0 spec'),
+    );
+    expect(field('Pod', 'spec volumes 0 persistentVolumeClaim claimName')).toBe(claim.join('-'));
+    expect(field('Pod', 'spec securityContext')).toEqual(ofSet(`${POD} securityContext`));
+  });
+
+  it('wait for every pod at the first start, and name the ports of the command', () => {
+    expect(field('StatefulSet', `${CONTAINER} env`)).toEqual(
+      expect.arrayContaining([
+        { name: 'BELLWETHER_DISCOVERY', value: field('Service', 'metadata name') },
+        {
+          name: 'BELLWETHER_EXPECTED_REPLICAS',
+          value: String(field('StatefulSet', 'spec replicas')),
+        },
+      ]),
+    );
+    expect(field('StatefulSet', `${CONTAINER} ports`)).toEqual([
+      { name: 'http', containerPort: Number(valueOf('--port').split(':')[0]) },
+      { name: 'admin', containerPort: Number(valueOf('--admin').split(':')[1]) },
+    ]);
+  });
+
+  it.skipIf(WHY_NO_RUN)(
+    titled('adopt an imported folder, and pass their probes', WHY_NO_RUN),
+    { timeout: 90_000 },
+    async () => {
+      const group = await Supervisors.create();
+      onTestFinished(() => group.destroy());
+      const inGroup = (...path: readonly string[]): string => join(group.directory, ...path);
+      const flags = command.slice(command.indexOf('run') + 1, command.indexOf('--'));
+      // The harness gives each replica its own ports, on loopback.
+      for (const flag of ['--port', '--admin']) flags.splice(flags.indexOf(flag), 2);
+      for (const { name, args } of group.all) {
+        mkdirSync(inGroup(name));
+        args.push(...flags.map((it) => it.replace(VOLUME, inGroup(name))));
+      }
+      mkdirSync(inGroup('old/data'), { recursive: true });
+      writeFileSync(inGroup('old/data/orders'), 'existing');
+      const script = IMPORT.replace(/docker run .* (?=tar)/, '')
+        .replace('/srv/shop', 'old')
+        .replace(VOLUME, group.all[0]!.name);
+      execFileSync('sh', ['-ec', script], { cwd: group.directory });
+
+      await group.start();
+      for (const replica of group.all) {
+        for (const probe of ['livenessProbe', 'readinessProbe']) {
+          const path = String(field('StatefulSet', `${CONTAINER} ${probe} httpGet path`));
+          await expect.poll(() => replica.probe(path.slice(1)), WAIT).toBe(200);
+        }
+        const file = inGroup(replica.name, 'data/orders');
+        await expect.poll(() => readFileSync(file, 'utf8'), WAIT).toBe('existing');
+      }
+    },
+  );
+});
