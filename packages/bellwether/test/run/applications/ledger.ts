@@ -2,7 +2,9 @@ import { createHash } from 'node:crypto';
 import { type Address, type Client, Unavailable } from './application.ts';
 
 /** Uploads take these sizes by turns. */
-const UPLOAD_BYTES = [70_001, 1, 1_048_576, 4_096, 300_007, 65_536, 3_000_017, 12_345];
+const UPLOAD_BYTES = [
+  70_001, 1, 1_048_576, 4_096, 300_007, 65_536, 3_000_017, 12_345, 512, 99_999, 8_193,
+];
 const VALUE_BYTES = 100;
 
 const bytesOf = (seed: string, outputLength: number): Buffer =>

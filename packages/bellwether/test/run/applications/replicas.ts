@@ -30,11 +30,9 @@ export class Replicas {
   /** Starts the supervisors that do not run, and waits until any of them may fail. */
   async startAll(): Promise<void> {
     for (const it of this.#supervisors.values()) if (!it.shouldRun) await it.restart();
-    await this.until('all replicas tolerate a failure', async () => {
-      const pages = await Promise.all(HOSTS.map((host) => this.#ask(host, 'metrics')));
-      return pages.every((page) =>
-        /^bellwether_app_failures_tolerated(\{.*\})? 1$/m.test(page ?? ''),
-      );
+    await this.until('all replicas are ready, and tolerate a failure', async () => {
+      const answers = await Promise.all(HOSTS.map((host) => this.#isRedundant(host)));
+      return answers.every(Boolean);
     });
   }
 
@@ -80,6 +78,13 @@ export class Replicas {
       return (await isSo()) || undefined;
     };
     await poll(what, WAIT_MS_MAX, ask, POLL_MS);
+  }
+
+  /** The metric counts the voters, and the probe waits for the replica's copy of the data. */
+  async #isRedundant(host: number): Promise<boolean> {
+    const metrics = (await this.#ask(host, 'metrics')) ?? '';
+    const isTolerant = /^bellwether_app_failures_tolerated(\{.*\})? 1$/m.test(metrics);
+    return isTolerant && (await this.#ask(host, 'ready')) !== undefined;
   }
 
   #stateOf(host: number): string {

@@ -62,6 +62,8 @@ export class Trial {
     const writes = this.#ledger.writes + WRITES_BEFORE_FAILOVER;
     await replicas.until('enough writes', () => this.#ledger.writes >= writes);
     await this.#client.beforeFailover?.(replicas.addressOf(old));
+    // Uploads are under way at every fault.
+    workload.setPace('busy');
     await workload.next(after);
 
     const faultMs = Date.now();

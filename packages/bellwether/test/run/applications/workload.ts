@@ -3,11 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Address, Unavailable } from './application.ts';
 import type { Ledger } from './ledger.ts';
 
-/** A client's pause between two requests. It bounds the data that each check must read. */
+/** A client's pause between two requests. */
 const PAUSES_MS = {
   calm: { write: 400, upload: 4_000 },
-  busy: { write: 0, upload: 300 },
+  busy: { write: 0, upload: 400 },
 } as const;
+/** For each client and call of `setPace`. Otherwise a slow machine would get ever more data. */
+const UPLOADS_MAX = { calm: 1, busy: 2 } as const;
 const RETRY_MS = 50;
 
 export type Kind = 'write' | 'upload';
@@ -40,6 +42,7 @@ export class Workload {
     );
   }
 
+  /** Also ends the clients' pauses, and allows further uploads. */
   setPace(pace: keyof typeof PAUSES_MS | 'stopped'): void {
     this.#pace = pace;
     this.#paceChange.abort();
@@ -79,20 +82,26 @@ export class Workload {
 
   async #run(kind: Kind, via: number, address: Address): Promise<void> {
     while (this.#pace !== 'stopped') {
-      const sentMs = Date.now();
-      const error = await this.#ledger[kind](address).then(
-        () => undefined,
-        (reason: Error) => reason,
-      );
-      this.outcomes.push({ kind, via, sentMs, endedMs: Date.now(), error });
-      if (error === undefined) this.#events.emit(kind);
-      await (error === undefined ? this.#pause(kind) : sleep(RETRY_MS));
+      const [pace, { signal }] = [this.#pace, this.#paceChange];
+      let left = kind === 'upload' ? UPLOADS_MAX[pace] : Infinity;
+      while (left > 0 && !signal.aborted) {
+        const isAcknowledged = await this.#send(kind, via, address);
+        if (isAcknowledged) left -= 1;
+        const pauseMs = isAcknowledged ? PAUSES_MS[pace][kind] : RETRY_MS;
+        await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+      }
+      if (!signal.aborted) await once(signal, 'abort');
     }
   }
 
-  async #pause(kind: Kind): Promise<void> {
-    if (this.#pace === 'stopped') return;
-    const { signal } = this.#paceChange;
-    await sleep(PAUSES_MS[this.#pace][kind], undefined, { signal }).catch(() => undefined);
+  async #send(kind: Kind, via: number, address: Address): Promise<boolean> {
+    const sentMs = Date.now();
+    const error = await this.#ledger[kind](address).then(
+      () => undefined,
+      (reason: Error) => reason,
+    );
+    this.outcomes.push({ kind, via, sentMs, endedMs: Date.now(), error });
+    if (error === undefined) this.#events.emit(kind);
+    return error === undefined;
   }
 }
