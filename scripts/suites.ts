@@ -47,6 +47,7 @@ const INTEGRATION = [
      security/following-keys witnesses/options`,
   ),
   ...tests('client', 'servers/*'),
+  ...tests('folder', 'property writers'),
   ...tests(
     'cluster',
     `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
@@ -113,7 +114,11 @@ export const APP_OBJECTS = tests(
 );
 
 /** The quick tests among these need an SQLite driver. */
-const SQLITE = [...tests('sqlite', '**/*'), 'bench/test/workload.test.ts'];
+const SQLITE = [
+  ...tests('sqlite', '**/*'),
+  ...tests('folder', 'replica'),
+  'bench/test/workload.test.ts',
+];
 
 /** These have bounds on the time of a failover, which a third party's test suite would disturb. */
 const NOT_INTEROP = tests('bellwether', 'interop/crash-all interop/failover interop/graceful-stop');

@@ -85,6 +85,8 @@ export const FORWARD_LIMITS = {
   headerBytesMax: 64 * KIB,
   /** The program's output that may wait at the gate, for each connection. */
   heldBytesMax: 256 * KIB,
+  /** A connection's input also waits at the gate, each time after this much. */
+  pacedBytes: 1024 * KIB,
   /** Requests that a client has sent ahead on one connection. */
   pipelinedMax: 128,
   /** Above the idle timeouts of the usual load balancers, which should close first. */

@@ -57,8 +57,8 @@ export class Outbox implements EditableFiles {
     this.#entries.set(path, entry);
   }
 
-  add(block: Buffer): number {
-    return -this.#blocks.push(block);
+  add(block: Buffer): readonly [number, number] {
+    return [-this.#blocks.push(block), 0];
   }
 
   read(entry: Entry, firstBlock: number, into: Buffer): void {

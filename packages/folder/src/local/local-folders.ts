@@ -105,7 +105,9 @@ export class LocalFolders {
     const place = native(this.placeOf(path));
     const paths: string[] = [];
     for (const name of unlessGone(() => fs.readdirSync(place, 'latin1')) ?? []) {
-      if (!this.isExcluded(`${path}/${name}`)) paths.push(`${path}/${name}`);
+      // Unlike a concatenation, the result of `join` does not keep its parts in memory.
+      const child = [path, name].join('/');
+      if (!this.isExcluded(child)) paths.push(child);
       await pace();
     }
     return paths;

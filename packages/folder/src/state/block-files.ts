@@ -9,8 +9,9 @@ import { StateDamaged } from '@bellwether/cluster';
 import { flushDirectory, PRIVATE_FILE } from '@bellwether/cluster/internal';
 import { codeOf } from '../errors.ts';
 import { BLOCK_BYTES } from '../limits.ts';
+import { writeAll } from '../local/files.ts';
 import { checksumOfBlock } from './edit.ts';
-import { checksumOf, type Entry, slotOf } from './entry.ts';
+import { type Blocks, checksumOf, type Entry, leavesOf, slotOf } from './entry.ts';
 
 /** 256 MiB. Part of the format. */
 const SEGMENT_SLOTS = 2 ** 16;
@@ -73,11 +74,13 @@ export class BlockFiles {
       const first = slots[at]!;
       const run = slots.slice(at, (at += runLength(first, RUN_MAX, (next) => slots[at + next])));
       const segment = Math.floor(first / SEGMENT_SLOTS);
-      const bytes = Buffer.concat(run.map((slot) => this.#unwritten.get(slot)!));
+      const blocks = run.map((slot) => this.#unwritten.get(slot)!);
       const [descriptor, position] = [this.#create(segment), positionOf(first)];
       this.#unflushed.add(segment);
-      for (let done = 0; done < bytes.length;)
-        done += fs.writeSync(descriptor, bytes, done, bytes.length - done, position + done);
+      const done = fs.writevSync(descriptor, blocks, position);
+      // After a short write, the next one throws the cause.
+      if (done < run.length * BLOCK_BYTES)
+        writeAll(descriptor, Buffer.concat(blocks).subarray(done), position + done);
       for (const slot of run) this.#unwritten.delete(slot);
     }
   }
@@ -140,15 +143,15 @@ export class BlockFiles {
     const live = new Uint8Array(this.#used.length);
     this.kept = 0;
     for (const entries of lists) {
-      for (const { leaves } of entries) {
-        for (const leaf of leaves) this.#markLeaf(live, leaf ?? []);
+      for (const entry of entries) {
+        for (const leaf of leavesOf(entry)) this.#markLeaf(live, leaf ?? []);
       }
     }
     live[0] = 1;
     return live;
   }
 
-  #markLeaf(live: Uint8Array, leaf: readonly number[]): void {
+  #markLeaf(live: Uint8Array, leaf: Blocks): void {
     for (let at = 0; at < leaf.length; at += 2) {
       if (leaf[at]! >= live.length) throw this.#damage(leaf[at]!, 'is missing');
       live[leaf[at]!] = 1;

@@ -14,11 +14,11 @@ export interface Files {
 export interface EditableFiles extends Files {
   /** Anything below `path` is removed, unless `entry` is a directory. */
   set(path: string, entry: Entry | undefined): void;
-  /** Keeps one block, which the caller will not change, and returns its slot. */
-  add(block: Buffer): number;
+  /** Keeps one block, which the caller will not change. */
+  add(block: Buffer): readonly [slot: number, checksum: number];
 }
 
-export const ZEROS = Buffer.alloc(BLOCK_BYTES);
+const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 export const checksumOfBlock = (block: Buffer): number => crc32(block) | 0;
 
@@ -80,7 +80,7 @@ function storeBlocks(
       block = whole;
     }
     if (block.equals(ZEROS)) blocks.push(0, 0);
-    else blocks.push(files.add(block), checksumOfBlock(block));
+    else blocks.push(...files.add(block));
   }
   return { type: 'blocks', path, first, blocks } as const;
 }

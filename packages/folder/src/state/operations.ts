@@ -100,7 +100,7 @@ function writeField(buffer: Buffer, at: number, field: Field, value: unknown): n
   }
   at = buffer.writeUInt32LE((value as Buffer | Blocks).length, at);
   if (field === 'bytes') return at + (value as Buffer).copy(buffer, at);
-  for (const number of value as Blocks) at = buffer.writeInt32LE(number, at);
+  for (const number of Array.from(value as Blocks)) at = buffer.writeInt32LE(number, at);
   return at;
 }
 

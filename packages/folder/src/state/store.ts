@@ -1,9 +1,10 @@
 import { StateDamaged } from '@bellwether/cluster';
 import { isDiskFull } from '../errors.ts';
+import { onBuffersUsed } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { pace } from '../pace.ts';
 import { BlockFiles } from './block-files.ts';
-import { edit, type EditableFiles } from './edit.ts';
+import { checksumOfBlock, edit, type EditableFiles } from './edit.ts';
 import { type Entry, withAttributes, withBlocks } from './entry.ts';
 import { decode, encode, inLists, type Operation } from './operations.ts';
 import { readTable, TableFile } from './table-file.ts';
@@ -77,8 +78,8 @@ export class Store implements EditableFiles {
     this.tree.set(path, entry);
   }
 
-  add(block: Buffer): number {
-    return this.#blocks.add(block);
+  add(block: Buffer): readonly [number, number] {
+    return [this.#blocks.add(block), checksumOfBlock(block)];
   }
 
   /** @throws StateDamaged, StoreClosed */
@@ -109,7 +110,9 @@ export class Store implements EditableFiles {
   /** Writes the blocks, without a flush. After a full disk, it may be called again. */
   write(): void {
     if (this.#failure !== undefined) throw this.#failure;
+    const bytes = this.unwrittenBytes;
     this.#blocks.write();
+    onBuffersUsed(bytes);
     if (this.#unwritten.length > 0) this.#unsaved.push(encode(this.#unwritten));
     this.#unwritten = [];
     this.#written = this.tree.position;
@@ -134,6 +137,7 @@ export class Store implements EditableFiles {
     try {
       for (const list of inLists(this.#withBytes(frozen.operations()), FOLDER_LIMITS.chunkBytes)) {
         yield encode(list);
+        onBuffersUsed(FOLDER_LIMITS.chunkBytes);
         await pace();
       }
     } finally {

@@ -14,7 +14,7 @@ import { decode, encode, inLists, type Operation } from './operations.ts';
 
 const HEAD_BYTES = 8;
 
-export const tablePath = (directory: string): string => join(directory, 'table');
+const tablePath = (directory: string): string => join(directory, 'table');
 
 /** The lists of all complete checkpoints, each with the offset of its end. */
 export function* readTable(directory: string): Generator<readonly [Operation[], number]> {

@@ -13,6 +13,7 @@ export class ProgramSocket extends Socket {
   #held: (Buffer | null)[] = [];
   #heldBytes = 0;
   #isHolding = false;
+  #unpacedBytes = 0;
   /** A reset that has come after the output that is being held. */
   #reset: Error | undefined;
 
@@ -31,11 +32,12 @@ export class ProgramSocket extends Socket {
   }
 
   override _write(chunk: Buffer, encoding: BufferEncoding, onWritten: OnWritten): void {
-    super._write(chunk, encoding, this.#afterReading(onWritten));
+    super._write(chunk, encoding, this.#afterReading(this.#paced(chunk.length, onWritten)));
   }
 
   override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], onWritten: OnWritten) {
-    super._writev!(chunks, this.#afterReading(onWritten));
+    const bytes = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
+    super._writev!(chunks, this.#afterReading(this.#paced(bytes, onWritten)));
   }
 
   async #pass(gate: Gate): Promise<void> {
@@ -56,6 +58,17 @@ export class ProgramSocket extends Socket {
     if (this.#reset !== undefined) super.destroy(this.#reset);
     // The socket has asked for the end before it was there.
     else this.read(0);
+  }
+
+  /** An upload that came faster than it is replicated would build a backlog, for which all wait. */
+  #paced(bytes: number, onWritten: OnWritten): OnWritten {
+    const { gate } = this;
+    if (gate === undefined || (this.#unpacedBytes += bytes) < FORWARD_LIMITS.pacedBytes)
+      return onWritten;
+    this.#unpacedBytes = 0;
+    // If the gate refuses, the answer will show that.
+    const passed = () => gate().catch(() => undefined);
+    return (failure) => void passed().then(() => onWritten(failure));
   }
 
   /**

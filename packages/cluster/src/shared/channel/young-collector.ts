@@ -62,6 +62,16 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
   setFlagsFromString(`--heap-growing-percent=${growth === 'steep' ? 1000 : 0}`);
 }
 
+/**
+ * Trades time in collections for memory: threads that start later get a small young generation,
+ * and all heaps stay near their live size. Only for our own processes.
+ */
+export function keepHeapsSmall(): void {
+  expectGrowth('usual');
+  for (const flag of ['--heap-growing-percent=20', '--max-semi-space-size=2'])
+    setFlagsFromString(flag);
+}
+
 /** Only keeps the compiler from removing the allocations. */
 const garbage: unknown[] = [];
 const GARBAGE_SLOTS = 8_192;

@@ -1,0 +1,294 @@
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { openPlainDatabase, titled } from '@bellwether/testbed';
+import { afterEach, describe, expect, test } from 'vitest';
+import { ADOPT_MARKER, exclusionsOf } from '../src/local/exclusions.ts';
+import type { ReplicaOptions } from '../src/replica.ts';
+import { lowerLimits, type Member, TestCluster, WHY_NO_FOLDERS } from './cluster.ts';
+import { describeFolder } from './describe-folder.ts';
+
+const MIB = 2 ** 20;
+
+let cluster: TestCluster;
+let [a, b] = [] as unknown as readonly [Member, Member];
+let restore = (): void => undefined;
+
+function create(options?: Partial<ReplicaOptions>): void {
+  cluster = new TestCluster(options);
+  [a, b] = cluster.members;
+}
+
+const replicated = (member = a): Promise<void> => member.follower!.untilReplicated();
+
+/** The bytes that a change adds to the log. */
+async function costOf(change: () => unknown): Promise<number> {
+  await replicated();
+  const before = cluster.loggedBytes;
+  change();
+  await replicated();
+  return cluster.loggedBytes - before;
+}
+
+/** The bytes that the active replica reads meanwhile. It stops the other. */
+async function readsOf(work: () => Promise<unknown>): Promise<number> {
+  const read = () => Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))![1]);
+  await cluster.down(b, 'stop');
+  const before = read();
+  await work();
+  return read() - before;
+}
+
+async function expectCopied(from = a): Promise<void> {
+  await replicated(from);
+  expect(describeFolder(await cluster.copy())).toEqual(describeFolder(from.folder));
+}
+
+async function moveTo(successor: Member): Promise<void> {
+  await cluster.deactivate(successor === a ? b : a);
+  await cluster.activate(successor);
+}
+
+const untilMirrored = (member: Member, source: Member) =>
+  expect.poll(() => describeFolder(member.folder)).toEqual(describeFolder(source.folder));
+
+function createDatabase(mode: string) {
+  const database = openPlainDatabase(a.at('app.db'));
+  database.exec(`PRAGMA synchronous = OFF; PRAGMA journal_mode = ${mode};
+    CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE ballast (v);
+    INSERT INTO ballast VALUES (randomblob(${8 * MIB})); PRAGMA wal_checkpoint(TRUNCATE)`);
+  return { database, insert: () => database.exec("INSERT INTO t (v) VALUES ('row')") };
+}
+
+describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), () => {
+  afterEach(async () => {
+    restore();
+    await cluster.destroy();
+  });
+
+  test('sends only what has changed', async () => {
+    create();
+    fs.mkdirSync(a.at('old'));
+    fs.writeFileSync(a.at('old/large'), randomBytes(MIB + 10));
+    await cluster.start();
+    const file = a.at('old/large');
+    expect(await costOf(() => undefined)).toBe(0);
+    expect(await costOf(() => fs.appendFileSync(file, 'line'))).toBeLessThan(200);
+    expect(await costOf(() => fs.writeFileSync(file, 'x', { flag: 'r+' }))).toBeLessThan(4_300);
+    expect(await costOf(() => fs.truncateSync(file, 50 * MIB))).toBeLessThan(200);
+    expect(await costOf(() => fs.renameSync(a.at('old'), a.at('new')))).toBeLessThan(500);
+    await expectCopied();
+  });
+
+  test('reads only the ends of a log that stays open, and all of it when it is closed', async () => {
+    create();
+    await cluster.start();
+    const log = fs.openSync(a.at('log'), 'a');
+    await costOf(() => fs.writeSync(log, randomBytes(4 * MIB)));
+    expect(await readsOf(() => costOf(() => fs.writeSync(log, 'line')))).toBeLessThan(MIB / 2);
+    const other = fs.openSync(a.at('log'), 'r+');
+    fs.writeSync(other, 'in the middle', MIB);
+    await replicated();
+    for (const it of [log, other]) fs.closeSync(it);
+    await expectCopied();
+  });
+
+  test('follows a WAL through checkpoints, truncations and a close without reading the database', async () => {
+    create();
+    const { database, insert } = createDatabase('WAL');
+    database.exec('PRAGMA wal_autocheckpoint = 10');
+    await cluster.start();
+    const reads = await readsOf(async () => {
+      for (let round = 0; round < 60; round++) {
+        expect(await costOf(() => [insert(), insert()])).toBeLessThan(3 * 4_096);
+        if (round % 25 === 0) await costOf(() => database.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
+      }
+      await costOf(() => database.close());
+    });
+    expect(reads).toBeLessThan(8 * MIB);
+    await expectCopied();
+  });
+
+  test('notices a WAL that was deleted without a checkpoint', async () => {
+    create();
+    const { database, insert } = createDatabase('WAL');
+    await cluster.start();
+    await costOf(insert);
+    for (const suffix of ['-wal', '-shm']) fs.rmSync(a.at(`app.db${suffix}`));
+    await expectCopied();
+    database.close();
+  });
+
+  test('advises a WAL for a large database, and converts it', async () => {
+    create();
+    restore = lowerLimits({ slowComparisons: 3 });
+    const { database, insert } = createDatabase('DELETE');
+    await cluster.start();
+    for (let round = 0; round < 3; round++) expect(await costOf(insert)).toBeLessThan(3 * 4_096);
+    database.close();
+    await a.replica.convertToWal();
+    expect(a.notices.map(({ type }) => type)).toEqual(['slowDatabase', 'converted']);
+    const converted = openPlainDatabase(a.at('app.db'));
+    expect(converted.prepare('PRAGMA journal_mode').all()).toEqual([{ journal_mode: 'wal' }]);
+    converted.exec("INSERT INTO t (v) VALUES ('more')");
+    await expectCopied();
+    converted.close();
+  });
+
+  test("loses nothing when the kernel's queue overflows", async () => {
+    create();
+    for (const name of ['one', 'two', 'last']) fs.writeFileSync(a.at(name), '');
+    await cluster.start();
+    const queue = Number(fs.readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8'));
+    const files = ['one', 'two'].map((name) => fs.openSync(a.at(name), 'r+'));
+    for (let count = 0; count <= queue; count++) fs.writeSync(files[count % 2]!, 'x', 0);
+    for (const it of files) fs.closeSync(it);
+    fs.writeFileSync(a.at('last'), 'without an event');
+    await expectCopied();
+  });
+
+  test('finds a change without an event in the background, and says so', async () => {
+    create();
+    fs.writeFileSync(a.at('file'), 'before');
+    fs.linkSync(a.at('file'), join(cluster.directory, 'outside'));
+    await cluster.start();
+    await replicated();
+    fs.writeFileSync(join(cluster.directory, 'outside'), 'after!');
+    await a.replica.verify();
+    await expectCopied();
+    expect(a.notices).toEqual([{ type: 'missed', path: a.at('file') }]);
+  });
+
+  test('drops what a former active replica had not sent, and keeps its other files', async () => {
+    create();
+    for (const name of ['same', 'changed']) fs.writeFileSync(a.at(name), 'acknowledged');
+    await cluster.start();
+    await untilMirrored(b, a);
+    const inodes = () => [a, b].map((it) => fs.statSync(it.at('same')).ino);
+    const before = inodes();
+    for (const name of ['changed', 'new']) fs.writeFileSync(a.at(name), 'not acknowledged');
+    await moveTo(b);
+    await untilMirrored(a, b);
+    expect(fs.readdirSync(a.folder)).toEqual(['changed', 'same']);
+    expect(fs.readFileSync(a.at('changed'), 'utf8')).toBe('acknowledged');
+    expect([inodes(), a.setAside()]).toEqual([before, {}]);
+  });
+
+  test("sets aside a standby's own files, and what is changed there later", async () => {
+    create();
+    for (const it of [a, b]) fs.writeFileSync(it.at('same'), 'same');
+    fs.writeFileSync(a.at('file'), 'of the cluster');
+    fs.writeFileSync(b.at('file'), 'of the standby');
+    fs.mkdirSync(b.at('folder'));
+    fs.writeFileSync(b.at('folder/only'), 'only here');
+    await cluster.start();
+    await untilMirrored(b, a);
+    expect(b.setAside()).toEqual({ file: 'of the standby', 'folder/only': 'only here' });
+    fs.writeFileSync(b.at('same'), 'edited');
+    await moveTo(b);
+    expect(fs.readFileSync(b.at('same'), 'utf8')).toBe('same');
+    expect(b.setAside()).toMatchObject({ same: 'edited' });
+  });
+
+  test('sets aside what was changed while a replica was stopped, unless that is marked', async () => {
+    create();
+    fs.writeFileSync(a.at('file'), 'first');
+    await cluster.start();
+    const editStopped = async (text: string, isMarked: boolean): Promise<void> => {
+      await untilMirrored(b, a);
+      await cluster.down(b, 'stop');
+      const stoppedMs = Date.now() + 1;
+      const edit = () => (fs.writeFileSync(b.at('file'), text), fs.statSync(b.at('file')).ctimeMs);
+      await expect.poll(edit).toBeGreaterThan(stoppedMs);
+      if (isMarked) fs.writeFileSync(b.at(ADOPT_MARKER), '');
+      await cluster.up(b);
+    };
+    await editStopped('second', false);
+    await expect.poll(() => b.setAside()).toEqual({ file: 'second' });
+    await editStopped('third', true);
+    expect(b.replica.status!.chosen).toEqual(['data']);
+    await moveTo(b);
+    await untilMirrored(a, b);
+    expect(fs.readdirSync(b.folder)).toEqual(['file']);
+    expect(fs.readFileSync(a.at('file'), 'utf8')).toBe('third');
+  });
+
+  test('deletes a marker in a folder that is in use', async () => {
+    create();
+    restore = lowerLimits({ markerPollMs: 5 });
+    await cluster.start();
+    fs.writeFileSync(a.at(ADOPT_MARKER), '');
+    await expect
+      .poll(() => a.notices)
+      .toEqual([{ type: 'markerIgnored', path: a.at(ADOPT_MARKER) }]);
+    expect(fs.readdirSync(a.folder)).toEqual([]);
+  });
+
+  test('neither reads nor writes through a link', async () => {
+    create();
+    const outside = join(cluster.directory, 'outside');
+    fs.mkdirSync(outside);
+    fs.writeFileSync(join(outside, 'file'), 'private');
+    const before = describeFolder(outside);
+    for (const name of ['one', 'two']) fs.mkdirSync(a.at(name));
+    for (const name of ['one/file', 'two/file', 'hard']) fs.writeFileSync(a.at(name), 'public');
+    await cluster.start();
+    await untilMirrored(b, a);
+    for (const place of [a.at('one'), b.at('two')]) {
+      fs.rmSync(place, { recursive: true });
+      fs.symlinkSync(outside, place);
+    }
+    fs.rmSync(b.at('hard'));
+    fs.linkSync(join(outside, 'file'), b.at('hard'));
+    for (const name of ['two/file', 'hard']) fs.writeFileSync(a.at(name), 'changed');
+    await replicated();
+    await untilMirrored(b, a);
+    expect(describeFolder(outside)).toEqual(before);
+    expect(Buffer.concat(cluster.log).includes('private')).toBe(false);
+  });
+
+  test('leaves excluded files alone, with the journals of an excluded database', async () => {
+    create({ exclude: ['*.log', 'cache.db'] });
+    await cluster.start();
+    fs.writeFileSync(b.at('own.log'), 'of the standby');
+    const names = ['app.log', 'cache.db', 'cache.db-journal'];
+    expect(await costOf(() => names.forEach((it) => fs.writeFileSync(a.at(it), 'x')))).toBe(0);
+    await moveTo(b);
+    expect([fs.readdirSync(a.folder), fs.readdirSync(b.folder)]).toEqual([names, ['own.log']]);
+  });
+
+  test('refuses output beyond a limit, and continues when that is corrected', async () => {
+    create();
+    restore = lowerLimits({ bytesMax: MIB, faultMs: 0, retryMs: 5 });
+    await cluster.start();
+    fs.writeFileSync(a.at('small'), 'kept');
+    fs.writeFileSync(a.at('large'), Buffer.alloc(2 * MIB));
+    await expect(replicated()).rejects.toThrow(/GiB together: remove some files/);
+    expect(a.replica.status!.problem).toMatch(/--exclude/);
+    fs.rmSync(a.at('large'));
+    await expectCopied();
+    expect(a.replica.status!.problem).toBeUndefined();
+  });
+
+  test('does not replicate the loss of the folder itself', async () => {
+    create();
+    restore = lowerLimits({ faultMs: 0, retryMs: 5 });
+    fs.writeFileSync(a.at('file'), 'kept');
+    await cluster.start();
+    fs.renameSync(a.folder, `${a.folder}.moved`);
+    await expect(replicated()).rejects.toThrow(/is gone: put it back/);
+    expect(fs.readdirSync(await cluster.copy())).toEqual(['file']);
+  });
+});
+
+test.each([
+  ['*.log', ['a.log', 'x/y/a.log', 'a.log/b'], ['a.logs', 'alog']],
+  ['cache/', ['cache', 'x/cache/y'], ['caches']],
+  ['/tmp', ['tmp', 'tmp/a'], ['x/tmp']],
+  ['x/*/y?', ['x/a/y1'], ['x/a/b/y1', 'z/x/a/y1']],
+  ['x/**/y', ['x/y', 'x/a/b/y'], ['xy']],
+  ['a+(b) $', ['a+(b) $'], ['aab']],
+])('the pattern %s', (pattern, excluded, others) => {
+  const matches = (path: string): boolean => exclusionsOf([pattern]).test(`data/${path}`);
+  expect([...excluded, ...others].filter(matches)).toEqual(excluded);
+});
