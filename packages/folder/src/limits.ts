@@ -46,7 +46,7 @@ export const FOLDER_LIMITS = {
   /** A standby collects changes for this long before it writes them to its folder. */
   mirrorMs: 100,
   /** One that stops gets this long to write the last of them. */
-  closeMs: 2_000,
+  closeMs: 10_000,
   /** A replica that may write to its folder records that for this long ahead. */
   stampMs: 20_000,
 

@@ -77,6 +77,8 @@ export class FolderReplica {
   #mirror: Mirror | undefined;
   #follower: Follower | undefined;
   #tenure: { readonly ended: AbortController; readonly started: Promise<unknown> } | undefined;
+  /** The time up to which the next mirror takes changes for this replica's own. */
+  #ownUntilMs: number;
   #stamping: NodeJS.Timeout | undefined;
 
   /** Creates the folders that are missing. @throws system errors */
@@ -85,6 +87,7 @@ export class FolderReplica {
     this.#local = new LocalFolders(options);
     this.#stamp = new Stamp(options.stateDirectory, this.#local);
     this.#chosen = options.isShared ? [] : this.#marked([...this.#local.roots.keys()]);
+    this.#ownUntilMs = options.isShared ? Infinity : this.#stamp.read();
     this.machine.onOpened = (store) => this.#mirror?.follow(store);
   }
 
@@ -114,7 +117,7 @@ export class FolderReplica {
   /** Call it when the group has applied all that was committed. */
   start(group: FolderGroup): void {
     this.#group = group;
-    if (!this.#options.isShared) this.#startMirror(this.#stamp.read());
+    if (!this.#options.isShared) this.#startMirror();
     void this.#keepVerifying();
     const timer = setInterval(() => this.#removeLateMarkers(), FOLDER_LIMITS.markerPollMs).unref();
     onceAborted(this.#closed.signal, () => clearInterval(timer));
@@ -150,8 +153,12 @@ export class FolderReplica {
     return started;
   }
 
-  /** Call it when no process of the program is left. Unsent changes are dropped. */
-  async deactivate(): Promise<void> {
+  /**
+   * Call it when no process of the program is left. Unsent changes are dropped.
+   *
+   * @param next with 'leave', the folders stay as the program has left them
+   */
+  async deactivate(next: 'mirror' | 'leave' = 'mirror'): Promise<void> {
     const tenure = this.#tenure;
     if (tenure === undefined) return;
     tenure.ended.abort(new FolderError('this replica is no longer the active one'));
@@ -159,12 +166,11 @@ export class FolderReplica {
     await tenure.started;
     await this.#follower?.close();
     clearInterval(this.#stamping);
-    // The files of a folder whose adoption has failed are not the cluster's.
-    const ownUntilMs = this.#stamping === undefined ? 0 : Date.now() + 1;
-    this.#tenure = this.#follower = this.#stamping = undefined;
     if (this.#options.isShared) await this.#endMirror();
-    else if (this.#mirror === undefined && !this.#closed.signal.aborted)
-      this.#startMirror(ownUntilMs);
+    // The files of a folder whose adoption has failed are not the cluster's.
+    else this.#ownUntilMs = this.#stamping === undefined ? 0 : Date.now() + 1;
+    this.#tenure = this.#follower = this.#stamping = undefined;
+    if (next === 'mirror' && !this.#options.isShared) this.#startMirror();
   }
 
   /** Gives the closed databases in rollback mode a WAL. */
@@ -192,16 +198,20 @@ export class FolderReplica {
     }
   }
 
-  /** A standby's folders are left as they were published last, if that takes little. */
-  async close(): Promise<void> {
+  /** Resolves with false if a standby's folders are left in the middle of an update. */
+  async close(cutShort?: AbortSignal): Promise<boolean> {
     this.#closed.abort();
-    await this.deactivate();
+    await this.deactivate('leave');
     const mirror = this.#mirror;
-    const timer = setTimeout(() => mirror?.stop(), FOLDER_LIMITS.closeMs);
-    if (mirror?.isReady) await mirror.catchUp().catch(() => undefined);
-    clearTimeout(timer);
+    const limit = AbortSignal.timeout(FOLDER_LIMITS.closeMs);
+    const signal = cutShort ? AbortSignal.any([limit, cutShort]) : limit;
+    const isWhole = await abortable(mirror?.catchUp() ?? Promise.resolve(), signal).then(
+      () => true,
+      () => false,
+    );
     await this.#endMirror();
     await this.#stamp.end();
+    return isWhole;
   }
 
   async #takeOver(takeover: Takeover, signal: AbortSignal): Promise<Follower> {
@@ -212,7 +222,7 @@ export class FolderReplica {
     const status = this.status!;
     takeover.approve(status);
     const adopted = [...status.unadopted, ...status.chosen].map(bytesOfText);
-    if (isShared) this.#startMirror(Infinity);
+    this.#startMirror();
     await abortable(this.#mirror!.catchUp(), signal);
     if (begun.store.isClosed) throw new StoreClosed('its copy of the folder is being repaired');
     this.#mirror!.stop();
@@ -246,7 +256,9 @@ export class FolderReplica {
     }
   }
 
-  #startMirror(ownUntilMs: number): void {
+  #startMirror(): void {
+    if (this.#mirror !== undefined) return;
+    const ownUntilMs = this.#ownUntilMs;
     const { stateDirectory, onNotice, isShared } = this.#options;
     const local = this.#local;
     const aside = new SetAside(stateDirectory, local);

@@ -10,6 +10,10 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/`?\bminCopies\b`?/g, 'BELLWETHER_MIN_COPIES'],
   [/`(port|host|secret|witness)`/g, 'BELLWETHER_$1'],
   [/`name`/g, '--name'],
+  [
+    /^the session has ended, with its locks.*/,
+    'this replica was cut off or paused, and joins anew',
+  ],
 ];
 
 export function inRunTerms(message: string): string {

@@ -72,6 +72,8 @@ export const DATA_LIMITS = {
   stalledMs: 5_500,
   /** The least time between two looks at the program's ports, mappings and open files. */
   inspectMs: 2_000,
+  /** A replica that stops waits this long for the last changes. */
+  lastReadMs: 250,
   setAsideMs: 600_000,
   warningsMax: 100,
 } as const;

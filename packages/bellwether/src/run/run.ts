@@ -77,7 +77,7 @@ export class Run {
       await this.#balancers.untilInformed(this.#forced.signal);
     this.#router.stopWaiting('this replica is stopping');
     await this.#ports.close(drainTimeoutMs, this.#forced.signal);
-    await this.#data?.close();
+    await this.#data?.close(this.#forced.signal);
     await app?.close();
     return this.#isFatal ? EXIT_FATAL : exitCode;
   }
@@ -158,8 +158,9 @@ export class Run {
       this.stop('force', reason);
     };
     app.on('error', (error, source) => {
+      if (app.failure === undefined) return log.warn(inRunTerms(error.message));
       log.error(`${source} failed`, { error });
-      if (app.failure !== undefined) onFatal('this replica cannot continue');
+      onFatal('this replica cannot continue');
     });
     const onClose = (): void => onFatal('this replica has left its cluster');
     app.once('close', onClose);

@@ -260,7 +260,7 @@ export class Supervisor {
 
   async #release(cause: Cause | undefined): Promise<void> {
     const tenure = this.#tenure!;
-    await tenure.close();
+    await tenure.close(this.own.isLeaving ? 'leave' : 'mirror');
     if (cause !== undefined) {
       const end = this.#reasonOf(cause);
       const isOurs = (record?: ProgramRecord) => record?.tenure === tenure.hold.fencingToken;

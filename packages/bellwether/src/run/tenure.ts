@@ -89,9 +89,9 @@ export class Tenure {
   }
 
   /** Replicates the program's last changes, and stops watching the lease. No process may be left. */
-  async close(): Promise<void> {
+  async close(next: 'mirror' | 'leave'): Promise<void> {
     await this.#data?.flush();
-    await this.#data?.close();
+    await this.#data?.close(next);
     clearInterval(this.#timer);
     this.hold.signal.removeEventListener('abort', this.#renew);
     for (const event of LAST_EVENTS) process.off(event, this.kill);

@@ -1,12 +1,17 @@
 /* Writes a snapshot as plain folders. */
 import * as fs from 'node:fs';
+import { promisify } from 'node:util';
 import { applyAttributes, secondsOf, writeAll } from '../local/files.ts';
-import { pace } from '../pace.ts';
 import { bytesOfText, native, parentOf } from '../paths.ts';
 import type { Entry } from './entry.ts';
 import { decode } from './operations.ts';
 import { type FolderSummary, summaryOf } from './reading.ts';
 import { Tree } from './tree.ts';
+
+/** A file system commits concurrent flushes together. */
+const FLUSHES_MAX = 64;
+
+const flush = promisify(fs.fsync);
 
 type Place = (path: string) => string | Buffer;
 
@@ -31,10 +36,11 @@ export async function saveFolder(
     if (kind === 'hardLink' && tree.get(target)?.kind === 'file')
       fs.linkSync(place(target), place(path));
   }
-  for (const path of paths) {
-    if (isReachable(parentOf(path))) finish(place(path), tree.get(path)!);
-    await pace();
-  }
+  const reachable = paths.filter((path) => isReachable(parentOf(path)));
+  for (let at = 0; at < reachable.length; at += FLUSHES_MAX)
+    await Promise.all(
+      reachable.slice(at, at + FLUSHES_MAX).map((it) => finish(place(it), tree.get(it)!)),
+    );
   return summaryOf(tree);
 }
 
@@ -65,7 +71,7 @@ async function writeFiles(chunks: AsyncIterable<Uint8Array>, place: Place): Prom
   return tree;
 }
 
-function finish(place: string | Buffer, entry: Entry): void {
+async function finish(place: string | Buffer, entry: Entry): Promise<void> {
   if (entry.kind === 'hardLink') return;
   if (entry.kind === 'symlink') {
     fs.symlinkSync(native(entry.target), place);
@@ -74,7 +80,7 @@ function finish(place: string | Buffer, entry: Entry): void {
   const descriptor = fs.openSync(place, 'r');
   try {
     applyAttributes(descriptor, entry);
-    fs.fsyncSync(descriptor);
+    await flush(descriptor);
   } finally {
     fs.closeSync(descriptor);
   }

@@ -84,12 +84,12 @@ export class ActiveData {
     this.#parts.log.event('dataStalled', text);
   }
 
-  async close(): Promise<void> {
+  async close(next: 'mirror' | 'leave'): Promise<void> {
     const { data } = this.#parts;
     clearInterval(this.#timer);
     this.#follower = data.stall = undefined;
     data.warnings.onHazards(undefined);
-    await data.replica.deactivate();
+    await data.replica.deactivate(next);
   }
 
   get #isHeld(): boolean {

@@ -97,10 +97,14 @@ export class ProgramData {
     });
   }
 
-  async close(): Promise<void> {
+  /** A standby first brings its folders up to date, since an operator may use them next. */
+  async close(forced: AbortSignal): Promise<void> {
     this.#closed.abort();
     clearInterval(this.#timer);
-    await this.replica.close();
+    await this.#group?.readBarrier({ timeoutMs: DATA_LIMITS.lastReadMs }).catch(() => undefined);
+    if (await this.replica.close(forced)) return;
+    const advice = 'do not run the program on them without Bellwether';
+    this.#log.event('dataObstacle', `this replica's folders are not up to date: ${advice}`);
   }
 
   readonly #look = (): void => {
