@@ -23,6 +23,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'no replica of {{ $labels.job }} runs the program of "bellwether run"'
+      - alert: BellwetherDataStalled
+        expr: max by (job) (bellwether_run_data_stalled) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the program of {{ $labels.job }} cannot answer, because its files are not being replicated'
+      - alert: BellwetherStandbyLacksData
+        expr: bellwether_run_data_ready == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} of {{ $labels.job }} cannot take the program over; "bellwether health" says why'
       - alert: BellwetherNoFailureTolerated
         # A program that runs alone has no peers.
         expr: >-

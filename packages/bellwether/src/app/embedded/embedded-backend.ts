@@ -215,11 +215,7 @@ export class EmbeddedBackend implements Backend {
 
   get failuresTolerated(): number | undefined {
     const status = this.#server?.replica.status;
-    // A group that is still being opened here cannot count on this replica.
-    const ofGroups = (this.groups?.all ?? []).flatMap(({ state, cluster }) =>
-      state === 'open' ? failuresTolerated(cluster!.status) : state === 'closed' ? [] : 0,
-    );
-    return status && Math.min(failuresTolerated(status), ...ofGroups);
+    return status && failuresTolerated(status);
   }
 
   get hasNoMajority(): boolean {

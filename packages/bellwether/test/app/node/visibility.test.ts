@@ -149,6 +149,8 @@ it("has the metrics that an application's alerts use", async () => {
     'bellwether_divergence', // Only while replicas differ: see diverged-databases.test.ts.
     'bellwether_failures_tolerated',
     'bellwether_ready',
+    'bellwether_run_data_ready',
+    'bellwether_run_data_stalled',
     'bellwether_run_up', // Only under `bellwether run`: see run/moves.test.ts.
   ]);
 });
