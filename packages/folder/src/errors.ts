@@ -1,3 +1,5 @@
+const PATH_BYTES_MAX = 4_096;
+
 /** Something in a folder or on its machine prevents replication. The message has the remedy. */
 export class FolderError extends Error {
   override readonly name = 'FolderError';
@@ -15,6 +17,10 @@ export function unlessGone<T>(action: () => T): T | undefined {
     return action();
   } catch (error) {
     if (['ENOENT', 'ENOTDIR', 'ELOOP', 'ENXIO'].includes(codeOf(error) ?? '')) return undefined;
+    // No file has such a name, which may be a long one with SQLite's suffix.
+    const { path = '' } = error as NodeJS.ErrnoException;
+    if (codeOf(error) === 'ENAMETOOLONG' && Buffer.byteLength(path) < PATH_BYTES_MAX)
+      return undefined;
     throw error;
   }
 }

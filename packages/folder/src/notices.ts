@@ -4,6 +4,8 @@ export type Notice =
   | { readonly type: 'setAside'; readonly path: string; readonly kept: string }
   /** It had changed without an event, and a comparison has found that. */
   | { readonly type: 'missed'; readonly path: string }
+  /** It is another user's, and cannot be read. Its copy, if any, stays as it was. */
+  | { readonly type: 'locked'; readonly path: string }
   /** Each change makes the supervisor read all of it. */
   | { readonly type: 'slowFile' | 'slowDatabase'; readonly path: string; readonly bytes: number }
   /** A marker that was created in a folder in use has been deleted. */

@@ -36,9 +36,10 @@ export async function verify({ local, store, doubt, signal }: VerifierParts, ste
       const isLast = offset + FOLDER_LIMITS.chunkBytes >= entry.size;
       const differs = (file: number | undefined): boolean =>
         offset < entry.size && differenceAt(store()!, entry, file, offset) !== undefined;
-      if (!isKnown()) differs(undefined);
+      const stats = isKnown() ? local.stat(path) : undefined;
+      if (!isKnown() || (stats && local.isLocked(path, stats))) differs(undefined);
       else if (withFile(local.open(path), differs) ?? true) doubt(path, offset);
-      else if (isLast && local.stat(path)?.size !== entry.size) doubt(path, offset);
+      else if (isLast && stats?.size !== entry.size) doubt(path, offset);
       if (isLast) break;
       await rest();
     }

@@ -80,6 +80,15 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     await expectCopied();
   });
 
+  test('takes the longest names', async () => {
+    create();
+    await cluster.start();
+    for (const name of ['x'.repeat(255), `${'y'.repeat(251)}-wal`])
+      fs.writeFileSync(a.at(name), 'text');
+    await expectCopied();
+    await untilMirrored(b, a);
+  });
+
   test('reads only the ends of a log that stays open, and all of it when it is closed', async () => {
     create();
     await cluster.start();

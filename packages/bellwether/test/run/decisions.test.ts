@@ -87,6 +87,15 @@ describe('a planned move', () => {
     expect(startsOf(world.run(MINUTE_MS))).toEqual([1]);
   });
 
+  it('waits for a replica that has the data', () => {
+    const world = runningOnFirst();
+    for (const index of [1, 2]) world.setObstacle(index, true);
+    world.run(1_000).kill(0);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([]);
+    world.setObstacle(1, false);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([1]);
+  });
+
   it('returns at once if the target cannot start the program', () => {
     const world = runningOnFirst(['good', 'crashes', 'crashes']);
     world.switchOver(1);
@@ -151,7 +160,7 @@ const stepsOf = <Kind extends string>(kinds: readonly Kind[], cutMsMax: number) 
     { maxLength: 40, size: 'max' },
   );
 const anySteps = stepsOf(
-  ['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch', 'disk'],
+  ['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch', 'disk', 'data'],
   15_000,
 );
 const anyReleases = fc.array(release, { minLength: 2, maxLength: 5 });
@@ -170,6 +179,7 @@ function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void
   else if (kind === 'crash') world.crashProgram(index);
   else if (kind === 'cut') world.cut(index, cutMs);
   else if (kind === 'disk') world.setDiskFull(index, cutMs % 2 === 0);
+  else if (kind === 'data') world.setObstacle(index, cutMs % 2 === 0);
   else world.switchOver(index);
   world.run(thenMs);
 }
@@ -181,6 +191,7 @@ describe('under random events', () => {
       const world = worldOf(releases, delaysMs);
       for (const step of steps) apply(world, step);
       for (const { index } of world.nodes) world.setDiskFull(index, false);
+      for (const { index } of world.nodes) world.setObstacle(index, false);
       world.run(120 * MINUTE_MS);
       const works = ({ release }: { release: Release }) => ['good', 'stubborn'].includes(release);
       if (!world.nodes.some((it) => !it.isEnded && !it.isAsked && works(it))) return;

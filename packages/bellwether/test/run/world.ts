@@ -128,6 +128,13 @@ export class World {
     });
   }
 
+  setObstacle(index: number, isThere: boolean): void {
+    const obstacle = isThere
+      ? { name: 'dataCopying', what: 'is copying', advice: 'wait' }
+      : undefined;
+    this.#step(this.nodes[index]!, { type: 'data', obstacle });
+  }
+
   setDiskFull(index: number, isFull: boolean): void {
     this.#step(this.nodes[index]!, { type: 'disk', isFull });
   }

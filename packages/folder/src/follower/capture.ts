@@ -93,6 +93,8 @@ export class Capture {
     const kind = stats && kindOf(stats);
     if (kind === undefined || kind === 'directory') round.found.delete(path);
     const isRoot = parentOf(path) === '';
+    if (kind !== undefined && !isRoot && local.isLocked(path, stats!))
+      return this.#skip(path, round);
     if (kind === 'directory' && local.isReal(path))
       return this.#visitDirectory(path, stats!, round);
     if (isRoot) throw new FolderError(`${local.describe(path)} is gone: put it back`);
@@ -108,13 +110,24 @@ export class Capture {
     round.found.set(path, { path, ino, ctimeMs, isLarge, reason, isCurrent });
   }
 
+  #skip(top: string, { found }: Round): void {
+    const { local, onNotice } = this.#parts;
+    for (const path of [...local.known.below(top), top]) {
+      found.delete(path);
+      this.contents.forget(path);
+      local.watch.remove(path);
+    }
+    onNotice({ type: 'locked', path: local.describe(top) });
+  }
+
   /** True if `path` is the WAL or its index of a database, which is then read in its place. */
   #visitDatabaseOf(path: string, { found }: Round): boolean {
     const { local } = this.#parts;
     const base = path.replace(OF_WAL, '');
     if (base === path) return false;
     if (!this.contents.isDatabase(base)) {
-      if (!local.stat(`${base}-wal`)?.isFile() || !local.stat(base)?.isFile()) return false;
+      const file = local.stat(`${base}-wal`)?.isFile() ? local.stat(base) : undefined;
+      if (!file?.isFile() || local.isLocked(base, file)) return false;
       if (withFile(local.open(base), journalModeOf) !== 'wal') return false;
     }
     const stats = found.has(base) ? undefined : local.stat(base);

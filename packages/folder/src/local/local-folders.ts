@@ -1,9 +1,10 @@
 import * as fs from 'node:fs';
-import { FolderError, unlessGone } from '../errors.ts';
+import { codeOf, FolderError, unlessGone } from '../errors.ts';
 import { pace } from '../pace.ts';
 import { bytesOfText, nameOf, native, parentOf, PathMap, rootOf, textOfBytes } from '../paths.ts';
 import type { Entry } from '../state/entry.ts';
 import { COMPANION, exclusionsOf } from './exclusions.ts';
+import { canSetOwners } from './files.ts';
 import { Watch, type WatchListener } from './watch.ts';
 
 export interface FolderPlace {
@@ -100,6 +101,24 @@ export class LocalFolders {
     return unlessGone(() => fs.lstatSync(native(this.placeOf(path)), { throwIfNoEntry: false }));
   }
 
+  /** True for another user's file that this one can neither read nor write, and so is not the program's. */
+  isLocked(path: string, { uid }: fs.Stats): boolean {
+    if (uid === process.geteuid?.() || canSetOwners()) return false;
+    const isDenied = (mode: number): boolean => {
+      try {
+        fs.accessSync(native(this.placeOf(path)), mode);
+        return false;
+      } catch (error) {
+        return codeOf(error) === 'EACCES';
+      }
+    };
+    return (
+      !this.stat(path)?.isSymbolicLink() &&
+      isDenied(fs.constants.R_OK) &&
+      isDenied(fs.constants.W_OK)
+    );
+  }
+
   /** The paths in a directory, without the excluded ones. */
   async list(path: string): Promise<string[]> {
     const place = native(this.placeOf(path));
@@ -151,12 +170,12 @@ export class LocalFolders {
     const parent = this.open(parentOf(path), O_RDONLY | O_DIRECTORY);
     if (parent === undefined) throw new FolderError(`${this.describe(parentOf(path))} is gone`);
     const { mode, uid } = fs.fstatSync(parent);
-    const isLocked = (mode & 0o200) === 0 && uid === process.geteuid?.();
+    const isReadOnly = (mode & 0o200) === 0 && uid === process.geteuid?.();
     try {
-      if (isLocked) fs.fchmodSync(parent, mode | 0o200);
+      if (isReadOnly) fs.fchmodSync(parent, mode | 0o200);
       return use(native(`/proc/self/fd/${parent}/${nameOf(path)}`));
     } finally {
-      if (isLocked) fs.fchmodSync(parent, mode);
+      if (isReadOnly) fs.fchmodSync(parent, mode);
       fs.closeSync(parent);
     }
   }

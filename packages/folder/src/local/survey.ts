@@ -23,7 +23,7 @@ export async function survey(
   let [files, bytes] = [0, 0];
   const visit = async (path: string): Promise<void> => {
     const stats = local.stat(path);
-    const kind = stats && kindOf(stats);
+    const kind = stats && !local.isLocked(path, stats) ? kindOf(stats) : undefined;
     if (kind === 'directory') for (const it of (await local.list(path)).sort()) await visit(it);
     if (stats === undefined || kind === undefined || kind === 'directory') return;
     files += 1;

@@ -51,6 +51,7 @@ export class Writer {
     const stats = local.stat(path);
     if (stats === undefined) this.#forget(path);
     this.#links.set(path, entry?.kind === 'hardLink' ? entry.target : undefined);
+    if (entry === undefined && stats !== undefined && local.isLocked(path, stats)) return;
     if (entry === undefined) return this.#clear(path, stats && kindOf(stats) && stats);
     if (entry.kind === 'directory') return this.#writeDirectory(store, path, stats);
     if (entry.kind === 'symlink') return this.#writeSymlink(path, entry, stats);
@@ -152,7 +153,7 @@ export class Writer {
   /** False if a write would lose somebody's file, or would also change it under another name. */
   async #mayKeep(store: Store, path: string, entry: Entry, stats: fs.Stats): Promise<boolean> {
     const { local } = this.#parts;
-    if (!stats.isFile()) return false;
+    if (!stats.isFile() || local.isLocked(path, stats)) return false;
     const isOfFile = (other: string): boolean => local.stat(other)?.ino === stats.ino;
     const first = stats.nlink > 1 ? local.pathOfInode(stats.ino) : undefined;
     if (first !== undefined && first !== path && isOfFile(first)) return false;
@@ -210,6 +211,7 @@ export class Writer {
 
   #isOwn(path: string, stats: fs.Stats): boolean {
     const known = this.#parts.local.known.get(path);
+    if (this.#parts.local.isLocked(path, stats)) return false;
     if (stats.ctimeMs <= this.ownUntilMs) return true;
     if (this.#relinked.get(stats.ino) === stats.mtimeMs) return true;
     if (known?.ino !== stats.ino) return false;

@@ -40,6 +40,13 @@ export class Warnings {
       );
     }
     if (this.#hazards?.mapped.includes(path) || !this.#isNew(type, path)) return;
+    if (type === 'locked') {
+      const advice = 'give it to the user of the program, or add --exclude';
+      return this.#log.event(
+        'dataNotCovered',
+        `${path} is another user's, and is not replicated: ${advice}`,
+      );
+    }
     if (type === 'missed') {
       const causes = 'mapped memory, a link outside the folder or another machine';
       const text = `${path} had changed without an event, as through ${causes}`;
