@@ -6,6 +6,8 @@ export type Notice =
   | { readonly type: 'missed'; readonly path: string }
   /** It is another user's, and cannot be read. Its copy, if any, stays as it was. */
   | { readonly type: 'locked'; readonly path: string }
+  /** A symbolic link, through which the program could write what is not replicated. */
+  | { readonly type: 'leadsOutside'; readonly path: string }
   /** Each change makes the supervisor read all of it. */
   | { readonly type: 'slowFile' | 'slowDatabase'; readonly path: string; readonly bytes: number }
   /** A marker that was created in a folder in use has been deleted. */

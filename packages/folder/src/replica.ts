@@ -119,7 +119,7 @@ export class FolderReplica {
     this.#group = group;
     if (!this.#options.isShared) this.#startMirror();
     void this.#keepVerifying();
-    const timer = setInterval(() => this.#removeLateMarkers(), FOLDER_LIMITS.markerPollMs).unref();
+    const timer = setInterval(() => this.#poll(), FOLDER_LIMITS.pollMs).unref();
     onceAborted(this.#closed.signal, () => clearInterval(timer));
   }
 
@@ -288,6 +288,15 @@ export class FolderReplica {
   #removeMarkers(roots: readonly string[]): void {
     for (const root of roots) fs.rmSync(this.#markerOf(root), { force: true });
     this.#chosen = [];
+  }
+
+  #poll(): void {
+    this.#removeLateMarkers();
+    try {
+      this.#local.checkMounts();
+    } catch {
+      // Without a free descriptor, the next poll tries again.
+    }
   }
 
   /** At the next start, such a marker would make an outdated folder the cluster's. */

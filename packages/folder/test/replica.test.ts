@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { openPlainDatabase, titled } from '@bellwether/testbed';
+import { openPlainDatabase, SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ADOPT_MARKER, exclusionsOf } from '../src/local/exclusions.ts';
 import type { ReplicaOptions } from '../src/replica.ts';
@@ -222,9 +222,23 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     expect(fs.readFileSync(a.at('file'), 'utf8')).toBe('third');
   });
 
+  test.skipIf(whyNoMounts())(titled('follows a new mount', whyNoMounts()), async () => {
+    create();
+    restore = lowerLimits({ pollMs: 5 });
+    fs.mkdirSync(a.at('a mount'));
+    await cluster.start();
+    const disk = new SmallDisk(a.at('a mount'), MIB);
+    try {
+      fs.writeFileSync(a.at('a mount/file'), 'text');
+      await untilMirrored(b, a);
+    } finally {
+      disk.remove();
+    }
+  });
+
   test('deletes a marker in a folder that is in use', async () => {
     create();
-    restore = lowerLimits({ markerPollMs: 5 });
+    restore = lowerLimits({ pollMs: 5 });
     await cluster.start();
     fs.writeFileSync(a.at(ADOPT_MARKER), '');
     await expect
@@ -252,6 +266,7 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     for (const name of ['two/file', 'hard']) fs.writeFileSync(a.at(name), 'changed');
     await replicated();
     await untilMirrored(b, a);
+    expect(a.notices).toContainEqual({ type: 'leadsOutside', path: a.at('one') });
     expect(describeFolder(outside)).toEqual(before);
     expect(Buffer.concat(cluster.log).includes('private')).toBe(false);
   });

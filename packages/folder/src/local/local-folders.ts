@@ -43,6 +43,7 @@ export class LocalFolders {
   readonly #exclusions: RegExp;
   readonly #own: readonly string[];
   readonly #byInode = new Map<number, string>();
+  #mounts: string | undefined;
 
   /** Creates the folders that are missing. */
   constructor({ folders, exclude, ownDirectories, eventsMax }: LocalOptions) {
@@ -55,6 +56,7 @@ export class LocalFolders {
     this.#exclusions = exclusionsOf(exclude);
     this.#own = ownDirectories.flatMap((path) => this.pathOf(real(path, 0o700)) ?? []);
     this.watch = new Watch(eventsMax);
+    this.checkMounts();
   }
 
   /** Passes on the events of names that are replicated. */
@@ -69,6 +71,27 @@ export class LocalFolders {
         if (!this.isExcluded(path)) listener.onEvent(path, type);
       },
     };
+  }
+
+  /** A mount causes no event, and the watch stays on the directory that it hides. */
+  checkMounts(): void {
+    const unescaped = (text: string): string =>
+      text.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
+    const lines = fs.readFileSync('/proc/self/mountinfo', 'latin1').split('\n');
+    const mounts = lines.filter((it) => this.pathOf(unescaped(it.split(' ')[4] ?? ''))).join();
+    if (mounts !== (this.#mounts ?? mounts)) this.watch.overflow();
+    this.#mounts = mounts;
+  }
+
+  /** True if a symbolic link leads to something writable outside the folders. */
+  leadsOutside(path: string): boolean {
+    try {
+      const place = fs.realpathSync.native(native(this.placeOf(path)), 'latin1');
+      fs.accessSync(native(place), fs.constants.W_OK);
+      return this.pathOf(place) === undefined && !place.startsWith('/dev/');
+    } catch {
+      return false;
+    }
   }
 
   placeOf(path: string): string {

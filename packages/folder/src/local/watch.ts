@@ -82,10 +82,16 @@ export class Watch {
     for (const path of this.#watched.keys()) this.remove(path);
   }
 
+  /** Something may have changed without an event. */
+  overflow(): void {
+    this.clear();
+    this.listener?.onOverflow();
+  }
+
   #start(place: string, onEvent: fs.WatchListener<string>): fs.FSWatcher | undefined {
     try {
       const watcher = unlessGone(() => fs.watch(native(place), { encoding: 'latin1' }, onEvent));
-      return watcher?.on('error', () => this.#overflow());
+      return watcher?.on('error', () => this.overflow());
     } catch (error) {
       const remedy = REMEDIES[codeOf(error) ?? ''];
       throw remedy ? new FolderError(`${place} cannot be watched: ${remedy}`) : error;
@@ -99,13 +105,8 @@ export class Watch {
   #count(): boolean {
     if (this.#events === 0) setImmediate(() => (this.#events = 0));
     if (++this.#events <= this.#eventsMax) return true;
-    this.#overflow();
+    this.overflow();
     return false;
-  }
-
-  #overflow(): void {
-    this.clear();
-    this.listener?.onOverflow();
   }
 }
 

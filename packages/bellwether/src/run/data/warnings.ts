@@ -5,6 +5,17 @@ import type { Obstacle } from '../decisions/standing.ts';
 import { DATA_LIMITS } from '../limits.ts';
 import type { Hazards } from './hazards.ts';
 
+const GAPS = {
+  locked:
+    "is another user's, and is not replicated: give it to the program's user, or add --exclude",
+  leadsOutside:
+    'is a link out of the folder, and what lies behind it is not replicated: add --data for that, ' +
+    'or --exclude for the link',
+  missed:
+    'had changed without an event, as through mapped memory, a hard link outside the folder or ' +
+    'another machine. A failover can lose such changes',
+} as const;
+
 /** Tells the operator each finding once, and keeps those that put data at risk for `health`. */
 export class Warnings {
   readonly #log: Logger;
@@ -40,18 +51,8 @@ export class Warnings {
       );
     }
     if (this.#hazards?.mapped.includes(path) || !this.#isNew(type, path)) return;
-    if (type === 'locked') {
-      const advice = 'give it to the user of the program, or add --exclude';
-      return this.#log.event(
-        'dataNotCovered',
-        `${path} is another user's, and is not replicated: ${advice}`,
-      );
-    }
-    if (type === 'missed') {
-      const causes = 'mapped memory, a link outside the folder or another machine';
-      const text = `${path} had changed without an event, as through ${causes}`;
-      return this.#log.event('dataNotCovered', `${text}. A failover can lose such changes`);
-    }
+    if (!('bytes' in notice))
+      return this.#log.event('dataNotCovered', `${path} ${GAPS[notice.type]}`);
     const advice =
       type === 'slowDatabase'
         ? 'add --sqlite-wal, which avoids that'
