@@ -23,8 +23,8 @@ export const FOLDER_LIMITS = {
   /** The table is written anew when it has doubled, and has grown by this much. */
   tableGrowthBytesMin: 4 * MIB,
   retryMs: 500,
-  /** The interval of the checks for markers and mounts. */
-  pollMs: 1_000,
+  /** The interval of the checks for markers and mounts, and of the replica's signs of life. */
+  pollMs: 500,
 
   /** A change for which no output waits is replicated after this long. */
   backgroundMs: 100,

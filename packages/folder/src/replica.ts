@@ -262,14 +262,14 @@ export class FolderReplica {
     const { stateDirectory, onNotice, isShared } = this.#options;
     const local = this.#local;
     const aside = new SetAside(stateDirectory, local);
-    const onWritten = (): void => void (isShared || this.#stamp.extend());
+    const onWriting = (): void => void (isShared || this.#stamp.extend());
     this.#mirror = new Mirror({
       local,
       aside,
       onNotice,
       chosen: this.#chosen,
       ownUntilMs,
-      onWritten,
+      onWriting,
     });
     if (this.machine.store !== undefined) this.#mirror.follow(this.machine.store);
   }
@@ -291,6 +291,7 @@ export class FolderReplica {
   }
 
   #poll(): void {
+    this.#stamp.beat();
     this.#removeLateMarkers();
     try {
       this.#local.checkMounts();

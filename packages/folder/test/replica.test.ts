@@ -236,6 +236,20 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     }
   });
 
+  test('takes a change for its own only until its last sign of life', async () => {
+    create();
+    await cluster.start();
+    await cluster.down(b, 'stop');
+    await cluster.down(a, 'stop');
+    const file = join(a.state, 'folders.json');
+    const stamp = JSON.parse(fs.readFileSync(file, 'utf8')) as object;
+    fs.writeFileSync(file, JSON.stringify({ ...stamp, untilMs: Date.now() + 20_000 }));
+    fs.utimesSync(file, new Date(), new Date(Date.now() - 2_000));
+    fs.writeFileSync(a.at('file'), 'by hand');
+    await cluster.up(a);
+    await expect.poll(() => a.setAside()).toEqual({ file: 'by hand' });
+  });
+
   test('deletes a marker in a folder that is in use', async () => {
     create();
     restore = lowerLimits({ pollMs: 5 });
@@ -302,6 +316,9 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     fs.renameSync(a.folder, `${a.folder}.moved`);
     await expect(replicated()).rejects.toThrow(/is gone: put it back/);
     expect(fs.readdirSync(await cluster.copy())).toEqual(['file']);
+    fs.mkdirSync(a.folder);
+    await expectCopied();
+    expect(a.notices).toEqual([{ type: 'replaced', path: a.folder }]);
   });
 });
 

@@ -141,6 +141,9 @@ export class Capture {
   async #visitDirectory(path: string, stats: fs.Stats, round: Round): Promise<void> {
     const { local, outbox } = this.#parts;
     if (outbox.get(path)?.kind !== 'directory') await this.#remove(path);
+    const ino = parentOf(path) === '' ? local.known.get(path)?.ino : undefined;
+    if (ino && ino !== stats.ino)
+      this.#parts.onNotice({ type: 'replaced', path: local.describe(path) });
     this.#add(path);
     const isUnwatched = local.watch.add(path, local.placeOf(path), stats);
     outbox.put(path, attributesOf(stats));

@@ -16,8 +16,8 @@ export interface MirrorParts {
   readonly chosen: readonly string[];
   /** A change up to this time was made by this replica or its program. */
   readonly ownUntilMs: number;
-  /** Called after each batch, once all folders have been complete. */
-  readonly onWritten: () => void;
+  /** Called before and after each batch, once all folders have been complete. */
+  readonly onWriting: () => void;
 }
 
 /**
@@ -141,6 +141,8 @@ export class Mirror {
     if (store === undefined || store.isClosed) throw new StoreClosed();
     const roots = this.#roots();
     const isFirst = roots.some((it) => !this.#complete.has(it));
+    const isAll = roots.length === this.#parts.local.roots.size;
+    if (isAll && !isFirst) this.#parts.onWriting();
     const done = new Set<string>();
     for (const path of isFirst ? this.#marked : [...this.#marked]) {
       if (this.#isClosed) return;
@@ -155,7 +157,7 @@ export class Mirror {
     this.#writer.finishDirectories(store);
     this.#parts.aside.endBatch();
     for (const root of roots) this.#complete.add(root);
-    if (roots.length === this.#parts.local.roots.size) this.#parts.onWritten();
+    if (isAll) this.#parts.onWriting();
   }
 
   async #writePath(store: Store, path: string): Promise<void> {

@@ -2,9 +2,13 @@
  * The file `folders.json` in the state directory, in format 1. It says until when this replica or
  * its program may have written to the folders. After a restart, an older difference is a change that
  * was never acknowledged, or one that the cluster has since made. A newer one is somebody else's.
+ *
+ * Its text is flushed well ahead, for a power cut. Its modification time is exact, and is enough
+ * unless the machine has restarted.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync, utimes } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { PRIVATE_FILE } from '@bellwether/cluster/internal';
 import { FOLDER_LIMITS } from '../limits.ts';
@@ -28,7 +32,9 @@ export class Stamp {
     try {
       const stored = JSON.parse(readFileSync(this.#file, 'utf8')) as Record<string, unknown>;
       const isOurs = stored['format'] === FORMAT && stored['folders'] === this.#identity();
-      return isOurs ? Math.min(Number(stored['untilMs']) || 0, Date.now()) : 0;
+      const [aliveMs, bootMs] = [statSync(this.#file).mtimeMs, Date.now() - 1_000 * uptime()];
+      const endMs = bootMs > aliveMs ? bootMs : aliveMs + 2 * FOLDER_LIMITS.pollMs;
+      return isOurs ? Math.min(Number(stored['untilMs']) || 0, endMs, Date.now()) : 0;
     } catch {
       return 0;
     }
@@ -39,6 +45,12 @@ export class Stamp {
     const { stampMs } = FOLDER_LIMITS;
     if (Math.abs(this.#untilMs - stampMs - Date.now()) > stampMs / 2)
       void this.#write(Date.now() + stampMs);
+  }
+
+  /** Call it at every poll. */
+  beat(): void {
+    const now = new Date();
+    if (now.getTime() < this.#untilMs) utimes(this.#file, now, now, () => undefined);
   }
 
   /** Nothing more is written. */

@@ -1,6 +1,6 @@
 /* The flags of `run` that concern the program's folders. */
-import { realpathSync, statSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { BACKUP_RANGES } from '@bellwether/cluster/internal';
 import { InvalidArgumentError, Option } from 'commander';
 import type { RunSettings } from '../../run/settings.ts';
@@ -112,12 +112,14 @@ function folderOf(text: string, base: string): Folders[number] {
   return { name: name ?? basename(path), path };
 }
 
+/** The end of the path need not exist yet. */
+const realPath = (path: string): string =>
+  existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+
 function checkFolders(folders: Folders): void {
-  const real = ({ path }: Folders[number]): string =>
-    statSync(path, { throwIfNoEntry: false }) ? realpathSync(path) : path;
   for (const [at, one] of folders.entries()) {
     for (const other of folders.filter((_, index) => index !== at)) {
-      if (`${real(one)}/`.startsWith(`${real(other)}/`))
+      if (`${realPath(one.path)}/`.startsWith(`${realPath(other.path)}/`))
         throw new Error(`--data ${one.path} is already a part of ${other.path}`);
       if (one.name === other.name)
         throw new Error(

@@ -281,6 +281,7 @@ const RUN_EVENTS = {
   dataConverted: STEP,
   dataSetAside: { level: 'warn', repeats: 'any' },
   dataMarkerIgnored: { level: 'warn' },
+  dataReplaced: { level: 'warn' },
   dataStalled: { level: 'error' },
   dataSlow: { level: 'warn' },
   dataNotCovered: { level: 'warn' },

@@ -43,6 +43,12 @@ export class Warnings {
     const { type, path } = notice;
     if (type === 'setAside') return this.#onSetAside(path, notice.kept);
     if (type === 'converted') return this.#log.event('dataConverted', `${path} now uses a WAL`);
+    if (type === 'replaced') {
+      const text = `${path} is now another directory, whose contents replace the data on all replicas`;
+      const advice =
+        'if that is a mistake, put the old one back, or see "bellwether history --data"';
+      return this.#log.event('dataReplaced', `${text}: ${advice}`);
+    }
     if (type === 'markerIgnored') {
       const advice = 'stop this replica, put the files and the marker in place, and start it again';
       return this.#log.event(
@@ -56,7 +62,7 @@ export class Warnings {
     const advice =
       type === 'slowDatabase'
         ? 'add --sqlite-wal, which avoids that'
-        : 'if it is a log or a cache, add --exclude';
+        : "add --exclude if the program can lose this file, but never for a database's log";
     const cost = `each change of ${path} takes a comparison of ${formatBytes(notice.bytes)}`;
     this.#log.event('dataSlow', `${cost}, for which answers wait: ${advice}`);
   }
