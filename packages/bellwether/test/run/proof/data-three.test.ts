@@ -1,0 +1,3 @@
+import { describeDataFaults } from './data/faults.ts';
+
+describeDataFaults('three replicas', 'certificates');
