@@ -227,7 +227,8 @@ export class FolderReplica {
     if (begun.store.isClosed) throw new StoreClosed('its copy of the folder is being repaired');
     this.#mirror!.stop();
     this.#mirror = undefined;
-    for (const it of local.known.all.values()) if (!isSettled(it.ctimeMs)) it.ctimeMs = NaN;
+    for (const it of local.known.all.values())
+      if (!isSettled(it.ctimeMs)) it.ctimeMs = -Math.abs(it.ctimeMs);
     const propose = (command: Uint8Array) => this.#group.propose(command, { signal });
     const parts = { local, program, version, propose, begin, onNotice, signal };
     const follower = (this.#follower = new Follower(parts, begun));

@@ -156,14 +156,20 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     await expectCopied();
   });
 
-  test('finds a change without an event in the background, and says so', async () => {
+  test.each([
+    ['its contents', () => a.replica.verify()],
+    ['its time', () => a.follower!.scan(0)],
+  ])('finds a change without an event by %s, and says so', async (_, look) => {
     create();
     fs.writeFileSync(a.at('file'), 'before');
     fs.linkSync(a.at('file'), join(cluster.directory, 'outside'));
     await cluster.start();
     await replicated();
-    fs.writeFileSync(join(cluster.directory, 'outside'), 'after!');
-    await a.replica.verify();
+    const edit = () => (fs.writeFileSync(join(cluster.directory, 'outside'), 'after!'), timeOf());
+    const timeOf = (): number => fs.statSync(a.at('file')).ctimeMs;
+    const beforeMs = timeOf();
+    await expect.poll(edit).toBeGreaterThan(beforeMs);
+    await look();
     await expectCopied();
     expect(a.notices).toEqual([{ type: 'missed', path: a.at('file') }]);
   });

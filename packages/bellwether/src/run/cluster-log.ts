@@ -11,6 +11,10 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/`(port|host|secret|witness)`/g, 'BELLWETHER_$1'],
   [/`name`/g, '--name'],
   [
+    /^(the event loop was blocked[^.,:]*).*`patient: true`.*/,
+    '$1: this replica was paused or overloaded',
+  ],
+  [
     /^the session has ended, with its locks.*/,
     'this replica was cut off or paused, and joins anew',
   ],

@@ -70,7 +70,7 @@ export const DATA_LIMITS = {
   progressMs: 5_000,
   /** Replication that has not advanced for this long is reported, and delays no planned move. */
   stalledMs: 5_500,
-  /** The least time between two looks at the program's ports, mappings and open files. */
+  /** The least time between two looks at the program's ports, mappings and files. */
   inspectMs: 2_000,
   /** A replica that stops waits this long for the last changes. */
   lastReadMs: 250,

@@ -213,7 +213,7 @@ export class Capture {
       local.remember(path, known, 'file');
       await this.contents.read(path, descriptor, reason, isKept);
       const isLog = this.contents.isLog(path);
-      if (isTimed && !isLog && reason !== 'wal') known.ctimeMs = stats.ctimeMs;
+      known.ctimeMs = isTimed && !isLog && reason !== 'wal' ? stats.ctimeMs : -stats.ctimeMs;
       if (reason === 'doubt' && !wasLog && !isLog && outbox.writes > writes) this.missed.push(path);
     } finally {
       fs.closeSync(descriptor);

@@ -117,6 +117,16 @@ export class Follower {
     this.#runLater();
   }
 
+  /**
+   * Looks for files that have changed without an event. It never rejects.
+   *
+   * @param ageMsMin a younger change may still be under way, and then have its event
+   */
+  async scan(ageMsMin: number): Promise<void> {
+    await this.#session.scan(ageMsMin).catch(() => undefined);
+    if (this.#session.hasChanges) this.#runLater();
+  }
+
   /** Call it after the signal has aborted. */
   async close(): Promise<void> {
     this.#parts.local.listen(undefined);
@@ -127,6 +137,7 @@ export class Follower {
   }
 
   #runLater(): void {
+    if (this.#parts.signal.aborted) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
       this.#run();

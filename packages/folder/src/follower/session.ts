@@ -87,6 +87,19 @@ export class Session {
     this.#capture.contents.doubt(path, offset, 'doubt');
   }
 
+  /** A write through mapped memory or an outside name causes no event, but changes a file's time. */
+  async scan(ageMsMin: number): Promise<void> {
+    const { local, signal } = this.#parts;
+    for (const path of Array.from(local.known.all.keys())) {
+      await pace();
+      signal.throwIfAborted();
+      if (this.#store.get(path)?.kind !== 'file' || this.#capture.contents.isLog(path)) continue;
+      const [knownMs, ctimeMs] = [local.known.get(path)?.ctimeMs ?? NaN, local.stat(path)?.ctimeMs];
+      if (ctimeMs === undefined || Number.isNaN(knownMs) || ctimeMs === Math.abs(knownMs)) continue;
+      if (ageMsMin === 0 || Date.now() - ctimeMs >= ageMsMin) this.doubt(path, 0);
+    }
+  }
+
   /** Brings the draft to a state that the folders have had since the call. */
   async read(): Promise<void> {
     const { local, onNotice } = this.#parts;

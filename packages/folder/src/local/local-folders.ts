@@ -25,7 +25,7 @@ export interface LocalOptions {
 /** What this replica last saw of a name on its disk. */
 export interface Known {
   readonly ino: number;
-  /** NaN if the file could have changed without a new time. */
+  /** Negated if the file could have changed without a new time, and NaN if it is not known. */
   ctimeMs: number;
   /** The stored entry that it equalled then, if that is known. */
   entry: Entry | undefined;

@@ -32,7 +32,7 @@ export function dataOptions(): readonly Option[] {
     ]),
     new Option(
       '--exclude <pattern>',
-      'leave out these names, as in .gitignore; repeatable',
+      'leave out names such as "*.log" or cache/; repeatable',
     ).argParser(patternArgument),
     new Option('--sqlite-wal', 'switch SQLite databases to WAL mode before each start'),
     new Option(

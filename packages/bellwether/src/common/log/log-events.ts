@@ -266,7 +266,11 @@ const RUN_EVENTS = {
   orphansKilled: { level: 'warn', repeats: 'none' },
   programStopping: STEP,
   programLostLease: { level: 'error', repeats: 'none' },
-  programKilled: { level: 'warn', repeats: 'none' },
+  programKilled: {
+    level: 'warn',
+    repeats: 'none',
+    advice: 'check --stop-signal and --stop-timeout',
+  },
   requestsOpen: { level: 'warn', repeats: 'none', advice: 'raise --drain-timeout' },
   stopPostponed: {
     level: 'error',

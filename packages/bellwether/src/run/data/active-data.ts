@@ -71,6 +71,7 @@ export class ActiveData {
     const follower = this.#follower;
     if (follower?.isStarted !== true) return;
     for (const path of this.#mapped) this.#parts.data.replica.doubt(path);
+    if (this.#isHeld) await follower.scan(0);
     let isSent = false;
     const sent = follower.untilReplicated().then(
       () => void (isSent = true),
@@ -184,6 +185,7 @@ export class ActiveData {
     this.#inspectMs = Infinity;
     const ports = data.settings.isShared ? [] : settings.ports.map(({ target }) => target);
     const hazards = await findHazards(instance()?.pids() ?? [], ports, data.replica);
+    await this.#follower?.scan(DATA_LIMITS.inspectMs / 2);
     if (this.#follower === undefined) return;
     data.warnings.onHazards(hazards);
     // A mapping that has ended since the last look may have changed its file too.
