@@ -10,10 +10,7 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/`?\bminCopies\b`?/g, 'BELLWETHER_MIN_COPIES'],
   [/`(port|host|secret|witness)`/g, 'BELLWETHER_$1'],
   [/`name`/g, '--name'],
-  [
-    /^(the event loop was blocked[^.,:]*).*`patient: true`.*/,
-    '$1: this replica was paused or overloaded',
-  ],
+  [/, which can end its singletons and locks.*/, ', which can cost this replica its lease'],
   [
     /^the session has ended, with its locks.*/,
     'this replica was cut off or paused, and joins anew',

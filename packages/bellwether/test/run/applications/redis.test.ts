@@ -11,7 +11,9 @@ const SERVER = '/usr/bin/redis-server';
 const PASSWORD = 'unchanged';
 
 async function install(): Promise<Installation> {
-  const settings = ['--dir', 'data', '--appendonly', 'yes', '--requirepass', PASSWORD];
+  // With the default, `everysec`, Redis sometimes answers before it writes.
+  const ofFile = ['--appendonly', 'yes', '--appendfsync', 'always'];
+  const settings = ['--dir', 'data', ...ofFile, '--requirepass', PASSWORD];
   return {
     version: /v=(\S+)/.exec(await runLater(SERVER, ['--version']))![1]!,
     deploy() {},
