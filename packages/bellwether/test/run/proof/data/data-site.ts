@@ -13,7 +13,7 @@ import {
 } from '@bellwether/testbed';
 import { ROOT } from '../../../docs/blocks.ts';
 import { type SiteOptions, whyNoSite } from '../site.ts';
-import { Traffic } from '../traffic.ts';
+import { Clients } from './clients.ts';
 import { Hosts, nameOf, WAIT_MS_MAX } from './hosts.ts';
 import { answerOf, Oracle, type Start } from './oracle.ts';
 
@@ -36,7 +36,7 @@ export class DataSite {
   readonly hosts = new Hosts();
   readonly replicas: readonly number[];
   readonly oracle = new Oracle(this.#pathOf('ledger'));
-  readonly traffic: Traffic;
+  readonly clients: Clients;
   readonly #options: DataSiteOptions;
   readonly #supervisors = new Map<number, ManagedProcess>();
   #witness: ApiServer | undefined;
@@ -45,7 +45,7 @@ export class DataSite {
     this.#options = options;
     this.replicas = options.layout === 'three replicas' ? [1, 2, 3] : [1, 2];
     const urls = this.replicas.map((host) => [host, this.#urlOf(host, 'public')] as const);
-    this.traffic = new Traffic(new Map(urls));
+    this.clients = new Clients(new Map(urls));
   }
 
   async start(): Promise<void> {
@@ -77,7 +77,7 @@ export class DataSite {
   }
 
   get violations(): readonly string[] {
-    return [...this.oracle.damage, ...this.oracle.lossesOf(this.traffic.outcomes)];
+    return [...this.oracle.damage, ...this.oracle.lossesOf(this.clients.outcomes)];
   }
 
   others(host: number): readonly number[] {
@@ -129,7 +129,7 @@ export class DataSite {
     const sinceMs = Date.now();
     return this.until(`the program serves through ${hosts.map(nameOf).join(', ')}`, () => {
       const token = this.oracle.starts.at(-1)?.token ?? NaN;
-      const posts = this.traffic.since(sinceMs).filter((it) => it.method === 'POST');
+      const posts = this.clients.since(sinceMs).filter((it) => it.method === 'POST');
       const served = posts.filter((it) => answerOf(it)?.token === token);
       return hosts.every((host) => served.filter(({ via }) => via === host).length >= writes);
     });
@@ -159,7 +159,7 @@ export class DataSite {
 
   async destroy(keepsFiles: boolean): Promise<void> {
     const { hosts } = this;
-    this.traffic.stop();
+    this.clients.stop();
     await Promise.all([this.kill(this.replicas), this.#witness?.destroy()]);
     try {
       if (keepsFiles) hosts.keepFiles();
@@ -167,7 +167,7 @@ export class DataSite {
       hosts.destroy();
     }
     if (!keepsFiles) return removeDirectory(hosts.directory);
-    const lines = this.traffic.outcomes.map((it) => `${JSON.stringify(it)}\n`);
+    const lines = this.clients.outcomes.map((it) => `${JSON.stringify(it)}\n`);
     fs.writeFileSync(this.#pathOf('requests'), lines.join(''));
     console.error(`The logs, the files, the ledger and the requests are in ${hosts.directory}`);
   }

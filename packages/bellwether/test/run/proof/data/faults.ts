@@ -11,7 +11,8 @@ import { DataSite, whyNoDataSite } from './data-site.ts';
 const LEASE_MS = 1_500;
 /** Each round has every fault once, in its own order. */
 const ROUNDS = Number(process.env['CHAOS_ROUNDS'] ?? 1);
-export const FLAGS = [`--lease=${LEASE_MS}ms`, '--stop-timeout=2s'];
+/** The disks have no room for a history. */
+const FLAGS = [`--lease=${LEASE_MS}ms`, '--stop-timeout=2s', '--history-gib=0'];
 
 /** A number in [0, 1) that depends only on the seed and the label. */
 const draw = (label: string): number =>
@@ -148,7 +149,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 };
 
 function summaryOf(site: DataSite, faults: number): string {
-  const writes = site.traffic.outcomes.filter((it) => it.method === 'POST' && it.status === 200);
+  const writes = site.clients.outcomes.filter((it) => it.method === 'POST' && it.status === 200);
   const { starts } = site.oracle;
   const torn = starts.filter(({ counts }) => new Set(Object.values(counts)).size > 1);
   return `${faults} faults, ${writes.length} acknowledged writes, ${starts.length} starts, of which ${torn.length} found half a write`;
