@@ -11,6 +11,10 @@ export const codeOf = (error: unknown): string | undefined =>
 export const isDiskFull = (error: unknown): boolean =>
   codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT';
 
+/** An operation that has failed for lack of room or descriptors has had no effect, and may work later. */
+export const isShortage = (error: unknown): boolean =>
+  isDiskFull(error) || codeOf(error) === 'EMFILE' || codeOf(error) === 'ENFILE';
+
 /** Returns undefined if the file is gone, or it or one of its folders has become something else. */
 export function unlessGone<T>(action: () => T): T | undefined {
   try {

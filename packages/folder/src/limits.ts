@@ -33,7 +33,10 @@ export const FOLDER_LIMITS = {
   backgroundMsMax: 30_000,
   /** The program is paused after this many attempts to read a consistent state. */
   roundsMax: 3,
-  /** Also if a pass has taken this long, and the file being read or this many others change. */
+  /** It continues after this many more and this long, or when a commit takes this long. */
+  pausedRoundsMax: 6,
+  pausedWaitMsMax: 1_000,
+  /** It is also paused if a pass has taken this long, and the file being read or this many others change. */
   chaseMs: 50,
   chasedPathsMax: 256,
   /** A smaller file is always compared in full, and is sent again when it is renamed. */

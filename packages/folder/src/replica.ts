@@ -9,7 +9,7 @@ import { FOLDER_LIMITS } from './limits.ts';
 import { ADOPT_MARKER } from './local/exclusions.ts';
 import { isSettled } from './local/files.ts';
 import { LocalFolders, type LocalOptions } from './local/local-folders.ts';
-import { convertToWal, mayBeDatabase } from './local/sqlite-files.ts';
+import { convertToWal, mayBeDatabase, withFile } from './local/sqlite-files.ts';
 import { survey, type Survey } from './local/survey.ts';
 import { Mirror } from './mirror/mirror.ts';
 import { SetAside } from './mirror/set-aside.ts';
@@ -37,6 +37,7 @@ export interface Takeover {
   /** Higher than that of any earlier active replica. */
   readonly token: number;
   readonly replica: string;
+  /** Of the data in the folders that it adopts. */
   readonly version: number;
   readonly program: Program;
   /** Called when this replica is up to date, before any change. It throws to give up. */
@@ -166,9 +167,11 @@ export class FolderReplica {
     await tenure.started;
     await this.#follower?.close();
     clearInterval(this.#stamping);
-    if (this.#options.isShared) await this.#endMirror();
+    const hasFailed = this.#follower !== undefined && this.#stamping === undefined;
+    if (this.#options.isShared || hasFailed) await this.#endMirror();
     // The files of a folder whose adoption has failed are not the cluster's.
-    else this.#ownUntilMs = this.#stamping === undefined ? 0 : Date.now() + 1;
+    if (!this.#options.isShared && this.#follower)
+      this.#ownUntilMs = hasFailed ? 0 : Date.now() + 1;
     this.#tenure = this.#follower = this.#stamping = undefined;
     if (next === 'mirror' && !this.#options.isShared) this.#startMirror();
   }
@@ -230,13 +233,16 @@ export class FolderReplica {
     for (const it of local.known.all.values())
       if (!isSettled(it.ctimeMs)) it.ctimeMs = -Math.abs(it.ctimeMs);
     const propose = (command: Uint8Array) => this.#group.propose(command, { signal });
-    const parts = { local, program, version, propose, begin, onNotice, signal };
+    const parts = { local, program, propose, begin, onNotice, signal };
     const follower = (this.#follower = new Follower(parts, begun));
     if (adopted.length > 0) {
       // A marker that outlived its adoption would replace the cluster's folder again.
       follower.adopt(adopted, () => this.#removeMarkers(adopted));
-      follower.start();
+      // A further folder does not make the others' contents those of a new version.
+      const isWhole = status.chosen.length > 0 || status.unadopted.length === local.roots.size;
+      follower.start(isWhole ? version : status.version);
       await abortable(follower.untilReplicated(), signal);
+      follower.hold();
     }
     if (isShared) return follower;
     this.#stamp.extend();
@@ -287,17 +293,17 @@ export class FolderReplica {
   }
 
   #removeMarkers(roots: readonly string[]): void {
-    for (const root of roots) fs.rmSync(this.#markerOf(root), { force: true });
+    for (const root of this.#marked(roots)) this.#removeMarker(root);
     this.#chosen = [];
   }
 
   #poll(): void {
     this.#stamp.beat();
-    this.#removeLateMarkers();
     try {
       this.#local.checkMounts();
+      this.#removeLateMarkers();
     } catch {
-      // Without a free descriptor, the next poll tries again.
+      // As without a free descriptor. The next poll tries again.
     }
   }
 
@@ -306,11 +312,18 @@ export class FolderReplica {
     const tree = this.machine.store?.tree;
     const inUse = [...this.#local.roots.keys()].filter((it) => tree?.published(it) !== undefined);
     for (const root of this.#marked(inUse.filter((it) => !this.#chosen.includes(it)))) {
-      fs.rm(this.#markerOf(root), (error) => {
-        const path = this.#local.describe(`${root}/${ADOPT_MARKER}`);
-        if (!error) this.#options.onNotice({ type: 'markerIgnored', path });
+      this.#removeMarker(root);
+      this.#options.onNotice({
+        type: 'markerIgnored',
+        path: this.#local.describe(`${root}/${ADOPT_MARKER}`),
       });
     }
+  }
+
+  /** A power cut must not bring it back. */
+  #removeMarker(root: string): void {
+    fs.rmSync(this.#markerOf(root));
+    withFile(this.#local.open(root), fs.fsyncSync);
   }
 
   #markerOf(root: string): string | Buffer {

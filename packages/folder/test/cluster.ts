@@ -121,7 +121,7 @@ export class TestCluster {
   async activate(member: Member, program = THIS_PROCESS, version = 0): Promise<Follower> {
     const takeover = { token: ++this.#token, replica: 'one', version, program, approve() {} };
     member.follower = await member.replica.activate(takeover);
-    member.follower.start();
+    member.follower.start(version);
     return member.follower;
   }
 

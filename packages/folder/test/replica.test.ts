@@ -256,6 +256,69 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     await expect.poll(() => a.setAside()).toEqual({ file: 'by hand' });
   });
 
+  test('sets aside the files of a directory that was moved in', async () => {
+    create();
+    const backup = join(cluster.directory, 'backup');
+    for (const it of [backup, a.at('up')]) fs.mkdirSync(it);
+    fs.writeFileSync(join(backup, 'file'), 'precious');
+    await cluster.start();
+    await untilMirrored(b, a);
+    await cluster.down(b, 'stop');
+    const stoppedMs = Date.now() + 1;
+    fs.renameSync(backup, b.at('up'));
+    await expect
+      .poll(() => (fs.chmodSync(b.at('up'), 0o755), fs.statSync(b.at('up')).ctimeMs))
+      .toBeGreaterThan(stoppedMs);
+    await cluster.up(b);
+    await expect.poll(() => b.setAside()).toEqual({ 'up/file': 'precious' });
+  });
+
+  test('sets aside the files of an adoption that has failed', async () => {
+    create();
+    await cluster.start();
+    await cluster.down(b, 'stop');
+    await cluster.deactivate(a);
+    for (const name of ['file', ADOPT_MARKER]) fs.writeFileSync(b.at(name), 'restored');
+    await cluster.up(b);
+    let ended: Promise<void> | undefined;
+    cluster.beforeCommit = () => {
+      if (fs.existsSync(b.at(ADOPT_MARKER))) return Promise.resolve();
+      ended ??= cluster.deactivate(b);
+      return Promise.reject(new Error('no majority'));
+    };
+    await expect(cluster.activate(b)).rejects.toThrow(/no longer the active one/);
+    await ended;
+    await expect.poll(() => b.setAside()).toEqual({ file: 'restored' });
+  });
+
+  test('lets the program continue if another process keeps a file changing', async () => {
+    create();
+    restore = lowerLimits({ faultMs: 0, retryMs: 5, pausedWaitMsMax: 0 });
+    let isPaused = false;
+    await cluster.start({
+      pause: () => (isPaused = true),
+      resume: () => (isPaused = false),
+      pids: () => [],
+    });
+    const log = fs.openSync(a.at('log'), 'a');
+    let write = (): unknown => fs.writeSync(log, Buffer.alloc(100_000, 1));
+    let turn: NodeJS.Immediate;
+    const keepWriting = (): void => {
+      write();
+      turn = setImmediate(keepWriting);
+    };
+    keepWriting();
+    try {
+      await replicated();
+      write = () => fs.writeFileSync(a.at('busy'), randomBytes(9));
+      await expect(replicated()).rejects.toThrow(/another process keeps changing .*busy/);
+      expect(isPaused).toBe(false);
+    } finally {
+      clearImmediate(turn!);
+      fs.closeSync(log);
+    }
+  });
+
   test('deletes a marker in a folder that is in use', async () => {
     create();
     restore = lowerLimits({ pollMs: 5 });
@@ -309,6 +372,10 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), (
     fs.writeFileSync(a.at('large'), Buffer.alloc(2 * MIB));
     await expect(replicated()).rejects.toThrow(/GiB together: remove some files/);
     expect(a.replica.status!.problem).toMatch(/--exclude/);
+    fs.truncateSync(a.at('large'), MIB - 100);
+    await expectCopied();
+    fs.writeFileSync(a.at('more'), Buffer.alloc(200));
+    await expect(replicated()).rejects.toThrow(/GiB together/);
     fs.rmSync(a.at('large'));
     await expectCopied();
     expect(a.replica.status!.problem).toBeUndefined();

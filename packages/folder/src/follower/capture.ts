@@ -67,7 +67,7 @@ export class Capture {
       await this.#copyMoved(round.found);
       for (const path of round.gone) await this.#remove(path);
       const last = this.contents.isLog(busiest) ? round.found.get(busiest) : undefined;
-      for (const it of round.found.values()) if (it !== last) await this.#read(it);
+      await this.#readAll([...round.found.values()].filter((it) => it !== last));
       for (const path of this.#parents) this.#putParent(path);
       this.#parents.clear();
       if (last !== undefined) await this.#read(last);
@@ -189,6 +189,18 @@ export class Capture {
       await step();
     };
     for (const source of bySource.keys()) await copy(source);
+  }
+
+  /** A file that shrinks may make room for one that is beyond a limit. */
+  async #readAll(files: readonly Found[]): Promise<void> {
+    let refusal: FolderError | undefined;
+    for (const it of files) {
+      await this.#read(it).catch((error: unknown) => {
+        if (!(error instanceof FolderError)) throw error;
+        refusal ??= error;
+      });
+    }
+    if (refusal !== undefined) throw refusal;
   }
 
   async #read({ path, ino, ctimeMs, reason, isCurrent }: Found): Promise<void> {

@@ -17,6 +17,10 @@ export class Changes {
     return this.#reasons.size;
   }
 
+  get first(): string | undefined {
+    return this.#reasons.keys().next().value;
+  }
+
   get(path: string): Reason | undefined {
     return this.#reasons.get(path);
   }

@@ -13,8 +13,6 @@ export interface Begun {
 }
 
 export interface FollowerParts extends SessionParts {
-  /** The version of the program's data. */
-  readonly version: number;
   /** Discards the draft. @throws FolderError if another replica has taken over */
   readonly begin: () => Promise<Begun>;
 }
@@ -38,6 +36,7 @@ export class Follower {
   #running: Promise<void> | undefined;
   #isDue = false;
   #isHeld = true;
+  #version = 0;
   #mustPublish = false;
   #beforePublish: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -72,9 +71,15 @@ export class Follower {
     this.#beforePublish = beforePublish;
   }
 
-  /** The first pass also records the version. */
-  start(): void {
+  /** Sends nothing until the next `start`. */
+  hold(): void {
+    this.#isHeld = true;
+  }
+
+  /** @param version of the program's data, which the first pass records */
+  start(version: number): void {
     if (!this.#isHeld) return;
+    this.#version = version;
     this.#isHeld = false;
     this.#mustPublish = true;
     this.#run();
@@ -155,7 +160,7 @@ export class Follower {
     const { signal } = this.#parts;
     // The caller stores the promise first.
     await Promise.resolve();
-    while (this.#isDue && !signal.aborted) {
+    while (this.#isDue && !this.#isHeld && !signal.aborted) {
       this.#served = this.#waiters.length;
       this.#isDue = false;
       this.#passSinceMs = performance.now();
@@ -185,7 +190,7 @@ export class Follower {
     if (session.hasChanges) this.#runLater();
     if (!outbox.hasDraft && !this.#mustPublish) return;
     this.#beforePublish?.();
-    await outbox.send(this.#parts.version);
+    await outbox.send(this.#version);
     this.#beforePublish = undefined;
     this.#mustPublish = false;
   }

@@ -30,6 +30,8 @@ export class Outbox implements EditableFiles {
   #blocks: Buffer[] = [];
   #unsent: Operation[] = [];
   #unsentBytes = 0;
+  /** By the edits that have not been sent. */
+  #added = { entries: 0, bytes: 0 };
   #sequence = 0;
   #hasDraft = false;
 
@@ -54,6 +56,9 @@ export class Outbox implements EditableFiles {
 
   /** The caller removes what is below a directory first. */
   set(path: string, entry: Entry | undefined): void {
+    const old = this.get(path);
+    this.#added.entries += Number(entry !== undefined) - Number(old !== undefined);
+    this.#added.bytes += (entry?.size ?? 0) - (old?.size ?? 0);
     this.#entries.set(path, entry);
   }
 
@@ -77,7 +82,7 @@ export class Outbox implements EditableFiles {
   put(path: string, attributes: Attributes): void {
     const old = this.get(path);
     if (old !== undefined && isSame(old, attributes)) return;
-    this.#checkLimits(path, old, attributes);
+    this.#checkLimits(old, attributes);
     this.#edit({ type: 'put', path, ...attributes });
   }
 
@@ -142,6 +147,7 @@ export class Outbox implements EditableFiles {
     this.#blocks = [];
     this.#entries.clear();
     this.#unsentBytes = 0;
+    this.#added = { entries: 0, bytes: 0 };
     const results = await Promise.all(outcomes).catch((cause: Error) => {
       throw new Interrupted(cause.message, { cause });
     });
@@ -165,15 +171,16 @@ export class Outbox implements EditableFiles {
     if (change.type === 'write') this.writes += 1;
   }
 
-  /** Edits that have not been sent may add a little. */
-  #checkLimits(path: string, old: Entry | undefined, { size }: Attributes): void {
+  /** Directories come before the removals of their round, and so have some room beyond the limit. */
+  #checkLimits(old: Entry | undefined, { kind, size }: Attributes): void {
     const { tree } = this.#store;
     const { entriesMax, bytesMax } = FOLDER_LIMITS;
-    const growth = size - (this.#store.get(path)?.size ?? 0);
+    const growth = size - (old?.size ?? 0);
     const remedy = 'remove some files, or leave them out with --exclude';
-    if (old === undefined && tree.size >= entriesMax)
+    const room = entriesMax * (kind === 'directory' ? 1.1 : 1) - tree.size - this.#added.entries;
+    if (old === undefined && room <= 0)
       throw new FolderError(`the folders have over ${entriesMax} files and directories: ${remedy}`);
-    if (growth > 0 && tree.bytes + growth > bytesMax)
+    if (growth > 0 && tree.bytes + this.#added.bytes + growth > bytesMax)
       throw new FolderError(`the files have over ${bytesMax / 2 ** 30} GiB together: ${remedy}`);
   }
 }

@@ -1,3 +1,5 @@
+import { readdirSync } from 'node:fs';
+import { FolderError } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
 import type { EventType } from '../local/watch.ts';
@@ -46,11 +48,11 @@ export class Session {
 
   /** @param id the result of `begin`. What `local` knows must be true of the store's draft */
   constructor(parts: SessionParts, store: Store, id: number) {
-    const { local, program, propose, onNotice } = parts;
+    const { local, propose, onNotice } = parts;
     this.#parts = parts;
     this.#store = store;
     const outbox = (this.outbox = new Outbox(store, propose, id));
-    const [changes, step, pids] = [this.#changes, this.#step, () => program.pids()];
+    const [changes, step, pids] = [this.#changes, this.#step, () => this.#writers()];
     this.#capture = new Capture({ local, outbox, changes, step, pids, onNotice }, store.tree);
   }
 
@@ -110,6 +112,7 @@ export class Session {
     try {
       for (let round = 1; this.#changes.size > 0; round++) {
         if (round > FOLDER_LIMITS.roundsMax) this.#pause();
+        this.#checkProgress(round);
         // The round in which it happened may have watched only some directories again.
         if (this.#hasOverflowed) local.watch.clear();
         this.#hasOverflowed = false;
@@ -121,8 +124,7 @@ export class Session {
         if (last !== undefined && this.#hasOnlyGrown(last)) return;
       }
     } finally {
-      if (this.#isPaused) this.#parts.program.resume();
-      this.#isPaused = false;
+      this.#resume();
     }
   }
 
@@ -143,10 +145,36 @@ export class Session {
     const changes = this.#changes;
     const isChasing = changes.size > chasedPathsMax || (chased && changes.get(chased));
     if (isChasing && performance.now() - this.#startedMs > chaseMs) this.#pause();
-    await (this.outbox.isFull ? this.outbox.send() : pace());
+    await (this.outbox.isFull ? this.#send() : pace());
     this.progressMs = performance.now();
     this.#parts.signal.throwIfAborted();
   };
+
+  /** The program does not wait for a cluster that takes nothing. */
+  async #send(): Promise<void> {
+    const timer = setTimeout(() => this.#resume(), FOLDER_LIMITS.pausedWaitMsMax);
+    await this.outbox.send().finally(() => clearTimeout(timer));
+  }
+
+  /** @throws FolderError if something other than the paused program prevents a quiet round */
+  #checkProgress(round: number): void {
+    const { roundsMax, pausedRoundsMax, pausedWaitMsMax } = FOLDER_LIMITS;
+    if (round <= roundsMax + pausedRoundsMax) return;
+    if (performance.now() - this.#startedMs < pausedWaitMsMax) return;
+    const path = this.#parts.local.describe(this.#changes.first!);
+    throw new FolderError(`another process keeps changing ${path}: stop it, or add --exclude`);
+  }
+
+  /** Once the program is paused, whatever still writes is another process, such as `tee` or `cp`. */
+  #writers(): readonly number[] {
+    if (!this.#isPaused) return this.#parts.program.pids();
+    return readdirSync('/proc').map(Number).filter(Boolean);
+  }
+
+  #resume(): void {
+    if (this.#isPaused) this.#parts.program.resume();
+    this.#isPaused = false;
+  }
 
   #pause(): void {
     if (!this.#isPaused) this.#parts.program.pause();

@@ -37,6 +37,8 @@ export class Writer {
   readonly directories = new Set<string>();
   readonly #parts: WriterParts;
   readonly #links = new HardLinks();
+  /** Directories that may have been moved here, and whose files would have kept their times. */
+  readonly #movedIn = new Set<string>();
   /** The modification times of the inodes to which this replica has added or removed a name. */
   readonly #relinked = new Map<number, number>();
 
@@ -81,6 +83,9 @@ export class Writer {
       else throw new FolderError(`${local.describe(path)} is no longer a directory`);
     }
     const stats = local.stat(path)!;
+    const isNew =
+      found !== undefined && parentOf(path) !== '' && local.known.get(path)?.ino !== stats.ino;
+    if (isNew && !this.#isOld(path, stats)) this.#movedIn.add(path);
     this.directories.add(path);
     this.#remember(path, stats, undefined);
     if (!local.watch.add(path, local.placeOf(path), stats)) return;
@@ -209,10 +214,14 @@ export class Writer {
     await pace();
   }
 
+  #isOld(path: string, { ctimeMs }: fs.Stats): boolean {
+    return ctimeMs <= this.ownUntilMs && !this.#movedIn.has(parentOf(path));
+  }
+
   #isOwn(path: string, stats: fs.Stats): boolean {
     const known = this.#parts.local.known.get(path);
     if (this.#parts.local.isLocked(path, stats)) return false;
-    if (stats.ctimeMs <= this.ownUntilMs) return true;
+    if (this.#isOld(path, stats)) return true;
     if (this.#relinked.get(stats.ino) === stats.mtimeMs) return true;
     if (known?.ino !== stats.ino) return false;
     const { entry } = known;

@@ -28,7 +28,7 @@ export class BlockFiles {
   readonly #segments = new Map<number, number>();
   readonly #unflushed = new Set<number>();
   readonly #unwritten = new Map<number, Buffer>();
-  #hasNewFile = false;
+  #flushedNames = 0;
   /** One byte for each slot. Slot 0 is never used. */
   #used = Uint8Array.of(1);
   /** No slot before it is free. */
@@ -113,12 +113,17 @@ export class BlockFiles {
     }
   }
 
+  /** @throws StateDamaged, since a later flush could succeed without what this one has lost */
   async flush(): Promise<void> {
-    const [segments, hasNewFile] = [[...this.#unflushed], this.#hasNewFile];
+    const [segments, count] = [[...this.#unflushed], this.#segments.size];
     this.#unflushed.clear();
-    this.#hasNewFile = false;
-    for (const segment of segments) await datasync(this.#segments.get(segment)!);
-    if (hasNewFile) await flushDirectory(this.#directory);
+    for (const segment of segments) {
+      await datasync(this.#segments.get(segment)!).catch((cause: Error) => {
+        throw new StateDamaged(`${this.#path(segment)} cannot be flushed: ${cause.message}`);
+      });
+    }
+    if (count > this.#flushedNames) await flushDirectory(this.#directory);
+    this.#flushedNames = count;
   }
 
   /** Returns a function that frees the slots to which none of these entries refers now. */
@@ -185,7 +190,6 @@ export class BlockFiles {
   #create(segment: number): number {
     if (!this.#segments.has(segment)) {
       this.#segments.set(segment, fs.openSync(this.#path(segment), 'w+', PRIVATE_FILE.mode));
-      this.#hasNewFile = true;
     }
     return this.#segments.get(segment)!;
   }

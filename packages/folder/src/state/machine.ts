@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandContext, CommitContext, DurableStateMachine } from '@bellwether/cluster';
 import { type DatabaseFacts, PRIVATE_FILE } from '@bellwether/cluster/internal';
-import { codeOf, isDiskFull, unlessGone } from '../errors.ts';
+import { isDiskFull, isShortage, unlessGone } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
 import { decode, type Operation } from './operations.ts';
 import { Store } from './store.ts';
@@ -80,8 +80,7 @@ export class FolderMachine implements DurableStateMachine<Uint8Array, Outcome> {
         this.#problem = undefined;
         return this.#noteApplied(index);
       } catch (error) {
-        if (context === undefined || !(isDiskFull(error) || codeOf(error) === 'EMFILE'))
-          throw error;
+        if (context === undefined || !isShortage(error)) throw error;
         this.#problem = isDiskFull(error)
           ? 'the disk of the state directory is full'
           : 'the process has too many open files';

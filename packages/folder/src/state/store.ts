@@ -1,5 +1,5 @@
 import { StateDamaged } from '@bellwether/cluster';
-import { isDiskFull } from '../errors.ts';
+import { isShortage } from '../errors.ts';
 import { onBuffersUsed } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { pace } from '../pace.ts';
@@ -124,8 +124,7 @@ export class Store implements EditableFiles {
     this.#isSaving = true;
     const saved = this.#saved.then(() => this.#save());
     this.#saved = saved.catch((error: Error) => {
-      // A later flush could succeed without having written what this one has lost.
-      if (!isDiskFull(error)) this.#failure ??= error;
+      if (!isShortage(error)) this.#failure ??= error;
     });
     return saved.finally(() => (this.#isSaving = false));
   }

@@ -7,6 +7,7 @@ import * as fs from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { StateDamaged } from '@bellwether/cluster';
 import { flushDirectory, PRIVATE_FILE } from '@bellwether/cluster/internal';
 import { unlessGone } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
@@ -80,15 +81,21 @@ export class TableFile {
 
   async replace(operations: Iterable<Operation>): Promise<void> {
     const path = `${tablePath(this.#directory)}.new`;
-    let file = await open(path, 'w+', PRIVATE_FILE.mode);
+    const directory = await open(this.#directory);
+    let file: FileHandle | undefined;
     try {
+      file = await open(path, 'w+', PRIVATE_FILE.mode);
       const length = await writeCheckpoint(file, 0, operations);
       await rename(path, tablePath(this.#directory));
       [this.#file, file] = [file, this.#file];
       this.#length = this.#compactLength = length;
-      await flushDirectory(this.#directory);
+      // The checkpoint cannot be repeated, and may not survive a power cut.
+      await directory.sync().catch((cause: Error) => {
+        throw new StateDamaged(`${this.#directory} cannot be flushed: ${cause.message}`);
+      });
     } finally {
-      await file.close();
+      await directory.close();
+      await file?.close();
       await rm(path, { force: true });
     }
   }

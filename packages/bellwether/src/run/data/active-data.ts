@@ -48,11 +48,11 @@ export class ActiveData {
     }
     if (data.settings.convertsToWal) await data.replica.convertToWal();
     // The changes of a new version count only once it is ready, so a failed migration has no effect.
-    if (data.settings.version <= this.#version) follower.start();
+    if (data.settings.version <= this.#version) follower.start(data.settings.version);
   }
 
   onReady(): void {
-    this.#follower!.start();
+    this.#follower!.start(this.#parts.data.settings.version);
     this.#inspectMs = 0;
   }
 
@@ -106,13 +106,13 @@ export class ActiveData {
       const obstacle = data.judge({ ...status, isReady: true });
       if (obstacle !== undefined) throw new FolderError(`this replica ${obstacle.what}`);
       adopted = [...new Set([...status.unadopted, ...status.chosen])];
-      this.#version = adopted.length > 0 ? Infinity : status.version;
       if (adopted.length > 0) void this.#reportAdoption(adopted, progress.signal);
     };
     const { version } = data.settings;
     try {
       const takeover = { token: hold.fencingToken, replica, version, approve };
       this.#follower = await data.replica.activate({ ...takeover, program: this.#program() });
+      this.#version = data.replica.status!.version;
       if (adopted.length > 0)
         log.event('dataAdopted', `a majority has the data: ${describeFiles(data.replica.status!)}`);
       return this.#follower;
@@ -176,13 +176,21 @@ export class ActiveData {
       follower.refuse(
         new Error(`no change was replicated for ${formatDuration(settings.waitTimeoutMs)}`),
       );
-    if (performance.now() >= this.#inspectMs) void this.#inspect();
+    if (performance.now() >= this.#inspectMs) void this.#inspectInTurn();
+  }
+
+  async #inspectInTurn(): Promise<void> {
+    const startedMs = performance.now();
+    this.#inspectMs = Infinity;
+    await this.#inspect().catch((error: unknown) =>
+      this.#parts.log.debug('cannot inspect the program', { error }),
+    );
+    const nowMs = performance.now();
+    this.#inspectMs = nowMs + Math.max(DATA_LIMITS.inspectMs, 100 * (nowMs - startedMs));
   }
 
   async #inspect(): Promise<void> {
     const { data, settings, instance } = this.#parts;
-    const startedMs = performance.now();
-    this.#inspectMs = Infinity;
     const ports = data.settings.isShared ? [] : settings.ports.map(({ target }) => target);
     const hazards = await findHazards(instance()?.pids() ?? [], ports, data.replica);
     await this.#follower?.scan(DATA_LIMITS.inspectMs / 2);
@@ -191,7 +199,5 @@ export class ActiveData {
     // A mapping that has ended since the last look may have changed its file too.
     for (const path of [...this.#mapped, ...hazards.mapped]) data.replica.doubt(path);
     this.#mapped = hazards.mapped;
-    const nowMs = performance.now();
-    this.#inspectMs = nowMs + Math.max(DATA_LIMITS.inspectMs, 100 * (nowMs - startedMs));
   }
 }

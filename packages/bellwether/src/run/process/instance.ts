@@ -109,6 +109,7 @@ export class Instance {
    */
   async stop(signal: NodeJS.Signals): Promise<number> {
     const isAlive = this.pids().length > 0;
+    this.resume();
     this.forward(signal);
     if (isAlive && this.isFrozen) this.#tree.signal(this.#marks, 'SIGCONT');
     await this.#exited;
