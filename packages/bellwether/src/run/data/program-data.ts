@@ -5,7 +5,7 @@ import {
   FolderReplica,
   type FolderStatus,
 } from '@bellwether/folder';
-import type { AnyGroup } from '@bellwether/cluster/internal';
+import { type AnyGroup, diskOutageOf, missingCopyOf } from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { Obstacle } from '../decisions/standing.ts';
@@ -87,7 +87,7 @@ export class ProgramData {
   judge(status: FolderStatus): Obstacle | undefined {
     const { id, name } = this.#app.replica;
     return obstacleOf({
-      status: { ...status, problem: status.problem ?? this.#offers.problem },
+      status,
       own: { name, data: this.standing },
       others: replicasOf(this.#app).filter((it) => it.id !== id),
       expected: this.#expected,
@@ -109,7 +109,7 @@ export class ProgramData {
 
   readonly #look = (): void => {
     if (this.#closed.signal.aborted) return;
-    const status = (this.status = this.#group && this.replica.status);
+    const status = (this.status = this.#currentStatus());
     const hasRival = (): boolean =>
       replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);
     if (status?.isActive === false)
@@ -123,6 +123,14 @@ export class ProgramData {
     this.#announce();
     this.#onChange();
   };
+
+  /** With what the log and the survey know. */
+  #currentStatus(): FolderStatus | undefined {
+    const [ofNode, status] = [this.#group?.status, this.replica.status];
+    if (ofNode === undefined || status === undefined) return undefined;
+    const problem = status.problem ?? this.#offers.problem ?? diskOutageOf(ofNode);
+    return { ...status, problem, isReady: status.isReady && missingCopyOf(ofNode) === undefined };
+  }
 
   #onObstacle(before: Obstacle | undefined): void {
     if (this.obstacle === undefined && this.#isAnnounced)
