@@ -25,7 +25,8 @@ process.on('SIGTERM', () => {
 
 createServer((socket) => {
   socket.on('error', () => {});
-  socket.on('data', (text) => {
+  socket.on('data', (chunk) => {
+    const text = chunk.toString();
     writeFileSync(join(folder, 'tcp'), text);
     socket.write(`stored ${text}`, () => appendFileSync(JOURNAL, `answered ${text}\n`));
   });
