@@ -44,7 +44,7 @@ export { flushDirectory } from './service/state-directory.ts';
 export { packEntries, PackedBatch } from './shared/channel/committed-batch.ts';
 export { exitWithoutTerminal } from './shared/channel/lost-terminal.ts';
 export { residentBytes } from './shared/channel/resident-bytes.ts';
-export { keepHeapsSmall, YoungCollector } from './shared/channel/young-collector.ts';
+export { keepThreadsSmall, YoungCollector } from './shared/channel/young-collector.ts';
 export { threadOptions } from './shared/channel/thread-options.ts';
 export { systemClock } from './shared/clock.ts';
 export type { Clock } from './shared/clock.ts';

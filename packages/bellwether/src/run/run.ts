@@ -1,7 +1,7 @@
 /* Assembles one supervisor, and runs it until it is stopped. */
 import type { Given, KeyMaterial } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
-import { keepHeapsSmall } from '@bellwether/cluster/internal';
+import { keepThreadsSmall } from '@bellwether/cluster/internal';
 import { joinCluster, type JoinOptions, type ProgramReport } from '../app/index.ts';
 import { EXIT_DONE, EXIT_FATAL, EXIT_USAGE } from '../common/exit-codes.ts';
 import type { Logger } from '../common/log/logger.ts';
@@ -50,8 +50,7 @@ export class Run {
   /** Resolves with the exit code. @throws UserError */
   async untilStopped(onJoined?: () => void): Promise<number> {
     const { command, cluster, data, drainTimeoutMs } = this.#settings;
-    // The table of a large folder would otherwise take several times its size.
-    if (data !== undefined) keepHeapsSmall();
+    if (data !== undefined) keepThreadsSmall();
     ignoreClosedOutput();
     handleSignals({
       onStop: (type, signal) => this.stop(type, signal),

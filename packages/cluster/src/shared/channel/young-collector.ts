@@ -63,13 +63,12 @@ export function expectGrowth(growth: 'steep' | 'usual'): void {
 }
 
 /**
- * Trades time in collections for memory: threads that start later get a small young generation,
- * and all heaps stay near their live size. Only for our own processes.
+ * Gives the threads that start later a small young generation, which `YoungCollector` fills sooner.
+ * Under bulk input that saves both memory and time. Only for our own processes.
  */
-export function keepHeapsSmall(): void {
+export function keepThreadsSmall(): void {
   expectGrowth('usual');
-  for (const flag of ['--heap-growing-percent=20', '--max-semi-space-size=2'])
-    setFlagsFromString(flag);
+  setFlagsFromString('--max-semi-space-size=2');
 }
 
 /** Only keeps the compiler from removing the allocations. */
