@@ -1,14 +1,23 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { openPlainDatabase, SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
+import {
+  openPlainDatabase,
+  SmallDisk,
+  titled,
+  whyNoFileModes,
+  whyNoLinux,
+  whyNoMounts,
+  whyNoSymlinks,
+} from '@bellwether/testbed';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ADOPT_MARKER, exclusionsOf } from '../src/local/exclusions.ts';
 import type { ReplicaOptions } from '../src/replica.ts';
-import { lowerLimits, type Member, TestCluster, WHY_NO_FOLDERS } from './cluster.ts';
+import { lowerLimits, type Member, TestCluster } from './cluster.ts';
 import { describeFolder } from './describe-folder.ts';
 
 const MIB = 2 ** 20;
+const WHY_NOT = whyNoLinux('inotify and /proc') ?? whyNoSymlinks() ?? whyNoFileModes();
 
 let cluster: TestCluster;
 let [a, b] = [] as unknown as readonly [Member, Member];
@@ -60,7 +69,7 @@ function createDatabase(mode: string) {
   return { database, insert: () => database.exec("INSERT INTO t (v) VALUES ('row')") };
 }
 
-describe.skipIf(WHY_NO_FOLDERS)(titled('a replicated folder', WHY_NO_FOLDERS), () => {
+describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
   afterEach(async () => {
     restore();
     await cluster.destroy();

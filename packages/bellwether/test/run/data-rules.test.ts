@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FolderStatus } from '@bellwether/folder';
-import { titled, whyNoPosix } from '@bellwether/testbed';
+import { titled, whyNoPosix, whyNoSymlinks } from '@bellwether/testbed';
 import { Command } from 'commander';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type DataFlags, dataOptions, dataSettingsOf } from '../../src/cli/run/data-flags.ts';
@@ -121,7 +121,7 @@ describe('obstacleOf, later', () => {
   });
 });
 
-const WHY_NOT = whyNoPosix('single root directory');
+const WHY_NOT = whyNoPosix('single root directory') ?? whyNoSymlinks();
 
 describe.skipIf(WHY_NOT)(titled('the flags for folders', WHY_NOT), () => {
   let base: string;

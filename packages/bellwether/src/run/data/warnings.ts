@@ -46,7 +46,7 @@ export class Warnings {
     if (type === 'replaced') {
       const text = `${path} is now another directory, whose contents replace the data on all replicas`;
       const advice =
-        'if that is a mistake, put the old one back, or see "bellwether history --data"';
+        'if that is a mistake, put the old one back, or see docs/operating/folder-backups.md';
       return this.#log.event('dataReplaced', `${text}: ${advice}`);
     }
     if (type === 'markerIgnored') {
