@@ -299,9 +299,10 @@ describe.skipIf(WHY_NO_DISKS)(titled('a folder on small disks', WHY_NO_DISKS), S
   });
 
   it("keeps serving while a standby's disk is full, which catches up afterwards", async () => {
-    const statuses = await fillUntil(c, async () => (await c.metric('run_data_ready')) === 0);
-    expect(statuses).toEqual(new Set([200]));
-    await expect.poll(health, WAIT).toContain('replica c has a full disk');
+    const isReported = async (): Promise<boolean> =>
+      (await c.metric('run_data_ready')) === 0 &&
+      (await health()).includes('replica c has a full disk');
+    expect(await fillUntil(c, isReported)).toEqual(new Set([200]));
     expect(await write(a)).toBe(200);
     disks.get(c)!.empty();
     await expectAllOn(c);
