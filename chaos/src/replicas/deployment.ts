@@ -79,7 +79,7 @@ export class Deployment {
   readonly #replicas = new Map<string, Replica>();
   readonly #machines: readonly MachineSetup[];
   readonly #tls: object | undefined;
-  readonly #watcher = setInterval(() => this.#watch(), WATCH_MS);
+  readonly #watcher = setInterval(() => this.watch(), WATCH_MS);
 
   constructor(settings: Settings, site: Site, releases: Releases) {
     this.settings = settings;
@@ -197,12 +197,12 @@ export class Deployment {
       this.site.vacate(service.host);
     };
     await Promise.all(services.map(endOne));
-    this.#watch();
+    this.watch();
   }
 
   async destroy(): Promise<void> {
     await Promise.all([...this.#services.values()].map((service) => service.kill()));
-    this.#watch();
+    this.watch();
     clearInterval(this.#watcher);
     await this.site.destroy();
   }
@@ -237,7 +237,8 @@ export class Deployment {
     };
   }
 
-  #watch(): void {
+  /** Notes the events and exits so far. */
+  watch(): void {
     // Listed first, so that their last events are read before their exits are judged.
     const ended = this.replicas.filter(({ pid }) => !isAlive(pid));
     for (const event of this.events.read()) {

@@ -35,7 +35,11 @@ export function untilReady(deployment: Deployment, services: readonly Service[])
     if (waiting !== undefined) return `${waiting.name}: ${waiting.condition}`;
     return replicas.length !== service.size && `${service.name} runs ${replicas.length} replicas`;
   };
-  return until(deployment, () => services.map(obstacleOf).find(Boolean));
+  return until(deployment, () => {
+    // A step may have learned of a crash from another replica, before its event has been read.
+    deployment.watch();
+    return services.map(obstacleOf).find(Boolean);
+  });
 }
 
 /**
