@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Entry } from '@bellwether/raft';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { OnDone } from '../src/file-system.ts';
@@ -56,6 +57,14 @@ class Node {
     return files.reduce((sum, { path }) => sum + statSync(path).size, 0);
   }
 
+  /** A segment grows beyond its size while the next one is not ready. */
+  async untilPrepared(): Promise<void> {
+    const isPrepared = (): boolean =>
+      !readdirSync(this.logDirectory).some((name) => name.endsWith('.tmp'));
+    do await nextTurn();
+    while (!isPrepared());
+  }
+
   /** The committed entries after each base, by its index. */
   read(group?: number): Map<number, Entry[]> {
     const history = new LogHistory({ ...this.place(), group });
@@ -97,7 +106,9 @@ describe('the history of a log', () => {
   it('stays within its size and age limits, and keeps the entries of every remaining snapshot', async () => {
     const node = new Node(50_000);
     const log = LogStore.open(node.place());
-    await write(log, 130);
+    await write(log, 130, (onDone) =>
+      log.flush(() => void node.untilPrepared().then(() => onDone(undefined))),
+    );
     await close(log);
     expect(node.retiredBytes).toBeLessThanOrEqual(50_000);
     expect([...node.read().keys()]).toEqual([100, 120]);
