@@ -8,7 +8,7 @@ const HEAD = ['a GET while nothing changes, ms', 'p50', 'p99', 'above plain forw
 
 export function measureIdle(large: Replicated, settings: Settings): Promise<string> {
   return withAlone({}, (alone) =>
-    withForwarding((forwarded) =>
+    withForwarding({}, (forwarded) =>
       withReplicated({}, (empty) =>
         onActive(empty, (emptyPort) =>
           onActive(large, (largePort) =>

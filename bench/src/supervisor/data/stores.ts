@@ -43,10 +43,16 @@ export function withAlone<T>(contents: Contents, body: (port: number) => Promise
 }
 
 /** Runs `body` with the active replica's port of a cluster without `--data`. */
-export function withForwarding<T>(body: (port: number) => Promise<T>): Promise<T> {
+export function withForwarding<T>(
+  contents: Contents,
+  body: (port: number) => Promise<T>,
+): Promise<T> {
   return withSupervisorsOf(
     ({ folder }) => ['--', ...programOn(folder)],
-    async (trio) => body((await whenRunning(trio)).active.port),
+    async (trio) => {
+      for (const { folder } of trio.members) await prepare(folder, contents);
+      return body((await whenRunning(trio)).active.port);
+    },
   );
 }
 
