@@ -44,7 +44,12 @@ export { flushDirectory } from './service/state-directory.ts';
 export { packEntries, PackedBatch } from './shared/channel/committed-batch.ts';
 export { exitWithoutTerminal } from './shared/channel/lost-terminal.ts';
 export { residentBytes } from './shared/channel/resident-bytes.ts';
-export { keepThreadsSmall, YoungCollector } from './shared/channel/young-collector.ts';
+export {
+  collectAll,
+  keepThreadsSmall,
+  keepYoungSize,
+  YoungCollector,
+} from './shared/channel/young-collector.ts';
 export { threadOptions } from './shared/channel/thread-options.ts';
 export { systemClock } from './shared/clock.ts';
 export type { Clock } from './shared/clock.ts';
@@ -100,7 +105,13 @@ export type * from './shared/transport/transport.ts';
 export type { PeerHistories } from './shared/transport/transport.ts';
 export type { ForwardCommands, PeerMessage, ServiceMessage } from './shared/wire/peer-message.ts';
 export type { ConsensusWork, MeasuredPeer } from './shared/work/consensus-work.ts';
-export { followLinks, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
+export {
+  followLinks,
+  isDiskFull,
+  isOutOfDescriptors,
+  PRIVATE_FILE,
+  RealFileSystem,
+} from '@bellwether/storage';
 export { keeperOfFixedMembers } from './service/witness/fixed-members.ts';
 export { parseRecord, type WitnessRecord } from './service/witness/record.ts';
 export type { WitnessPort } from './service/witness/record-client.ts';

@@ -1,3 +1,5 @@
+import { isDiskFull as hasNoRoom, isOutOfDescriptors } from '@bellwether/cluster/internal';
+
 const PATH_BYTES_MAX = 4_096;
 
 /** Something in a folder or on its machine prevents replication. The message has the remedy. */
@@ -8,12 +10,11 @@ export class FolderError extends Error {
 export const codeOf = (error: unknown): string | undefined =>
   (error as NodeJS.ErrnoException | undefined)?.code;
 
-export const isDiskFull = (error: unknown): boolean =>
-  codeOf(error) === 'ENOSPC' || codeOf(error) === 'EDQUOT';
-
 /** An operation that has failed for lack of room or descriptors has had no effect, and may work later. */
-export const isShortage = (error: unknown): boolean =>
-  isDiskFull(error) || codeOf(error) === 'EMFILE' || codeOf(error) === 'ENFILE';
+export const isShortage: (error: unknown) => boolean = hasNoRoom;
+
+export const isDiskFull = (error: unknown): boolean =>
+  isShortage(error) && !isOutOfDescriptors(error);
 
 /** Returns undefined if the file is gone, or it or one of its folders has become something else. */
 export function unlessGone<T>(action: () => T): T | undefined {

@@ -8,6 +8,7 @@
 export { FolderError } from './errors.ts';
 export type { Follower } from './follower/follower.ts';
 export type { Program } from './follower/session.ts';
+export { Descriptor } from './local/descriptors.ts';
 export { ADOPT_MARKER } from './local/exclusions.ts';
 export type { FolderPlace } from './local/local-folders.ts';
 export { journalModeOf } from './local/sqlite-files.ts';

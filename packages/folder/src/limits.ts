@@ -22,6 +22,8 @@ export const FOLDER_LIMITS = {
   sweepShare: 1 / 16,
   /** The table is written anew when it has doubled, and has grown by this much. */
   tableGrowthBytesMin: 4 * MIB,
+  /** Long work collects its garbage when the heap has grown by a third, and by this much. */
+  garbageBytesMin: 16 * MIB,
   retryMs: 500,
   /** The interval of the checks for markers and mounts, and of the replica's signs of life. */
   pollMs: 500,

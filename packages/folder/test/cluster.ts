@@ -16,7 +16,7 @@ import { saveFolder } from '../src/state/save-folder.ts';
 export const WHY_NO_FOLDERS = whyNoLinux('inotify');
 
 /** It has no process that could be paused. */
-const THIS_PROCESS: Program = { pause() {}, resume() {}, pids: () => [process.pid] };
+export const THIS_PROCESS: Program = { pause() {}, resume() {}, pids: () => [process.pid] };
 
 /** Returns a function that restores the limits. */
 export function lowerLimits(limits: Partial<Record<keyof typeof FOLDER_LIMITS, number>>) {
@@ -101,7 +101,7 @@ export class TestCluster {
       member.isUp = true;
       await this.#catchUp(member);
     });
-    replica.start({ propose: (command) => this.#propose(member, command) });
+    replica.start({ propose: (command) => this.#propose(member, Buffer.from(command)) });
   }
 
   /** With 'crash', its store goes back to the last checkpoint. */

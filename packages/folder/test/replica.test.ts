@@ -10,10 +10,10 @@ import {
   whyNoMounts,
   whyNoSymlinks,
 } from '@bellwether/testbed';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { ADOPT_MARKER, exclusionsOf } from '../src/local/exclusions.ts';
 import type { ReplicaOptions } from '../src/replica.ts';
-import { lowerLimits, type Member, TestCluster } from './cluster.ts';
+import { lowerLimits, type Member, TestCluster, THIS_PROCESS } from './cluster.ts';
 import { describeFolder } from './describe-folder.ts';
 
 const MIB = 2 ** 20;
@@ -106,10 +106,33 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     expect(await readsOf(() => costOf(() => fs.writeSync(log, 'line')))).toBeLessThan(MIB / 2);
     const other = fs.openSync(a.at('log'), 'r+');
     fs.writeSync(other, 'in the middle', MIB);
+    fs.writeSync(log, 'at the same moment');
     await replicated();
     for (const it of [log, other]) fs.closeSync(it);
     await expectCopied();
   });
+
+  test.each(['a', 'w'])(
+    'notices a write into a log opened with "%s", and then every one',
+    async (flag) => {
+      create();
+      await cluster.start();
+      const log = fs.openSync(a.at('log'), flag);
+      const overwrite = (text: string): void => {
+        const file = flag === 'w' ? log : fs.openSync(a.at('log'), 'r+');
+        fs.writeSync(file, text, MIB);
+        if (file !== log) fs.closeSync(file);
+      };
+      for (const bytes of [4 * MIB, 10]) await costOf(() => fs.writeSync(log, randomBytes(bytes)));
+      overwrite('alone');
+      await expectCopied();
+      await costOf(() => fs.writeSync(log, 'line'));
+      overwrite('with an append');
+      fs.writeSync(log, 'line');
+      await expectCopied();
+      fs.closeSync(log);
+    },
+  );
 
   test('follows a WAL through checkpoints, truncations and a close without reading the database', async () => {
     create();
@@ -263,6 +286,45 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     fs.writeFileSync(a.at('file'), 'by hand');
     await cluster.up(a);
     await expect.poll(() => a.setAside()).toEqual({ file: 'by hand' });
+  });
+
+  test.each(['running', 'stopped'])(
+    'sets an edit aside after the clock of a %s replica was set back',
+    async (state) => {
+      create();
+      fs.writeFileSync(a.at('file'), 'of the cluster');
+      await cluster.start();
+      await replicated();
+      // The times of files come from the real clock, which is then the one that is behind.
+      vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 3_600_000, shouldAdvanceTime: true });
+      restore = () => void vi.useRealTimers();
+      await moveTo(b);
+      if (state === 'stopped') await cluster.down(a, 'stop');
+      if (state === 'stopped') fs.utimesSync(join(a.state, 'folders.json'), new Date(), new Date());
+      restore();
+      fs.writeFileSync(a.at('file'), 'by hand');
+      if (state === 'stopped') await cluster.up(a);
+      await expect.poll(() => a.setAside()).toEqual({ file: 'by hand' });
+    },
+  );
+
+  test('keeps the version of the data when it adopts a further folder', async () => {
+    const options = {};
+    create(options);
+    await cluster.start();
+    await replicated();
+    for (const it of [b, a]) await cluster.down(it, 'stop');
+    const further = { name: 'more', path: join(cluster.directory, 'more') };
+    Object.assign(options, { folders: [{ name: 'data', path: a.folder }, further] });
+    await cluster.up(a);
+    await a.replica.activate({
+      token: 9,
+      replica: 'a',
+      version: 2,
+      program: THIS_PROCESS,
+      approve() {},
+    });
+    expect(a.replica.status).toMatchObject({ unadopted: [], version: 0 });
   });
 
   test('sets aside the files of a directory that was moved in', async () => {

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { StateDamaged } from '@bellwether/cluster';
 import { removeDirectory, titled, whyNoLinux } from '@bellwether/testbed';
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { BlockFiles } from '../src/state/block-files.ts';
 import { FolderMachine, type Outcome } from '../src/state/machine.ts';
 import { decode, encode, type Operation } from '../src/state/operations.ts';
 import { changesIn, summarizeFolder } from '../src/state/reading.ts';
@@ -121,6 +122,16 @@ describe.skipIf(WHY_NOT)(titled('the stored folders', WHY_NOT), () => {
     await change(...file('data/a', 'second'), PUBLISH);
     expect(await reopen(() => fs.truncateSync(at('state', 'table'), length + 20))).toBe(before);
     expect(await textOf('data/a')).toBe('first');
+  });
+
+  test('repeat a checkpoint that has failed for lack of descriptors', async () => {
+    const error = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+    vi.spyOn(BlockFiles.prototype, 'flush').mockRejectedValueOnce(error);
+    onTestFinished(() => void vi.restoreAllMocks());
+    await expect(machine.flush()).rejects.toBe(error);
+    await change(...file('data/b', 'second'), PUBLISH);
+    await machine.flush();
+    expect(summarizeFolder(at('state'))).toEqual({ folders: ['data'], files: 2, bytes: 11 });
   });
 
   test('report a damaged block at the next command', async () => {

@@ -67,7 +67,7 @@ export class Capture {
       await this.#copyMoved(round.found);
       for (const path of round.gone) await this.#remove(path);
       const last = this.contents.isLog(busiest) ? round.found.get(busiest) : undefined;
-      await this.#readAll([...round.found.values()].filter((it) => it !== last));
+      await this.#readAll(round.found, last);
       for (const path of this.#parents) this.#putParent(path);
       this.#parents.clear();
       if (last !== undefined) await this.#read(last);
@@ -191,14 +191,21 @@ export class Capture {
     for (const source of bySource.keys()) await copy(source);
   }
 
-  /** A file that shrinks may make room for one that is beyond a limit. */
-  async #readAll(files: readonly Found[]): Promise<void> {
+  /** Removes those that it has read. A file that shrinks may make room for one beyond a limit. */
+  async #readAll(found: Map<string, Found>, skipped: Found | undefined): Promise<void> {
     let refusal: FolderError | undefined;
-    for (const it of files) {
-      await this.#read(it).catch((error: unknown) => {
-        if (!(error instanceof FolderError)) throw error;
-        refusal ??= error;
-      });
+    // The list of a large folder is then freed before the long reads.
+    for (const isLarge of [false, true]) {
+      for (const it of found.values()) {
+        if (it === skipped || it.isLarge !== isLarge) continue;
+        try {
+          await this.#read(it);
+          found.delete(it.path);
+        } catch (error) {
+          if (!(error instanceof FolderError)) throw error;
+          refusal ??= error;
+        }
+      }
     }
     if (refusal !== undefined) throw refusal;
   }

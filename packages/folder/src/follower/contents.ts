@@ -24,6 +24,8 @@ export class Contents {
   readonly #parts: ContentsParts;
   readonly #databases = new Map<string, WalDatabase>();
   readonly #appended = new Map<string, Appenders>();
+  /** The large files that have been written in the middle, and so never count as logs. */
+  readonly #overwritten = new Set<string>();
   /** How often each large file has been compared in full. */
   readonly #comparisons = new Map<string, number>();
 
@@ -47,6 +49,7 @@ export class Contents {
     const database = this.#databases.get(base);
     if (database === undefined) {
       changes.add(path, type);
+      this.#appended.get(path)?.onEvent();
       return path.endsWith('-wal') || this.#appended.has(path) ? 'now' : 'later';
     }
     if (path === base) database.onDatabaseEvent(type);
@@ -58,6 +61,7 @@ export class Contents {
 
   onDrained(): void {
     for (const database of this.#databases.values()) database.onDrained();
+    for (const appenders of this.#appended.values()) appenders.onDrained();
   }
 
   /** No event tells that a file has been closed. */
@@ -82,6 +86,7 @@ export class Contents {
 
   forget(path: string): void {
     this.#appended.delete(path);
+    this.#overwritten.delete(path);
     this.#comparisons.delete(path);
     this.#dropDatabase(path);
   }
@@ -128,34 +133,55 @@ export class Contents {
   }
 
   async #readPlain(path: string, descriptor: number, stats: fs.Stats, reason: Reason) {
-    const { local, outbox, pids, step } = this.#parts;
+    const { outbox } = this.#parts;
     const oldSize = Math.min(stats.size, outbox.get(path)?.size ?? 0);
-    const isAppend = reason === 'change' && this.#hasOnlyGrown(path, descriptor, stats);
-    if (!isAppend) {
-      const mayBeLog = stats.size >= FOLDER_LIMITS.largeFileBytes && stats.size > oldSize;
-      const found = mayBeLog && Appenders.find(pids(), local.placeOf(path), oldSize);
-      if (found) this.#appended.set(path, found);
-      else this.#appended.delete(path);
-      if (!found) this.#countComparison(path, descriptor, oldSize);
-    }
+    const hasSameEnds = this.#hasSameEnds(path, descriptor, stats);
+    const appenders = reason === 'change' && hasSameEnds ? this.#appended.get(path) : undefined;
+    if (!hasSameEnds) this.#overwritten.delete(path);
     outbox.put(path, attributesOf(stats));
-    for (let at = isAppend ? oldSize : 0; at < stats.size;) {
-      const length = Math.min(CHUNK.length - (at % BLOCK_BYTES), stats.size - at);
-      outbox.update(path, at, readAt(descriptor, CHUNK.subarray(0, length), at), oldSize);
+    if (appenders?.explain(oldSize, stats.size) !== true) {
+      this.#findAppenders(path, oldSize, stats.size);
+      if (!this.#appended.has(path)) this.#countComparison(path, descriptor, oldSize);
+      if ((await this.#update(path, descriptor, 0, oldSize)) && hasSameEnds) {
+        this.#overwritten.add(path);
+        this.#appended.delete(path);
+      }
+    }
+    await this.#update(path, descriptor, oldSize, stats.size);
+  }
+
+  /** Returns false if the draft had these bytes. */
+  async #update(path: string, descriptor: number, from: number, to: number): Promise<boolean> {
+    const { outbox, step } = this.#parts;
+    const { writes } = outbox;
+    for (let at = from; at < to;) {
+      const length = Math.min(CHUNK.length - (at % BLOCK_BYTES), to - at);
+      outbox.update(path, at, readAt(descriptor, CHUNK.subarray(0, length), at));
       at += length;
       await step(path);
     }
+    return outbox.writes > writes;
   }
 
-  #hasOnlyGrown(path: string, descriptor: number, stats: fs.Stats): boolean {
+  #findAppenders(path: string, oldSize: number, size: number): void {
+    const { local, pids } = this.#parts;
+    const isGrowing = size > oldSize || this.#appended.has(path);
+    const mayBeLog =
+      size >= FOLDER_LIMITS.largeFileBytes && isGrowing && !this.#overwritten.has(path);
+    const found = mayBeLog && Appenders.find(pids(), local.placeOf(path), oldSize);
+    if (found) this.#appended.set(path, found);
+    else this.#appended.delete(path);
+  }
+
+  /** True for a large file that still has the draft's first and last bytes. */
+  #hasSameEnds(path: string, descriptor: number, stats: fs.Stats): boolean {
     const { outbox } = this.#parts;
     const size = outbox.get(path)?.size ?? 0;
     const isKept = (at: number): boolean =>
       outbox.has(path, at, readAt(descriptor, CHUNK.subarray(0, BLOCK_BYTES), at));
-    if (size < BLOCK_BYTES || stats.size < size) return false;
-    return (
-      this.#appended.get(path)?.areBeyond(size) === true && isKept(0) && isKept(size - BLOCK_BYTES)
-    );
+    if (size < Math.max(BLOCK_BYTES, FOLDER_LIMITS.largeFileBytes) || stats.size < size)
+      return false;
+    return isKept(0) && isKept(size - BLOCK_BYTES);
   }
 
   #countComparison(path: string, descriptor: number, bytes: number): void {

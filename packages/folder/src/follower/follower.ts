@@ -180,7 +180,7 @@ export class Follower {
     const session = this.#session;
     const { outbox } = session;
     const { comparedBytes, sentBytes } = outbox;
-    await session.read();
+    await session.read(() => (this.#served = this.#waiters.length));
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const { backgroundMs, backgroundMsPerMib, backgroundMsMax } = FOLDER_LIMITS;

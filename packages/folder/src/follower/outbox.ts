@@ -1,4 +1,5 @@
 import { FolderError } from '../errors.ts';
+import { Scratch } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { edit, type EditableFiles } from '../state/edit.ts';
 import { type Attributes, blocksIn, type Entry, isSame, slotOf } from '../state/entry.ts';
@@ -6,6 +7,7 @@ import type { Outcome } from '../state/machine.ts';
 import { type Edit, encode, inLists, type Operation, sizeOf } from '../state/operations.ts';
 import { type Store, StoreClosed } from '../state/store.ts';
 
+/** It must not keep the command beyond its result. */
 export type Propose = (command: Uint8Array) => Promise<Outcome>;
 
 /** It is not known what the cluster has received. The caller begins again. */
@@ -26,6 +28,7 @@ export class Outbox implements EditableFiles {
   readonly #propose: Propose;
   readonly #session: number;
   readonly #entries = new Map<string, Entry | undefined>();
+  readonly #scratch = new Scratch();
   /** The slot -1 is the first of these. */
   #blocks: Buffer[] = [];
   #unsent: Operation[] = [];
@@ -63,7 +66,9 @@ export class Outbox implements EditableFiles {
   }
 
   add(block: Buffer): readonly [number, number] {
-    return [-this.#blocks.push(block), 0];
+    if (this.#scratch.has(block)) return [-this.#blocks.push(block), 0];
+    this.#unsentBytes += BLOCK_BYTES;
+    return [-this.#blocks.push(this.#scratch.copy(block)), 0];
   }
 
   read(entry: Entry, firstBlock: number, into: Buffer): void {
@@ -104,29 +109,23 @@ export class Outbox implements EditableFiles {
     return this.#stored(path, offset, bytes.length).equals(bytes);
   }
 
-  /**
-   * Sends those of these bytes that the draft does not have, block by block.
-   *
-   * @param knownEnd the draft has zeros from there on, so an append sends no older bytes
-   * @returns false if it has them all
-   */
-  update(path: string, offset: number, bytes: Buffer, knownEnd = Infinity): boolean {
+  /** Sends those of these bytes that the draft does not have, block by block. */
+  update(path: string, offset: number, bytes: Buffer): void {
     const stored = this.#stored(path, offset, bytes.length);
-    if (stored.equals(bytes)) return false;
+    if (stored.equals(bytes)) return;
     const send = (from: number, to: number): void => {
-      const part = Buffer.from(bytes.subarray(from, to));
-      if (from < to) this.#edit({ type: 'write', path, offset: offset + from, bytes: part });
+      if (from >= to) return;
+      const part = this.#scratch.copy(bytes.subarray(from, to));
+      this.#edit({ type: 'write', path, offset: offset + from, bytes: part });
     };
     let from = 0;
     for (let at = 0, end = 0; at < bytes.length; at = end) {
       end = Math.min(bytes.length, blocksIn(offset + at + 1) * BLOCK_BYTES - offset);
-      if (offset + at < knownEnd) end = Math.min(end, knownEnd - offset);
       if (bytes.compare(stored, at, end, at, end) !== 0) continue;
       send(from, at);
       from = end;
     }
     send(from, bytes.length);
-    return true;
   }
 
   /**
@@ -139,7 +138,8 @@ export class Outbox implements EditableFiles {
     if (version !== undefined) this.#unsent.push({ type: 'publish', version });
     const session = this.#session;
     const outcomes = Array.from(inLists(this.#unsent, FOLDER_LIMITS.commandBytes), (list) => {
-      const command = encode([{ type: 'continue', session, sequence: this.#sequence++ }, ...list]);
+      const first = { type: 'continue', session, sequence: this.#sequence++ } as const;
+      const command = encode([first, ...list], this.#scratch.take);
       this.sentBytes += command.length;
       return this.#propose(command);
     });
@@ -151,6 +151,7 @@ export class Outbox implements EditableFiles {
     const results = await Promise.all(outcomes).catch((cause: Error) => {
       throw new Interrupted(cause.message, { cause });
     });
+    this.#scratch.clear();
     if (!results.every((it) => it.isAccepted)) throw new Interrupted('a change was not accepted');
     if (version !== undefined) this.#hasDraft = false;
   }

@@ -102,12 +102,17 @@ export class Session {
     }
   }
 
-  /** Brings the draft to a state that the folders have had since the call. */
-  async read(): Promise<void> {
+  /**
+   * Brings the draft to a state that the folders have had since the call.
+   *
+   * @param onReading if it is called, they have had that state since then
+   */
+  async read(onReading: () => void): Promise<void> {
     const { local, onNotice } = this.#parts;
     const { contents, missed } = this.#capture;
     await local.watch.drain();
     contents.findClosed();
+    if (this.hasChanges) onReading();
     this.#startedMs = performance.now();
     try {
       for (let round = 1; this.#changes.size > 0; round++) {

@@ -129,7 +129,7 @@ export class WalDatabase {
     if (length <= 0) return;
     const chunk = CHUNK.subarray(0, length);
     chunk.fill(0, readAt(descriptor, chunk, offset).length);
-    if (this.#newer!.size === 0) return void outbox.update(this.#path, offset, chunk);
+    if (this.#newer!.size === 0) return outbox.update(this.#path, offset, chunk);
     if (outbox.has(this.#path, offset, chunk)) return;
     for (let at = 0; at < length; at += this.#pageBytes) {
       if (this.#newer!.has(offset + at)) continue;

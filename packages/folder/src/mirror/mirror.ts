@@ -1,4 +1,5 @@
 import { isDiskFull } from '../errors.ts';
+import { limitGarbage } from '../garbage.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
 import type { OnNotice } from '../notices.ts';
@@ -147,7 +148,7 @@ export class Mirror {
     for (const path of isFirst ? this.#marked : [...this.#marked]) {
       if (this.#isClosed) return;
       if (done.has(path) || !this.#marked.has(path)) continue;
-      if (isFirst) done.add(path);
+      if (isFirst && done.add(path).size % 1_000 === 0) limitGarbage();
       if (roots.includes(rootOf(path))) await this.#writePath(store, path);
       // A folder that has been adopted meanwhile is left to the next batch.
       else if (!this.#roots().includes(rootOf(path))) this.#marked.delete(path);

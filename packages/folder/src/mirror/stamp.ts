@@ -27,12 +27,13 @@ export class Stamp {
     this.#local = local;
   }
 
-  /** 0 for other folders or exclusions, and for a file that cannot be read. */
+  /** 0 for other folders or exclusions, a clock that was set back, and an unreadable file. */
   read(): number {
     try {
       const stored = JSON.parse(readFileSync(this.#file, 'utf8')) as Record<string, unknown>;
       const isOurs = stored['format'] === FORMAT && stored['folders'] === this.#identity();
       const [aliveMs, bootMs] = [statSync(this.#file).mtimeMs, Date.now() - 1_000 * uptime()];
+      if (aliveMs > Date.now() + FOLDER_LIMITS.pollMs) return 0;
       const endMs = bootMs > aliveMs ? bootMs : aliveMs + 2 * FOLDER_LIMITS.pollMs;
       return isOurs ? Math.min(Number(stored['untilMs']) || 0, endMs, Date.now()) : 0;
     } catch {

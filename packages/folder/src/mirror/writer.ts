@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { FolderError, unlessGone } from '../errors.ts';
+import { FOLDER_LIMITS } from '../limits.ts';
 import {
   applyAttributes,
   canSetOwners,
@@ -214,8 +215,11 @@ export class Writer {
     await pace();
   }
 
+  /** Times say nothing while the clock has been set back. */
   #isOld(path: string, { ctimeMs }: fs.Stats): boolean {
-    return ctimeMs <= this.ownUntilMs && !this.#movedIn.has(parentOf(path));
+    const untilMs = this.ownUntilMs;
+    if (untilMs > Date.now() + FOLDER_LIMITS.pollMs && untilMs !== Infinity) return false;
+    return ctimeMs <= untilMs && !this.#movedIn.has(parentOf(path));
   }
 
   #isOwn(path: string, stats: fs.Stats): boolean {

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { StateDamaged } from '@bellwether/cluster';
 import { flushDirectory, PRIVATE_FILE } from '@bellwether/cluster/internal';
 import { codeOf } from '../errors.ts';
+import { Scratch } from '../garbage.ts';
 import { BLOCK_BYTES } from '../limits.ts';
 import { writeAll } from '../local/files.ts';
 import { checksumOfBlock } from './edit.ts';
@@ -28,6 +29,7 @@ export class BlockFiles {
   readonly #segments = new Map<number, number>();
   readonly #unflushed = new Set<number>();
   readonly #unwritten = new Map<number, Buffer>();
+  readonly #scratch = new Scratch();
   #flushedNames = 0;
   /** One byte for each slot. Slot 0 is never used. */
   #used = Uint8Array.of(1);
@@ -63,7 +65,7 @@ export class BlockFiles {
     this.#used[slot] = 1;
     this.#cursor = slot + 1;
     this.added += 1;
-    this.#unwritten.set(slot, block);
+    this.#unwritten.set(slot, this.#scratch.copy(block));
     return slot;
   }
 
@@ -83,6 +85,7 @@ export class BlockFiles {
         writeAll(descriptor, Buffer.concat(blocks).subarray(done), position + done);
       for (const slot of run) this.#unwritten.delete(slot);
     }
+    this.#scratch.clear();
   }
 
   /** As `Files.read`, without looking at checksums. @throws StateDamaged */

@@ -14,11 +14,12 @@ export interface Files {
 export interface EditableFiles extends Files {
   /** Anything below `path` is removed, unless `entry` is a directory. */
   set(path: string, entry: Entry | undefined): void;
-  /** Keeps one block, which the caller will not change. */
+  /** Keeps a copy of one block. */
   add(block: Buffer): readonly [slot: number, checksum: number];
 }
 
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
+const WHOLE = Buffer.alloc(BLOCK_BYTES);
 
 export const checksumOfBlock = (block: Buffer): number => crc32(block) | 0;
 
@@ -74,10 +75,9 @@ function storeBlocks(
   for (let start = first * BLOCK_BYTES; start < end; start += BLOCK_BYTES) {
     let block = bytes.subarray(Math.max(0, start - offset), start + BLOCK_BYTES - offset);
     if (block.length < BLOCK_BYTES) {
-      const whole = Buffer.allocUnsafe(BLOCK_BYTES);
-      files.read(old, start / BLOCK_BYTES, whole);
-      block.copy(whole, Math.max(0, offset - start));
-      block = whole;
+      files.read(old, start / BLOCK_BYTES, WHOLE);
+      block.copy(WHOLE, Math.max(0, offset - start));
+      block = WHOLE;
     }
     if (block.equals(ZEROS)) blocks.push(0, 0);
     else blocks.push(...files.add(block));

@@ -79,8 +79,11 @@ export function sizeOf(operation: Operation): number {
   return size;
 }
 
-export function encode(operations: readonly Operation[]): Buffer {
-  const buffer = Buffer.allocUnsafe(operations.reduce((sum, it) => sum + sizeOf(it), 1));
+export function encode(
+  operations: readonly Operation[],
+  allocate = (length: number): Buffer => Buffer.allocUnsafe(length),
+): Buffer {
+  const buffer = allocate(operations.reduce((sum, it) => sum + sizeOf(it), 1));
   let at = buffer.writeUInt8(FORMAT);
   for (const operation of operations) {
     const code = TYPES.indexOf(operation.type);

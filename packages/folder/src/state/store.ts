@@ -1,6 +1,6 @@
 import { StateDamaged } from '@bellwether/cluster';
 import { isShortage } from '../errors.ts';
-import { onBuffersUsed } from '../garbage.ts';
+import { limitGarbage, onBuffersUsed } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { pace } from '../pace.ts';
 import { BlockFiles } from './block-files.ts';
@@ -113,6 +113,7 @@ export class Store implements EditableFiles {
     const bytes = this.unwrittenBytes;
     this.#blocks.write();
     onBuffersUsed(bytes);
+    if (bytes >= FOLDER_LIMITS.commandBytes) limitGarbage();
     if (this.#unwritten.length > 0) this.#unsaved.push(encode(this.#unwritten));
     this.#unwritten = [];
     this.#written = this.tree.position;

@@ -19,6 +19,8 @@ export interface DataStanding {
   readonly offer?: Offer | undefined;
   /** An operator has marked its folders to replace the cluster's. */
   readonly isChosen?: boolean | undefined;
+  /** Its id in the folders' group. */
+  readonly node?: number | undefined;
 }
 
 export interface Peer {

@@ -1,7 +1,7 @@
 /* What a running program does that the gate does not cover, as far as /proc shows it. */
-import { closeSync, constants, openSync } from 'node:fs';
-import { readdir, readFile, readlink, stat } from 'node:fs/promises';
-import { type FolderReplica, journalModeOf } from '@bellwether/folder';
+import { closeSync, openSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { Descriptor, type FolderReplica, journalModeOf } from '@bellwether/folder';
 import { isLoopback } from '../../node/http/origin-rule.ts';
 import { listeningAddresses } from '../process/listening.ts';
 
@@ -30,14 +30,13 @@ export async function findHazards(
     for (const [, path = ''] of maps.matchAll(SHARED_WRITABLE))
       if (!/(-shm| \(deleted\))$/.test(path) && replica.covers(path) === 'replicated')
         mapped.add(path);
-    for (const descriptor of await readdir(`/proc/${pid}/fd`).catch(() => [])) {
-      const link = `/proc/${pid}/fd/${descriptor}`;
-      const path = await readlink(link).catch(() => '');
+    for (const descriptor of Descriptor.of(pid)) {
+      const path = descriptor.target();
       links.add(path);
       const isElsewhere =
         path.startsWith('/') && !TEMPORARY.test(path) && replica.covers(path) === 'outside';
-      if (isElsewhere && (await isWrittenDatabase(link, path).catch(() => false)))
-        outside.add(path);
+      const isWritten = isElsewhere && descriptor.state().access === 'both';
+      if (isWritten && (await isDatabase(path).catch(() => false))) outside.add(path);
     }
   }
   const isExposed = (address: string): boolean => {
@@ -48,10 +47,8 @@ export async function findHazards(
   return { exposed, mapped: [...mapped], outside: [...outside] };
 }
 
-async function isWrittenDatabase(link: string, path: string): Promise<boolean> {
-  const info = await readFile(link.replace('/fd/', '/fdinfo/'), 'latin1');
-  const flags = parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? '0', 8);
-  if ((flags & constants.O_RDWR) === 0 || !(await stat(path)).isFile()) return false;
+async function isDatabase(path: string): Promise<boolean> {
+  if (!(await stat(path)).isFile()) return false;
   const descriptor = openSync(path, 'r');
   try {
     return journalModeOf(descriptor) !== undefined;

@@ -5,13 +5,18 @@ import {
   FolderReplica,
   type FolderStatus,
 } from '@bellwether/folder';
-import { type AnyGroup, diskOutageOf, missingCopyOf } from '@bellwether/cluster/internal';
+import {
+  type AnyGroup,
+  diskOutageOf,
+  keepYoungSize,
+  missingCopyOf,
+} from '@bellwether/cluster/internal';
 import type { Logger } from '../../common/log/logger.ts';
 import { UserError } from '../../common/user-error.ts';
 import type { Obstacle } from '../decisions/standing.ts';
 import { DATA_LIMITS } from '../limits.ts';
 import type { DataSettings, RunSettings } from '../settings.ts';
-import { replicasOf, type RunApp } from '../shared-state.ts';
+import { holderAmong, replicasOf, type RunApp } from '../shared-state.ts';
 import { COPYING, type DataStanding, obstacleOf } from './fitness.ts';
 import { Offers } from './offers.ts';
 import { Warnings } from './warnings.ts';
@@ -37,6 +42,8 @@ export class ProgramData {
   #onChange = (): void => undefined;
   #obstacleSinceMs = performance.now();
   #isAnnounced = false;
+  /** The tenure whose replica this one has asked to lead the group. */
+  #followed: number | undefined;
 
   /** @throws UserError */
   constructor(app: RunApp, settings: RunSettings, log: Logger) {
@@ -64,6 +71,7 @@ export class ProgramData {
     const { signal } = this.#closed;
     const options = { signal, compareReplicas: 'results' } as const;
     const request = { name: FOLDER_GROUP, kind: 'folder', options } as const;
+    keepYoungSize();
     this.#onChange = onChange;
     this.#timer = setInterval(this.#look, DATA_LIMITS.lookMs);
     this.#app.members.on('change', this.#look);
@@ -116,13 +124,29 @@ export class ProgramData {
       this.#offers.update(status.unadopted, status.unadopted.length > 0 && hasRival());
     const offer = status?.unadopted.length ? this.#offers.current : undefined;
     const before = this.obstacle;
-    this.standing = { offer, isChosen: status !== undefined && status.chosen.length > 0 };
+    this.standing = {
+      offer,
+      isChosen: status !== undefined && status.chosen.length > 0,
+      node: this.#group?.id,
+    };
     this.obstacle =
       status === undefined ? COPYING : status.isActive ? undefined : this.judge(status);
     if (!isDeepStrictEqual(before, this.obstacle)) this.#onObstacle(before);
     this.#announce();
+    this.#followProgram();
     this.#onChange();
   };
+
+  /** A commit takes one round trip less if the active replica leads. One try per tenure cannot flap. */
+  #followProgram(): void {
+    const group = this.#group;
+    if (group?.leadership.role !== 'leader') return;
+    const { tenure, data } = holderAmong(replicasOf(this.#app)) ?? {};
+    if (data?.node === undefined || tenure === this.#followed) return;
+    if (!group.status.raft.membership.voters.includes(data.node)) return;
+    this.#followed = tenure;
+    if (data.node !== group.id) group.transferLeadership(data.node).catch(() => undefined);
+  }
 
   /** With what the log and the survey know. */
   #currentStatus(): FolderStatus | undefined {

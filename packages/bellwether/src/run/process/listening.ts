@@ -1,7 +1,8 @@
 /* The ports on which a program listens. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { SocketAddress, type TcpSocketConnectOpts } from 'node:net';
 import { endianness } from 'node:os';
+import { Descriptor } from '@bellwether/folder';
 import { ProgramSocket } from './program-socket.ts';
 
 /** A program that listens on "localhost" may have either. */
@@ -64,9 +65,7 @@ export function listeningAddresses(links: ReadonlySet<string>): readonly string[
 }
 
 export const linksOf = (pid: number): readonly string[] =>
-  orEmpty(() => readdirSync(`/proc/${pid}/fd`)).flatMap((descriptor) =>
-    orEmpty(() => [readlinkSync(`/proc/${pid}/fd/${descriptor}`)]),
-  );
+  Descriptor.of(pid).map((it) => it.target());
 
 /** The kernel prints an address as hexadecimal words in the machine's byte order. */
 function addressOf(text: string): string {

@@ -71,6 +71,11 @@ export function keepThreadsSmall(): void {
   setFlagsFromString('--max-semi-space-size=2');
 }
 
+/** Stops the growth of this thread's young generation, until the next thread starts. */
+export function keepYoungSize(): void {
+  setFlagsFromString('--semi-space-growth-factor=1');
+}
+
 /** Only keeps the compiler from removing the allocations. */
 const garbage: unknown[] = [];
 const GARBAGE_SLOTS = 8_192;
