@@ -40,8 +40,9 @@ function cluster(
       if (message.type === 'LeaseRenewal') asked.push(message.to);
     };
     const transport = { send };
+    const upkeep: { fullDisk?: Error } = {};
     const leases = new Leases(
-      { id, core, transport } as unknown as LocalNode,
+      { id, core, transport, log: { upkeep } } as unknown as LocalNode,
       {
         post: (it) =>
           it.type === 'leaseExpired' &&
@@ -50,7 +51,7 @@ function cluster(
       },
       () => nowMs,
     );
-    return { core, leases };
+    return { core, leases, upkeep };
   });
   const node = (id: number) => nodes[id - 1]!;
   const run = (durationMs: number): void => {
@@ -77,7 +78,8 @@ function cluster(
       leases.checkMembership();
     }
   };
-  node(HOLDER).leases.own.onRequest({ key: 7, durationMs: leaseMs, memory: hold.memory });
+  const request = { key: 7, durationMs: leaseMs, memory: hold.memory };
+  node(HOLDER).leases.own.onRequest({ ...request, expiresOnSilence: isStrict });
   for (const id of isStrict ? [LEADER, THIRD] : []) {
     const { memory } = new SharedHold(undefined, () => nowMs);
     node(id).leases.own.onRequest({ key: id, durationMs: leaseMs, memory, expiresOnSilence: true });
@@ -95,6 +97,16 @@ describe('a lease', () => {
     expect(expiries).toEqual([[1, false]]);
     run(5_000);
     expect(expiries).toHaveLength(1);
+  });
+
+  it.each([
+    [true, [[1, false]]],
+    [false, []],
+  ])("ends with the room in its holder's log, if it is strict: %s", (isStrict, expected) => {
+    const { node, run, expiries } = cluster(undefined, { isStrict });
+    node(HOLDER).upkeep.fullDisk = new Error('no space left on device');
+    run(1_300);
+    expect(expiries).toEqual(expected);
   });
 
   it('is renewed with a voter that it does not need only once a second', () => {

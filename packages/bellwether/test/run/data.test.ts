@@ -139,6 +139,13 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     expect(await get('farewell')).toBe(`c ${pid}`);
   });
 
+  it("makes the active replica the leader of the folder's group", async () => {
+    for (const replica of [b, a]) {
+      await switchTo(replica);
+      await expect.poll(() => replica.metric('group_is_leader{group="data"}'), WAIT).toBe(1);
+    }
+  });
+
   it('holds the output of a TCP port until a majority has the changes', async () => {
     await untilReady(b, c);
     const socket = connect(a.ports.tcp, '127.0.0.1');

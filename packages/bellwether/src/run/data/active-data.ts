@@ -172,10 +172,10 @@ export class ActiveData {
       log.event('dataStalled', `this replica ${stall.what}; ${advice}`);
     if (!isStalled && data.stall) log.event('dataReady', 'changes are replicated again');
     data.stall = isStalled ? stall : undefined;
-    if (isStalled && follower.stalledMs > settings.waitTimeoutMs)
-      follower.refuse(
-        new Error(`no change was replicated for ${formatDuration(settings.waitTimeoutMs)}`),
-      );
+    // Output that waited for this replica's own disk would hold up the move to another.
+    const waitMs = data.status?.problem ? DATA_LIMITS.stalledMs : settings.waitTimeoutMs;
+    if (isStalled && follower.stalledMs > waitMs)
+      follower.refuse(new Error(`no change was replicated for ${formatDuration(waitMs)}`));
     if (performance.now() >= this.#inspectMs) void this.#inspectInTurn();
   }
 

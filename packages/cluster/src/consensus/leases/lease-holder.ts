@@ -13,6 +13,7 @@ const NEVER_MS = 2 ** 42;
 
 export interface LeasingNode extends LocalNode {
   readonly witness?: Pick<NodeWitness, 'isConfigured' | 'peers'>;
+  readonly log?: { readonly upkeep: { readonly fullDisk: Error | undefined } };
 }
 
 /** One renewal, and its answers so far. */
@@ -124,8 +125,10 @@ export class LeaseHolder {
     if (sinceMs >= intervalMs) this.#renew(this.#lease);
   }
 
-  #renew({ durationMs }: LeaseRequest): void {
-    const { id, core } = this.#owner;
+  #renew({ durationMs, expiresOnSilence }: LeaseRequest): void {
+    const { id, core, log } = this.#owner;
+    // Without room in its log, this member can neither use its locks nor release them.
+    if (expiresOnSilence === true && log?.upkeep.fullDisk !== undefined) return;
     const membership = this.#membership!;
     // It identifies the round.
     const sentMs = Math.max(this.#nowMs(), (this.#rounds.at(-1)?.sentMs ?? 0) + 0.001);
