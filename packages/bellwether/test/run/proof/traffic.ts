@@ -20,46 +20,23 @@ export interface Outcome {
   readonly body: string;
 }
 
-/** Sends requests through every replica over keep-alive connections, until `stop`. */
-export class Traffic {
+/** Requests over keep-alive connections, and their outcomes. */
+export class Requests {
   /** In the order of their ends. */
   readonly outcomes: Outcome[] = [];
   readonly #agent = new Agent({ keepAlive: true });
-  readonly #open = new Map<Promise<unknown>, number>();
-  readonly #timer: NodeJS.Timeout;
   #sent = 0;
-
-  /** @param urls by host */
-  constructor(urls: ReadonlyMap<number, string>) {
-    let round = 0;
-    this.#timer = setInterval(() => {
-      const method = (round += 1) % 4 === 0 ? 'GET' : 'POST';
-      for (const [via, url] of urls) {
-        if ([...this.#open.values()].filter((it) => it === via).length >= OPEN_MAX) continue;
-        const sent: Promise<unknown> = this.#send(via, url, method).then(() =>
-          this.#open.delete(sent),
-        );
-        this.#open.set(sent, via);
-      }
-    }, INTERVAL_MS);
-  }
 
   /** The finished requests that were sent at this time or later. */
   since(timeMs: number): readonly Outcome[] {
     return this.outcomes.filter(({ sentMs }) => sentMs >= timeMs);
   }
 
-  /** Waits for the requests that are under way now. */
-  async untilAnswered(): Promise<void> {
-    await Promise.all(this.#open.keys());
-  }
-
   stop(): void {
-    clearInterval(this.#timer);
     this.#agent.destroy();
   }
 
-  async #send(via: number, url: string, method: Outcome['method']): Promise<void> {
+  protected async send(via: number, url: string, method: Outcome['method']): Promise<void> {
     const [id, sentMs] = [`${via}-${(this.#sent += 1)}`, Date.now()];
     const options = { method, agent: this.#agent, signal: AbortSignal.timeout(REQUEST_MS_MAX) };
     const answer = await new Promise<Pick<Outcome, 'status' | 'body'>>((resolve, reject) => {
@@ -70,5 +47,37 @@ export class Traffic {
         .end(method === 'POST' ? id : undefined);
     }).catch(({ code, message }: NodeJS.ErrnoException) => ({ status: `${code}`, body: message }));
     this.outcomes.push({ id, method, via, sentMs, endedMs: Date.now(), ...answer });
+  }
+}
+
+/** Sends requests through every replica, until `stop`. */
+export class Traffic extends Requests {
+  readonly #open = new Map<Promise<unknown>, number>();
+  readonly #timer: NodeJS.Timeout;
+
+  /** @param urls by host */
+  constructor(urls: ReadonlyMap<number, string>) {
+    super();
+    let round = 0;
+    this.#timer = setInterval(() => {
+      const method = (round += 1) % 4 === 0 ? 'GET' : 'POST';
+      for (const [via, url] of urls) {
+        if ([...this.#open.values()].filter((it) => it === via).length >= OPEN_MAX) continue;
+        const sent: Promise<unknown> = this.send(via, url, method).then(() =>
+          this.#open.delete(sent),
+        );
+        this.#open.set(sent, via);
+      }
+    }, INTERVAL_MS);
+  }
+
+  /** Waits for the requests that are under way now. */
+  async untilAnswered(): Promise<void> {
+    await Promise.all(this.#open.keys());
+  }
+
+  override stop(): void {
+    clearInterval(this.#timer);
+    super.stop();
   }
 }
