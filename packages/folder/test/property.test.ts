@@ -91,7 +91,7 @@ class Run {
     if (choice === 0) await cluster.repair(standby);
     else if (choice === 1) await cluster.repair(active);
     else if (choice === 2) await standby.replica.machine.flush();
-    else if (choice === 3)
+    else if (choice === 3 || choice > 24)
       await Promise.all(cluster.members.map((it) => it.replica.verify().catch(() => undefined)));
     else if (choice === 4) {
       await cluster.down(standby, 'crash');

@@ -55,7 +55,7 @@ export class Contents {
     if (path === base) database.onDatabaseEvent(type);
     else if (path.endsWith('-wal')) database.onWalEvent(type);
     else return 'never';
-    changes.add(base, 'wal');
+    changes.add(base, path === base && type === 'rename' ? type : 'wal');
     return 'now';
   }
 
