@@ -124,3 +124,4 @@ export { portOf } from './service/witness/witness-port.ts';
 export { WITNESS_LIMITS } from './shared/witness/limits.ts';
 export * from './library/app-outbox.ts';
 export { requireNodeJs } from './service/node-runtime.ts';
+export { databaseFactsOf } from './library/database-facts.ts';

@@ -23,6 +23,17 @@ export interface Situation {
   readonly nowMs: number;
 }
 
+/** A cluster's first replica answers before it has joined. */
+export const JOINING: ProgramReport = {
+  problems: [
+    {
+      name: 'programNotReady',
+      what: 'this replica is still joining, and does not know of the program yet',
+      advice: 'if that lasts, start the other replicas',
+    },
+  ],
+};
+
 export function reportOf(situation: Situation): ProgramReport {
   const { own, isConnected, data } = situation;
   const leaving = own.isLeaving && !hasTakenBack(own);

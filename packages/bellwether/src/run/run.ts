@@ -16,7 +16,7 @@ import { Router } from './forward/router.ts';
 import { Forwarding } from './forwarding.ts';
 import { warningOfCommand } from './process/command.ts';
 import { killOrphans } from './process/orphans.ts';
-import { reportOf } from './report.ts';
+import { JOINING, reportOf } from './report.ts';
 import type { RunSettings } from './settings.ts';
 import { holderAmong, type Metadata, type RunApp } from './shared-state.ts';
 import { handleSignals } from './signals.ts';
@@ -186,7 +186,7 @@ export class Run {
   }
 
   #report(): ProgramReport {
-    if (this.#joined === undefined) return {};
+    if (this.#joined === undefined) return JOINING;
     const { own, replicas, record, isConnected } = this.#joined.supervisor;
     const { counts, waiting } = this.#router;
     const traffic = { ...counts, waiting, clients: this.#ports.clients };

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isFrozen, poll, SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
-import { call, type Supervisor, Supervisors, WAIT, WHY_NO_RUN } from './supervisors.ts';
+import { bellwether, call, type Supervisor, Supervisors, WAIT, WHY_NO_RUN } from './supervisors.ts';
 
 const PROGRAM = [
   process.execPath,
@@ -95,8 +95,9 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     place(b, 'notes', 'of b');
     place(b, 'deep/extra', 'only b has this');
     place(c, 'notes', 'of c');
+    fs.mkdirSync(at('backups'));
     for (const it of group.all) {
-      configure(it);
+      configure(it, [...dataOf(it), '--backup-dir', at('backups')]);
       it.start();
     }
   });
@@ -131,6 +132,24 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
       await expect.poll(() => read(pathOn(it, 'notes')), WAIT).toBe('of c');
     }
     await expect.poll(health, WAIT).toMatch(/b has set aside .* and 1 more/);
+  });
+
+  it('has the adopted folder in its first scheduled backup', async () => {
+    const first = await poll('a backup', WAIT.timeout, () =>
+      fs
+        .readdirSync(at('backups'))
+        .sort()
+        .find((name) => name.endsWith('.backup')),
+    );
+    const { code, output } = await group.command(
+      'restore',
+      at('backups', first),
+      '--data',
+      '--to',
+      at('first'),
+    );
+    expect(code, output).toBe(0);
+    expect(fs.readdirSync(at('first', 'data'))).toContain('notes');
   });
 
   it('keeps what the program writes on SIGTERM in a switchover', async () => {
@@ -311,6 +330,20 @@ describe.skipIf(WHY_NO_DISKS)(titled('a folder on small disks', WHY_NO_DISKS), S
       (await health()).includes('replica c has a full disk');
     expect(await fillUntil(c, isReported)).toEqual(new Set([200]));
     expect(await write(a)).toBe(200);
+    const move = async (): Promise<string> => {
+      const successor = (await a.instance()).replica === 'a' ? b : a;
+      await switchTo(successor);
+      return successor.name;
+    };
+    await fillUntil(c, () => move().then(() => /state\/log-.*ENOSPC/.test(c.logTail)));
+    // It knows of no further move, so it passes commands on to the others.
+    const onlyC = { ...group.environment, BELLWETHER_DISCOVERY: `127.0.0.1:${c.ports.cluster}` };
+    for (let moves = 0; moves < 2; moves++) {
+      const expected = `has been running on ${await move()}`;
+      await expect
+        .poll(async () => (await bellwether(['health'], onlyC)).output, WAIT)
+        .toContain(expected);
+    }
     disks.get(c)!.empty();
     await expectAllOn(c);
   });

@@ -3,6 +3,7 @@ import { ClusterError, isClusterError } from '@bellwether/cluster';
 import {
   type BackupSource,
   checkKind,
+  databaseFactsOf,
   encodeArchive,
   GroupBackups,
   type Image,
@@ -27,6 +28,7 @@ import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { BackupFiles, TreeRestore } from '../backend.ts';
 import { contentsOfTree, isTreeBackupOf } from '../backups/tree-contents.ts';
+import type { AppGroup } from '../groups/app-groups.ts';
 import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
 
@@ -66,7 +68,7 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     // An application's first backup may precede its first database.
     isOutdated: () =>
       wasSavedWithoutGroups && parts.groups?.all.some(({ state }) => state === 'open') === true,
-    isPremature: () => parts.groups?.all.some(({ state }) => state === 'opening') === true,
+    isPremature: () => parts.groups?.all.some(awaitsData) === true,
     save: (file, downGroups) => {
       wasSavedWithoutGroups = catalogue.groups.size === 0 && !parts.groups?.all.length;
       return take('schedule', async (backup) => {
@@ -97,6 +99,11 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
       ),
   };
 }
+
+/** A folder is open before it has been adopted. */
+const awaitsData = ({ state, stateMachine }: AppGroup): boolean =>
+  state === 'opening' ||
+  (state === 'open' && databaseFactsOf(stateMachine)?.isImporting() === true);
 
 function imageOf(replica: Replica, tree: BackupContent, groups: GroupBackups): Promise<Image> {
   const { consensus, settings, wallMs } = replica.options;

@@ -112,7 +112,7 @@ export class EmbeddedBackend implements Backend {
         groups: this.groups,
         streams: this.streams,
         server: () => (this.#isAccepting && !this.#isClosing ? this.#server : undefined),
-        problem: () => this.#node.problem,
+        problem: () => this.#node.problem ?? this.#whyOthersServeBetter,
       },
       platform.processLimits,
     );
@@ -303,6 +303,13 @@ export class EmbeddedBackend implements Backend {
   }
 
   /** Only a replica that every write needs is sure to have the mark of the first script. */
+  /** A replica with a full disk falls behind, so scripts and commands should ask another. */
+  get #whyOthersServeBetter(): string | undefined {
+    const { repair, peers = [] } = this.#server?.replica.status ?? {};
+    const hasOthers = peers.some(({ connected }) => connected);
+    return repair?.cause === 'diskFull' && hasOthers ? repair.message : undefined;
+  }
+
   get #mayHaveScripts(): boolean {
     if ((this.#settings.secret ?? this.#settings.tls) === undefined) return false;
     const { id = 0, membership } = this.#server?.replica.status?.raft ?? {};
