@@ -302,7 +302,6 @@ export class EmbeddedBackend implements Backend {
     return this.#stopLastServer();
   }
 
-  /** Only a replica that every write needs is sure to have the mark of the first script. */
   /** A replica with a full disk falls behind, so scripts and commands should ask another. */
   get #whyOthersServeBetter(): string | undefined {
     const { repair, peers = [] } = this.#server?.replica.status ?? {};
@@ -310,6 +309,7 @@ export class EmbeddedBackend implements Backend {
     return repair?.cause === 'diskFull' && hasOthers ? repair.message : undefined;
   }
 
+  /** Only a replica that every write needs is sure to have the mark of the first script. */
   get #mayHaveScripts(): boolean {
     if ((this.#settings.secret ?? this.#settings.tls) === undefined) return false;
     const { id = 0, membership } = this.#server?.replica.status?.raft ?? {};
