@@ -109,15 +109,17 @@ export class Outbox implements EditableFiles {
     return this.#stored(path, offset, bytes.length).equals(bytes);
   }
 
+  write(path: string, offset: number, bytes: Buffer): void {
+    if (bytes.length > 0)
+      this.#edit({ type: 'write', path, offset, bytes: this.#scratch.copy(bytes) });
+  }
+
   /** Sends those of these bytes that the draft does not have, block by block. */
   update(path: string, offset: number, bytes: Buffer): void {
     const stored = this.#stored(path, offset, bytes.length);
     if (stored.equals(bytes)) return;
-    const send = (from: number, to: number): void => {
-      if (from >= to) return;
-      const part = this.#scratch.copy(bytes.subarray(from, to));
-      this.#edit({ type: 'write', path, offset: offset + from, bytes: part });
-    };
+    const send = (from: number, to: number): void =>
+      this.write(path, offset + from, bytes.subarray(from, to));
     let from = 0;
     for (let at = 0, end = 0; at < bytes.length; at = end) {
       end = Math.min(bytes.length, blocksIn(offset + at + 1) * BLOCK_BYTES - offset);

@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { FOLDER_LIMITS } from '../limits.ts';
+import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { readAt } from '../local/files.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
 import { withFile } from '../local/sqlite-files.ts';
@@ -200,7 +200,9 @@ export class WalDatabase {
       const [offset, bytes] = [(page - 1) * run.pageBytes, run.readPage(place, CHUNK)];
       isWhole &&= bytes.length === run.pageBytes;
       this.#newer?.add(offset);
-      outbox.update(this.#path, offset, bytes);
+      // In a large database, comparing the page's one block would mean a read from the disk.
+      if (run.pageBytes === BLOCK_BYTES) outbox.write(this.#path, offset, bytes);
+      else outbox.update(this.#path, offset, bytes);
       await step(this.#path);
     }
     if (isWhole && isIntact()) return commits;
