@@ -135,11 +135,8 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
   });
 
   it('has the adopted folder in its first scheduled backup', async () => {
-    const first = await poll('a backup', WAIT.timeout, () =>
-      fs
-        .readdirSync(at('backups'))
-        .sort()
-        .find((name) => name.endsWith('.backup')),
+    const first = await poll('a backup', WAIT.timeout, async () =>
+      (await fs.promises.readdir(at('backups'))).sort().find((name) => name.endsWith('.backup')),
     );
     const { code, output } = await group.command(
       'restore',
