@@ -17,7 +17,7 @@ import { addImport, addInspect } from './migrate/import-command.ts';
 import { addTakeover } from './migrate/takeover-command.ts';
 import { addMeasure } from './plan/measure-command.ts';
 import { addPlan } from './plan/plan-command.ts';
-import { addRecipes } from './recipes/recipes-command.ts';
+import { addLocks, addQueues, addServices } from './recipes/recipes-command.ts';
 import { addRun } from './run/run-command.ts';
 import { addSwitchover } from './run/switchover-command.ts';
 import { bareProgram } from './run-program.ts';
@@ -32,20 +32,17 @@ import { addUpgradeCheck } from './status/upgrade-check-command.ts';
 
 const PROGRAM_HELP = `
 Examples:
-  bellwether dev                       three nodes on this machine, clients on ports 2181 to 2183
-  bellwether health                    check the cluster and show what needs fixing
-  bellwether create /greeting hello    commands on znodes: create, get, set, ls, watch, delete, shell
-  bellwether serve /etc/bellwether.yaml
-  bellwether serve zoo.cfg             a ZooKeeper configuration works unchanged
-  bellwether run --port 8080:3000 -- npm start    failover for any program
-  bellwether plan --nodes 5 --mtbf 90d --html report.html
-  bellwether simulate --seeds 10000 --minutes 10
+  bellwether run --local --port 8080:3000 -- npm start   try a failover of your own program
+  bellwether dev                                         three servers on ports 2181 to 2183
+  bellwether serve zoo.cfg                               one server, with ZooKeeper's settings
+  bellwether health                                      show what needs fixing
 
+"bellwether COMMAND --help" explains a command. The manual begins at docs/README.md in the package.
+
+To reach an application or "bellwether run", set its BELLWETHER_DISCOVERY and BELLWETHER_SECRET.
 Select servers with --server, or for all commands with BELLWETHER_SERVER=host:port,...
 --tls or --ca FILE connects over TLS, as do BELLWETHER_TLS=1 and BELLWETHER_TLS_CA=FILE.
 On a node, --config FILE or BELLWETHER_CONFIG=FILE uses its own address and keys.
-With BELLWETHER_DISCOVERY and BELLWETHER_SECRET, health, locks, queues, backup, keep, sql and
-switchover reach an application.
 
 Exit codes: 0 success, 1 failure, 2 invalid arguments or configuration, 70 a node stopped
 because it was unsafe to continue. "bellwether health" has its own codes.`;
@@ -70,33 +67,44 @@ and can be started and added:
  */
 export function buildProgram(onExitCode: (code: number) => void): Command {
   const program = bareProgram().addHelpText('after', PROGRAM_HELP);
-  addDev(program, onExitCode);
-  addServe(program, onExitCode);
+  program.commandsGroup('Keep an existing program running:');
   addRun(program, onExitCode);
   addSwitchover(program);
-  addKeys(program);
-  addShell(program, onExitCode);
+  program.commandsGroup('Work with an application that uses joinCluster:');
   addSql(program, onExitCode);
-  addHealth(program, onExitCode);
-  addRecipes(program, onExitCode);
-  addStatus(program, onExitCode);
-  addFailovers(program, onExitCode);
+  addQueues(program, onExitCode);
+  program.commandsGroup('Run ZooKeeper-compatible servers:');
+  addDev(program, onExitCode);
+  addServe(program, onExitCode);
   addMembers(program, onExitCode);
   addGroups(program, onExitCode);
   addTransfer(program, onExitCode);
   addUpgradeCheck(program, onExitCode);
   addPrepareStop(program, onExitCode);
-  addCertificates(program, onExitCode);
+  program.commandsGroup("Read and write a server's data (znodes):");
+  addKeys(program);
+  addShell(program, onExitCode);
+  program.commandsGroup('Move from ZooKeeper:');
+  addInspect(program, onExitCode);
+  addImport(program, onExitCode);
+  addTakeover(program, onExitCode);
+  program.commandsGroup('Check a cluster:');
+  addHealth(program, onExitCode);
+  addStatus(program, onExitCode);
+  addFailovers(program, onExitCode);
+  addLocks(program, onExitCode);
+  addServices(program, onExitCode);
+  program.commandsGroup('Back up and recover:');
   addBackup(program, onExitCode);
   addHistory(program, onExitCode);
   addRecover(program, onExitCode);
   addKeep(program, onExitCode);
-  addInspect(program, onExitCode);
-  addImport(program, onExitCode);
-  addTakeover(program, onExitCode);
+  program.commandsGroup('Plan and prepare:');
+  addCertificates(program, onExitCode);
   addPlan(program, onExitCode);
   addMeasure(program, onExitCode);
   addSimulate(program, onExitCode);
+  program.commandsGroup('Other commands:').helpCommand(true);
   program
     .command('version')
     .description('print the version')

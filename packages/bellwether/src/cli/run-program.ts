@@ -11,7 +11,7 @@ const COMMANDER_FAILED = 1;
 
 export function bareProgram(): Command {
   return new Command('bellwether')
-    .description("A highly available single-leader cluster that speaks ZooKeeper's protocol.")
+    .description('Keeps a service running when one of its machines fails.')
     .option('--debug', 'show stack traces of errors')
     .version(packageVersion(), '-V, --version', 'print the version')
     .exitOverride();

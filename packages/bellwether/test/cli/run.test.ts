@@ -15,6 +15,14 @@ describe('the command line', () => {
     expect((await outcomeOf('--help')).code).toBe(0);
   });
 
+  test('groups its commands by reader', async () => {
+    const { out } = await outcomeOf('--help');
+    expect(out).toMatch(/^Keep an existing program running:\n {2}run /m);
+    expect(out).toMatch(/^Work with an application that uses joinCluster:\n {2}sql /m);
+    expect(out).toMatch(/^Run ZooKeeper-compatible servers:\n {2}dev /m);
+    expect(out).not.toMatch(/^Commands:/m);
+  });
+
   test.each([
     [['sttus']],
     [['sttus', '--help']],

@@ -39,9 +39,18 @@ const row = (...cells: readonly string[]): string =>
 const linkTo = (heading: string, text = heading): string =>
   `[${text}](#${heading.toLowerCase().replaceAll(' ', '-')})`;
 
+const groupOf = ({ command }: Named): string =>
+  command.helpGroup() || (command.parent?.helpGroup() ?? '');
+
+/** One table for each group of `bellwether --help`. */
 function overview(): string {
-  const rows = commands.map(({ name, command }) => row(linkTo(name), command.description()));
-  return [row('command', 'purpose'), row('---', '---'), ...rows].join('\n');
+  const tables = [...new Set(commands.map(groupOf))].map((group) => {
+    const rows = commands
+      .filter((each) => groupOf(each) === group)
+      .map(({ name, command }) => row(linkTo(name), command.description()));
+    return [`${group}\n`, row('command', 'purpose'), row('---', '---'), ...rows].join('\n');
+  });
+  return tables.join('\n\n');
 }
 
 /** One table row for each option, with the text of `--help`. */

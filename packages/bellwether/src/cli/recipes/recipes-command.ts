@@ -23,7 +23,7 @@ Lists the instances that Bellwether's client or Curator's service discovery has 
 A service without ephemeral instances is found beside other services, or directly below /services
 or PATH. ${RIGHTS}`;
 
-export function addRecipes(program: Command, onExitCode: (code: number) => void): void {
+export function addLocks(program: Command, onExitCode: (code: number) => void): void {
   withApp(
     report(program, 'locks', 'show who holds each lock or leads each election, and who waits'),
   )
@@ -32,12 +32,18 @@ export function addRecipes(program: Command, onExitCode: (code: number) => void)
       const { showLocks } = await import('./locks.ts');
       onExitCode(await showLocks(path, options));
     });
+}
+
+export function addQueues(program: Command, onExitCode: (code: number) => void): void {
   withApp(report(program, 'queues', 'show the items and workers of each queue of an application'))
     .addHelpText('after', QUEUES_HELP)
     .action(async (path: string, options: RecipeOptions) => {
       const { showQueues } = await import('./queues.ts');
       onExitCode(await showQueues(path, options));
     });
+}
+
+export function addServices(program: Command, onExitCode: (code: number) => void): void {
   report(program, 'services', 'show the registered instances of each service')
     .addHelpText('after', SERVICES_HELP)
     .action(async (path: string, options: RecipeOptions) => {
