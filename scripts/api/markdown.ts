@@ -20,10 +20,15 @@ const KINDS: readonly (readonly [Entry['kind'], string])[] = [
 
 const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
 
-/** Converts a doc comment. Its examples are left out, because the guides have tested ones. */
+const EXAMPLE = /@example\s+(```[^]*?```)/;
+
+/** The code block of a comment's `@example`, or ''. The manual's tests compile it. */
+const exampleIn = (comment: string): string => EXAMPLE.exec(comment)?.[1] ?? '';
+
+/** Converts a doc comment, without its example. */
 function prose(comment: string): string {
   return comment
-    .replaceAll(/(?:@example\s+)?```[^]*?```|@example.*/g, '')
+    .replace(EXAMPLE, '')
     .replaceAll(/\{@link (\S+?)\}/g, '`$1`')
     .replaceAll(/(?<=[^.\s])(?=\n@)/g, '.')
     .replaceAll(/@(?:param|typeParam) (\w+)(?: -)?/g, '`$1`:')
@@ -65,10 +70,18 @@ class PageWriter {
       `# ${title}`,
       '<!-- Generated from the doc comments by `npm run generate -- api`. -->',
       introduction,
+      this.#mainEntries(),
       ...parts,
       ...this.#part('Types that are not exported', supporting),
     ];
     return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
+  }
+
+  #mainEntries(): string {
+    const links = byName(this.#page.entries)
+      .filter(({ heads }) => heads.some(({ comment }) => exampleIn(comment) !== ''))
+      .map(({ id }) => this.#link(id));
+    return links.length === 0 ? '' : `Entries with an example: ${links.join(', ')}.`;
   }
 
   #part(heading: string, entries: readonly Entry[]): readonly string[] {
@@ -89,7 +102,7 @@ class PageWriter {
       ...entry.heads.flatMap(({ signature, comment }) => {
         // The members show what a class or an interface inherits.
         const head = signature.replace(/^((?:abstract )?class|interface) \w+(?: .*)?$/, '');
-        return [head === '' ? '' : code(head), prose(comment)];
+        return [head === '' ? '' : code(head), prose(comment), exampleIn(comment)];
       }),
       [...own.map(item), ...this.#inherited(entry.members.filter(isInherited))].join('\n'),
       links.length === 0 ? '' : `See ${links.map((id) => this.#link(id)).join(', ')}.`,

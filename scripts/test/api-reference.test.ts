@@ -17,6 +17,12 @@ type Mode = 'fast' /** Flushes. */ | 'safe';
  * Opens a shop,
  * as in docs/start.md.
  * @deprecated Use {@link Shop}.
+ * @example
+ * \`\`\`ts
+ * open({
+ *   mode: 'safe',
+ * });
+ * \`\`\`
  */
 export declare function open(options: OpenOptions): Shop;
 export declare class Shop {
@@ -41,6 +47,8 @@ const page = apiPages(root, sources).get('shop.md')!;
 it.each([
   '`function open(options: OpenOptions): Shop`',
   'Opens a shop, as in [start.md](../start.md). **Deprecated.** Use `Shop`.',
+  "Use `Shop`.\n\n```ts\nopen({\n  mode: 'safe',\n});\n```\n",
+  'Entries with an example: [open](#open).',
   'See [OpenOptions](#openoptions), [Shop](#shop).',
   '- `constructor(name: string)`\n- `size: number`',
   '- `timeoutMs?: number` — Default: 5.',

@@ -75,6 +75,19 @@ export type ReadAnswer =
  * reject with `sessionExpired` and the client starts a new session.
  *
  * All operations reject with `ClientError`.
+ *
+ * Most programs set no option, or only `sessionTimeoutMs`, `tls`, and `auth` or `sasl`.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * await client.create('/greeting', 'hello');
+ * const { data, stat } = await client.getData('/greeting');
+ * await client.setData('/greeting', `${data} again`, { version: stat.version });
+ * await client.close();
+ * ```
  */
 export class Client extends WatchingClient {
   /**

@@ -30,6 +30,14 @@ export type DrizzleDatabase<S extends Schema = Record<string, never>> = BaseSQLi
  *
  * @param database a database, its `stale` view or the result of its `with`
  * @param config without `cache`, which would miss the writes of other replicas
+ * @example
+ * ```ts
+ * import { openDatabase } from 'bellwether/sqlite';
+ * import { drizzle, migrate } from 'bellwether/sqlite/drizzle';
+ *
+ * const orm = drizzle(await openDatabase({ dataDir: 'data' }));
+ * await migrate(orm, { migrationsFolder: 'drizzle' });
+ * ```
  */
 export function drizzle<S extends Schema = Record<string, never>>(
   database: Executor,

@@ -8,6 +8,15 @@ import { createClient } from './adapters/knex-client.ts';
  * Knex's `destroy` leaves the database open.
  *
  * @param database a database, its `stale` view or the result of its `with`
+ * @example
+ * ```ts
+ * import { openDatabase } from 'bellwether/sqlite';
+ * import { client } from 'bellwether/sqlite/knex';
+ * import createKnex from 'knex';
+ *
+ * const db = await openDatabase({ dataDir: 'data' });
+ * const knex = createKnex({ client: client(db), useNullAsDefault: true });
+ * ```
  */
 export function client(database: Executor): typeof Knex.Client {
   return createClient(database) as typeof Knex.Client;

@@ -11,6 +11,15 @@ import type { ResultSet } from './types.ts';
  * Returns the dialect for `new Kysely({ dialect })`. Kysely's `destroy` leaves the database open.
  *
  * @param database a database, its `stale` view or the result of its `with`
+ * @example
+ * ```ts
+ * import { openDatabase } from 'bellwether/sqlite';
+ * import { dialect } from 'bellwether/sqlite/kysely';
+ * import { Kysely } from 'kysely';
+ *
+ * const db = await openDatabase({ dataDir: 'data' });
+ * const kysely = new Kysely({ dialect: dialect(db) });
+ * ```
  */
 export function dialect(database: Executor): Dialect {
   return createDialect(database);

@@ -15,6 +15,15 @@ export interface PrismaOptions {
  * Returns the adapter for `new PrismaClient({ adapter })`. `$disconnect` leaves the database open.
  *
  * @param database a database, its `stale` view or the result of its `with`
+ * @example
+ * ```ts
+ * import { openDatabase } from 'bellwether/sqlite';
+ * import { adapter, migrate } from 'bellwether/sqlite/prisma';
+ *
+ * const db = await openDatabase({ dataDir: 'data' });
+ * await migrate(db, 'prisma/migrations');
+ * const options = { adapter: adapter(db) }; // for new PrismaClient(options)
+ * ```
  */
 export function adapter(database: Executor, options: PrismaOptions = {}): PrismaAdapter {
   const problem = problemInOptions(options, { timestampFormat: ['iso8601', 'unixepoch-ms'] });

@@ -113,6 +113,18 @@ interface AppParts<Metadata> {
 /**
  * One replica's view of a replicated application, from `joinCluster`. Objects with the same name
  * are the same object on every replica.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster();
+ * await app.lock('invoice:7').use(() => console.log('only one caller is here at a time'));
+ * const orderNumber = await app.counter('orders').add();
+ * const logins = app.rateLimit('login', { limit: 5, windowMs: 60_000 });
+ * const { allowed } = await logins.consume('ada');
+ * await app.close();
+ * ```
  */
 export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   /** The application's name. */
@@ -239,7 +251,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
-   * Runs `work` on exactly one of the replicas that declare this name, and on another when that one
+   * Runs `work` on at most one of the replicas that declare this name, and on another when that one
    * leaves. Singletons are spread evenly over the replicas. `work` must stop when its signal aborts.
    */
   singleton(

@@ -38,8 +38,26 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
  * It waits for as long as there is no cluster to join, and logs why. With `startWaitMs`, it
  * resolves after that time and keeps joining in the background. A `signal` makes it give up.
  *
+ * Most programs set only `name`, and leave the rest to the environment of each deployment:
+ * `discovery` finds the other replicas, `secret` protects their traffic, `expectedReplicas` says
+ * how many there are, and `dataDir` keeps the state on disk. A web server also sets `startWaitMs`
+ * and `closeOnSignals`. The other options tune rare cases.
+ *
  * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, LISTEN_FAILED, DATA_DIR_FAILED or ABORTED
  * @throws ClientError `cannotConnect`, with `servers`
+ * @example
+ * ```ts
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster({
+ *   name: 'shop',
+ *   discovery: 'app1,app2,app3',
+ *   secret: process.env['BELLWETHER_SECRET'],
+ *   dataDir: '/var/lib/shop',
+ * });
+ * console.log(`${app.replica.name} is one of ${app.members.size} replicas`);
+ * await app.close();
+ * ```
  */
 export async function joinCluster<Metadata = unknown>(
   options: JoinOptions<Metadata> = NO_OPTIONS,
@@ -60,6 +78,14 @@ export async function joinCluster<Metadata = unknown>(
  *
  * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, UNREACHABLE, VERSION_NOT_SUPPORTED or ABORTED
  * @throws ClientError `cannotConnect`, with `servers`
+ * @example
+ * ```ts
+ * import { connectToCluster } from 'bellwether';
+ *
+ * const app = await connectToCluster({ name: 'shop' }); // reads the replicas' variables
+ * await app.queue('mail').put({ to: 'ada@example.com' });
+ * await app.close();
+ * ```
  */
 export async function connectToCluster<Metadata = unknown>(
   options: ConnectToClusterOptions<Metadata> = NO_OPTIONS,

@@ -69,6 +69,16 @@ export interface TestApp<Parts = unknown> extends TestNodes<TestReplica<Parts>> 
  * Resolves when `setup` has run on every replica.
  *
  * @throws TypeError for an invalid option; otherwise what `joinCluster` or `setup` throws
+ * @example
+ * ```ts
+ * import { startTestApp } from 'bellwether/testing';
+ *
+ * const shop = await startTestApp();
+ * await shop.node(1).app.map('prices').set('tea', 3);
+ * await shop.kill(1);
+ * console.log(await shop.node(2).app.map('prices').read('tea')); // 3
+ * await shop.stop();
+ * ```
  */
 export async function startTestApp<Parts = unknown>(
   options: TestAppOptions<Parts> = {},

@@ -35,6 +35,25 @@ export interface TestCluster<
  * when every node serves.
  *
  * @throws TypeError for an invalid option; otherwise what `Cluster.start` throws
+ * @example
+ * ```ts
+ * import { valueCodec, valueRestore, valueSnapshot } from 'bellwether';
+ * import { startTestCluster } from 'bellwether/testing';
+ *
+ * class Total {
+ *   codec = valueCodec<number>();
+ *   total = 0;
+ *   apply = (amount: number) => (this.total += amount);
+ *   snapshot = () => valueSnapshot(this.total);
+ *   restore = () => valueRestore((total: number) => (this.total = total));
+ * }
+ *
+ * const cluster = await startTestCluster({ stateMachine: () => new Total() });
+ * await cluster.node(1).propose(5);
+ * await cluster.killLeader();
+ * console.log(await (await cluster.leader()).propose(2)); // 7
+ * await cluster.stop();
+ * ```
  */
 export async function startTestCluster<
   Command = Uint8Array,

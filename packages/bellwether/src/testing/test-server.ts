@@ -54,6 +54,16 @@ export interface TestServer extends TestNodes<TestServerNode> {
  * when every node serves.
  *
  * @throws TypeError for an invalid option
+ * @example
+ * ```ts
+ * import { startTestServer } from 'bellwether/testing';
+ *
+ * const server = await startTestServer({ nodes: 3 });
+ * const client = await server.connect();
+ * await client.create('/greeting', 'hello');
+ * await server.killLeader();
+ * await server.stop();
+ * ```
  */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   const problem = problemInOptions(options, OPTIONS);

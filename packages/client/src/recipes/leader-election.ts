@@ -47,6 +47,17 @@ const RUN_OPTIONS: KnownOptions<RunOptions> = { signal: 'signal' };
  *
  * Compatible with kazoo's Election and Lock, or with Curator's LeaderLatch if `layout` is
  * `curator`.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ * import { LeaderElection } from 'bellwether/recipes';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * const election = new LeaderElection(client, '/leader', { id: 'worker 1' });
+ * const leadership = await election.campaign(); // waits until this client leads
+ * leadership.signal.addEventListener('abort', () => console.log('no longer the leader'));
+ * ```
  */
 export class LeaderElection {
   readonly #client: Client;

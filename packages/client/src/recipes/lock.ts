@@ -45,6 +45,17 @@ export const LOCK_OPTIONS: KnownOptions<LockOptions> = {
  * the signal aborts immediately, the znode is deleted on reconnect, and the lock must be acquired
  * again. Waiters keep their position. If the session is lost, the signal aborts and waiters rejoin
  * the queue.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ * import { Lock } from 'bellwether/recipes';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * await new Lock(client, '/locks/report').use(({ signal, fencingToken }) => {
+ *   if (!signal.aborted) console.log(`holding the lock with token ${fencingToken}`);
+ * });
+ * ```
  */
 export class Lock {
   readonly #client: Client;

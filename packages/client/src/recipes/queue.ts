@@ -199,7 +199,20 @@ function workOn<T>(taken: QueueItem, work: (item: QueueItem) => Promise<T> | T):
   });
 }
 
-/** A first-in, first-out queue, with the guarantees of `PriorityQueue`. */
+/**
+ * A first-in, first-out queue, with the guarantees of `PriorityQueue`.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ * import { Queue } from 'bellwether/recipes';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * const queue = new Queue(client, '/jobs');
+ * await queue.put('resize image 7');
+ * await queue.use(({ data }) => console.log(String(data))); // returns to the queue if this throws
+ * ```
+ */
 export class Queue {
   readonly #queue: PriorityQueue;
 

@@ -28,6 +28,16 @@ export type SemaphoreOptions = LockOptions;
  *
  * Suspension and session loss are handled as in `Lock`. Compatible with Curator's
  * InterProcessSemaphoreV2, or with kazoo's Semaphore, whose lock is at `/path-__lock__`.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ * import { Semaphore } from 'bellwether/recipes';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * const renderers = new Semaphore(client, '/semaphores/pdf', 4);
+ * await renderers.use(() => console.log('one of at most four'));
+ * ```
  */
 export class Semaphore {
   readonly #client: Client;

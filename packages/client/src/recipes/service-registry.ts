@@ -45,6 +45,17 @@ const REGISTER_OPTIONS: KnownOptions<RegisterOptions> = {
  * While the client is suspended, instances stay registered and directories serve their last view.
  * If the session is lost, the instance disappears and registers again automatically in the next
  * session. Compatible with Curator's service discovery.
+ *
+ * @example
+ * ```ts
+ * import { Client } from 'bellwether/client';
+ * import { ServiceRegistry } from 'bellwether/recipes';
+ *
+ * const client = await Client.connect('zk1:2181,zk2:2181,zk3:2181');
+ * const registry = new ServiceRegistry(client, '/services');
+ * const registration = await registry.register('web', { address: '10.0.0.7', port: 8080 });
+ * await registration.close();
+ * ```
  */
 export class ServiceRegistry {
   readonly #client: Client;

@@ -55,6 +55,22 @@ type SharedOptions = Omit<ClusterOptions, 'stateMachine'>;
  * machine. The groups share one consensus thread, one connection per peer and one flush. Creating,
  * opening, moving or removing a group requires a majority of the hosts. A state machine that throws
  * stops only its own replica. A group refuses `addNode` and `removeNode`: call them on the host.
+ *
+ * @example
+ * ```ts
+ * import { ClusterHost, type StateMachine } from 'bellwether';
+ *
+ * declare const createShard: () => StateMachine; // your own
+ *
+ * const host = await ClusterHost.start({
+ *   discovery: 'app1,app2,app3',
+ *   secret: process.env['BELLWETHER_SECRET'],
+ *   dataDir: 'data',
+ * });
+ * const orders = await host.group('orders', createShard()); // a Cluster
+ * await orders.propose(Buffer.from('a command'));
+ * await host.stop();
+ * ```
  */
 export class ClusterHost extends EventEmitter<HostEvents> {
   readonly #options: HostOptions;

@@ -69,6 +69,30 @@ export interface PendingWork {
  * A promise that resolves means that the operation succeeded. A rejection with a ClusterError means
  * that it had no effect, unless the error is `indeterminate`: then it may have taken effect, or may
  * still do so.
+ *
+ * Most programs set only `stateMachine`, `dataDir`, `secret` and `requestTimeoutMs`, and either
+ * `discovery`, or `id` and `peers`.
+ *
+ * @example
+ * ```ts
+ * import { Cluster, valueCodec, valueRestore, valueSnapshot } from 'bellwether';
+ *
+ * let total = 0;
+ * const cluster = await Cluster.start({
+ *   discovery: 'app1,app2,app3',
+ *   secret: process.env['BELLWETHER_SECRET'],
+ *   dataDir: 'data',
+ *   requestTimeoutMs: 5000,
+ *   stateMachine: {
+ *     codec: valueCodec<number>(),
+ *     apply: (amount: number) => (total += amount), // runs on every node, in the same order
+ *     snapshot: () => valueSnapshot(total),
+ *     restore: () => valueRestore((saved: number) => (total = saved)),
+ *   },
+ * });
+ * console.log(await cluster.propose(5)); // the new total
+ * await cluster.stop();
+ * ```
  */
 export class Cluster<
   Command = Uint8Array,

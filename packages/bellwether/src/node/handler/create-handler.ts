@@ -32,6 +32,15 @@ const nodes = new WeakMap<Inspected, StandaloneNode>();
  * been ready, `serving` stays 200 while the cluster has no majority.
  *
  * @throws ClusterError BAD_OPTIONS
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { createHandler } from 'bellwether';
+ * import { openDatabase } from 'bellwether/sqlite';
+ *
+ * const db = await openDatabase({ dataDir: 'data' });
+ * createServer(createHandler(db)).listen(9000); // /live, /ready and /metrics
+ * ```
  */
 export function createHandler(
   source: HandlerSource,

@@ -33,11 +33,18 @@ export interface RateLimitStore {
 }
 
 /**
- * Returns a store for `express-rate-limit` that counts across all replicas:
- *
- *     server.use(rateLimit({ limit: 100, windowMs: 60_000, store: rateLimitStore(app, 'api') }));
+ * Returns a store for `express-rate-limit` that counts across all replicas.
  *
  * @param name each middleware needs its own store, with its own name
+ * @example
+ * ```ts
+ * import { joinCluster, rateLimitStore } from 'bellwether';
+ * import express from 'express';
+ * import { rateLimit } from 'express-rate-limit';
+ *
+ * const store = rateLimitStore(await joinCluster(), 'api');
+ * express().use(rateLimit({ limit: 100, windowMs: 60_000, store }));
+ * ```
  */
 export function rateLimitStore(
   app: { rateLimit(name: string, options: RateLimitOptions): RateLimit },

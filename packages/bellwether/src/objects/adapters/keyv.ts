@@ -27,13 +27,20 @@ export interface KeyvStore {
 }
 
 /**
- * Returns a Keyv store that keeps its entries in a shared map:
- *
- *     const cache = new Keyv({ store: keyvStore(app.map('cache')) });
+ * Returns a Keyv store that keeps its entries in a shared map.
  *
  * In Keyv 5, `clear()` deletes the keys with the namespace's prefix; with `useKeyPrefix: false`,
  * clear the map instead. To enable `iterator()`, set `cache.iterator =
  * cache.generateIterator(cache.store.iterator)`.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster, keyvStore } from 'bellwether';
+ * import { Keyv } from 'keyv';
+ *
+ * const app = await joinCluster();
+ * const cache = new Keyv({ store: keyvStore(app.map('cache')) });
+ * ```
  */
 export function keyvStore(map: SharedMap, options: AdapterOptions = {}): KeyvStore {
   if (typeof (map as Partial<SharedMap> | undefined)?.compareAndSet !== 'function') {

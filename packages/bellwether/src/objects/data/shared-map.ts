@@ -52,6 +52,18 @@ export interface MapChange<Value = unknown> {
  *
  * A write rejects with BAD_OPTIONS if JSON cannot hold the value, and with PROPOSAL_TOO_LARGE above
  * 256 KiB. If its error is `indeterminate`, the write may have taken effect.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster();
+ * const seats = app.map<number>('seats');
+ * seats.on('change', ({ key, value }) => console.log(key, value));
+ * await seats.set('acme', 10);
+ * await seats.update('acme', (count) => (count ?? 0) + 1);
+ * console.log(seats.get('acme')); // 11
+ * ```
  */
 export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   readonly #state: MapState;

@@ -123,7 +123,23 @@ export interface CronDeclaration {
   readonly options: CronOptions;
 }
 
-/** A scheduled function whose ticks are each claimed by at most one replica, from `app.cron`. */
+/**
+ * A scheduled function whose ticks are each claimed by at most one replica, from `app.cron`.
+ *
+ * Most jobs set only `timeZone` and `timeoutMs`.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster();
+ * const job = app.cron('report', '0 3 * * *', ({ scheduledAt }) => console.log(scheduledAt), {
+ *   timeZone: 'Europe/Berlin',
+ *   timeoutMs: 600_000,
+ * });
+ * console.log((await job.status()).nextRunAt);
+ * ```
+ */
 export class CronJob {
   readonly name: string;
   readonly #roles: Roles;
@@ -223,8 +239,7 @@ export class CronJob {
 
   /**
    * Drops all ticks until `resume`, on every replica. A run in progress continues. The pause
-   * outlasts deploys. While a release without this method schedules the job, it ignores pauses and
-   * requested runs, and counts nothing.
+   * outlasts deploys.
    */
   pause(options?: AppCallOptions): Promise<void> {
     return this.#control(pauseCron, options);

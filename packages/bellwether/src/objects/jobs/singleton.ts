@@ -69,7 +69,25 @@ export interface SingletonStatus {
     { readonly at: Date; readonly message: string; readonly replica: string } | undefined;
 }
 
-/** A function that runs on one replica at a time, from `app.singleton`. */
+/**
+ * A function that runs on one replica at a time, from `app.singleton`.
+ *
+ * Most singletons need no option. Set `patient` if a restart costs more than a pause.
+ *
+ * @example
+ * ```ts
+ * import { setTimeout as sleep } from 'node:timers/promises';
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster();
+ * app.singleton('poller', async ({ signal }) => {
+ *   while (!signal.aborted) {
+ *     console.log('polling');
+ *     await sleep(1000);
+ *   }
+ * });
+ * ```
+ */
 export class Singleton {
   readonly name: string;
   readonly #roles: Roles;

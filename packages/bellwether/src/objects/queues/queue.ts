@@ -71,6 +71,19 @@ export interface QueueOwner {
  * A work queue of JSON values that all replicas share. Delivery is at least once: an item goes to
  * one consumer at a time, and stays until it is done or in the failed set. Once the application is
  * closing, calls that take an item reject with STOPPED.
+ *
+ * Most workers set only `concurrency`, `attempts` and `timeoutMs`, and most puts at most `key` and
+ * `delayMs`.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster } from 'bellwether';
+ *
+ * const app = await joinCluster();
+ * const mail = app.queue('mail');
+ * mail.work(({ value }) => console.log('sending', value), { concurrency: 10, attempts: 13 });
+ * await mail.put({ to: 'ada@example.com' }, { key: 'welcome:ada' }); // once for this key
+ * ```
  */
 export class AppQueue<T = unknown> {
   /** @internal For the outboxes of the application's databases. */
