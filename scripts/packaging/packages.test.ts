@@ -114,7 +114,9 @@ describe('in an empty project', () => {
   });
 
   it('the commands say what they are', async () => {
-    expect(await project.npx('bellwether', '--version')).toMatch(/^0\.4\.0/);
+    expect(await project.npx('bellwether', '--version')).toContain(
+      manifestOf('bellwether').version,
+    );
     expect(await project.npx('bellwether-simulate', '--help')).toMatch(/^simulate:/);
   });
 

@@ -29,6 +29,7 @@ const HELP: Readonly<Record<string, string>> = {
   'proof crosscheck': 'interop/crosscheck/src/options.ts',
   'proof fuzz': 'packages/bellwether/test/fuzz/options.ts',
   'proof soak': 'packages/client/test/soak/options.ts',
+  release: 'scripts/release.ts',
   'simulate cluster': 'packages/simulator/src/cli-options.ts',
   'simulate recipes': 'packages/simulator/test/recipes/main.ts',
 };
