@@ -40,7 +40,7 @@ const INTEGRATION = [
      app/busy-locks app/lost-replies app/many-objects
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
-     docs/pages docs/rollback docs/shutdown docs/sqlite docs/start e2e/* interop/**/* moving/backup
+     docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan run/alone run/data run/data-backups run/forwarding run/moves
      security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*

@@ -1,8 +1,7 @@
-import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { testContents, testFailovers, testPrograms } from './installed.ts';
-import { output, ROOT, tarballName } from './manifests.ts';
+import { output, ROOT } from './manifests.ts';
 import { blocksOf } from './pages.ts';
 import { EmptyProject } from './project.ts';
 
@@ -20,30 +19,32 @@ beforeAll(async () => {
 
 afterAll(() => repository.remove());
 
-/** Runs the README's line with this prefix, with this repository's URL in it. */
-async function runFromReadme(begin: string, directory: string): Promise<void> {
+const NPM_SETTINGS = {
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+  npm_config_loglevel: 'error',
+};
+
+/** Runs the README's line with this prefix, with `home` in place of the home directory. */
+async function runFromReadme(begin: string, directory: string, home: string): Promise<void> {
   const lines = blocksOf('README.md', 'sh').flatMap((block) => block.split('\n'));
   const line = lines.find((each) => each.startsWith(begin)) ?? 'false';
-  const command = line.replace('https://HOST/bellwether.git', `file://${repository.directory}`);
-  const env = { npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
-  await output('sh', ['-c', `${command} `.replace(/#.*/, '--loglevel=error')], directory, env);
+  await output('sh', ['-c', line.replace('~', home)], directory, NPM_SETTINGS);
 }
 
-const installByUrl = (directory: string): Promise<void> =>
-  runFromReadme('npm install git+', directory);
+async function installByUrl(directory: string): Promise<void> {
+  await output('npm', ['install', `git+file://${repository.directory}`], directory, NPM_SETTINGS);
+}
 
 async function packFreshClone(directory: string): Promise<void> {
   const clone = new EmptyProject({});
   try {
     await output('git', ['clone', '-q', repository.directory, 'bellwether'], clone.directory);
-    const checkout = join(clone.directory, 'bellwether');
-    await runFromReadme('npm pack', checkout);
-    const file = tarballName('bellwether');
-    renameSync(join(checkout, file), join(directory, file));
+    await runFromReadme('npm pack', join(clone.directory, 'bellwether'), directory);
   } finally {
     clone.remove();
   }
-  await runFromReadme('npm install ./', directory);
+  await runFromReadme('npm install', directory, directory);
 }
 
 describe.each([
