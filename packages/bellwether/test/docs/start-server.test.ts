@@ -1,0 +1,102 @@
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { freePort, READY, startDev, type DevProcess } from '../e2e/dev-process.ts';
+import { titleOf, zkCli } from '../interop/requirements.ts';
+import { scratchDirectory } from '../support/scratch.ts';
+import { blockOf } from './blocks.ts';
+import { installBellwether } from './installation.ts';
+
+const PAGE = 'docs/start/server.md';
+const CLI = 'node_modules/bellwether/dist/cli.js';
+/** Well above the session timeout of 10 s. */
+const WAIT = { timeout: 30_000 };
+
+interface Worker {
+  readonly child: ChildProcess;
+  readonly output: () => string;
+}
+
+/** The reader's folder, with the page's cluster on free ports. */
+interface Trial {
+  readonly directory: string;
+  readonly dev: DevProcess;
+  /** Runs commands of the page, and resolves with their output. */
+  readonly shell: (commands: string) => Promise<string>;
+}
+
+async function startTrial(): Promise<Trial> {
+  const port = await freePort();
+  const withOurPorts = (code: string): string =>
+    code.replaceAll(/(?<=:)218\d/g, (shown) => String(port + Number(shown) - 2181));
+  const directory = scratchDirectory({
+    'package.json': '{ "type": "module" }',
+    'worker.js': withOurPorts(blockOf(PAGE, '// worker.js')),
+  });
+  installBellwether(directory);
+  const flags = blockOf(PAGE, 'npx bellwether dev').trim().split(' ').slice(3);
+  const dev = startDev(join(directory, '.bellwether'), port, ...flags);
+  await dev.until(READY);
+  const env = { ...process.env, BELLWETHER_SERVER: `127.0.0.1:${port}` };
+  const shell = async (commands: string): Promise<string> => {
+    const ours = withOurPorts(commands).replaceAll('npx bellwether', `node ${CLI}`);
+    return (await promisify(execFile)('sh', ['-ec', ours], { cwd: directory, env })).stdout;
+  };
+  return { directory, dev, shell };
+}
+
+/** Runs a line `node PROGRAM ...` of the page. */
+function startWorker(line: string, directory: string): Worker {
+  const child = spawn(process.execPath, line.split(' ').slice(1), { cwd: directory });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+  }
+  return { child, output: () => output };
+}
+
+const writesOf = (worker: Worker): number => worker.output().split(' wrote version ').length - 1;
+const tokenOf = (worker: Worker): number => Number(/with token (\d+)/.exec(worker.output())?.[1]);
+
+it(`the lock of ${PAGE} survives the leader, and moves when its holder dies`, async () => {
+  const { directory, dev, shell } = await startTrial();
+  const awaitLeader = async (): Promise<string> => {
+    let report = '';
+    const health = async (): Promise<string> =>
+      (report = await shell(blockOf(PAGE, 'npx bellwether health')).catch(String));
+    await expect.poll(health, WAIT).toMatch(/^healthy: .*\n3 of 3 voters up/);
+    return /node (\d) is the leader/.exec(report)![1]!;
+  };
+  const leader = await awaitLeader();
+  expect(await shell(blockOf(PAGE, 'npx bellwether create'))).toBe('/greeting\nhello');
+
+  const [first = '', second = ''] = blockOf(PAGE, 'node worker.js').split('\n');
+  const alice = startWorker(first, directory);
+  await expect.poll(alice.output, WAIT).toContain('alice wrote version 1\n');
+  const bob = startWorker(second, directory);
+  await expect.poll(bob.output, WAIT).toContain('bob is waiting');
+
+  await shell(blockOf(PAGE, 'LEADER=').replace(/^LEADER=\d/, `LEADER=${leader}`));
+  await dev.until(new RegExp(`node ${leader} \\(pid \\d+\\) was restarted`));
+  const writes = writesOf(alice);
+  await expect.poll(() => writesOf(alice), WAIT).toBeGreaterThan(writes + 1);
+  expect(bob.output()).toBe('bob is waiting for the lock\n');
+
+  alice.child.kill('SIGINT');
+  expect(await awaitLeader()).not.toBe(leader);
+  await expect.poll(bob.output, WAIT).toContain('bob wrote version');
+  expect(tokenOf(bob)).toBeGreaterThan(tokenOf(alice));
+}, 90_000);
+
+it.skipIf(zkCli.missing !== undefined)(
+  `the znode of ${PAGE} is read by ${titleOf(zkCli)}`,
+  async () => {
+    const { shell } = await startTrial();
+    await shell(blockOf(PAGE, 'npx bellwether create'));
+    const output = await shell(blockOf(PAGE, 'zkCli.sh').replace('zkCli.sh', zkCli.program));
+    expect(output).toMatch(/^hello$/m);
+  },
+  60_000,
+);
