@@ -1,10 +1,11 @@
-# An image with the program and Bellwether. Put this file beside the program's package.json.
+# An image with the program and Bellwether. Build it in the directory of the program's package.json.
 FROM docker.io/library/node:22-bookworm-slim
 
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -r /var/lib/apt/lists \
- && install -d -o 1000 -g 1000 /var/lib/shop
+ && install -d -o 1000 -g 1000 /var/lib/shop /backups
 WORKDIR /app
-COPY package*.json ./
+# Bellwether's tarball, if package.json names one.
+COPY package*.json *.tgz ./
 RUN npm ci --omit=dev
 COPY . .
 

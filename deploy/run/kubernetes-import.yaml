@@ -1,5 +1,6 @@
 # The first pod's volume, and a temporary pod through which existing data is copied into it.
 # Apply this before kubernetes.yaml. Afterwards delete only the pod: the claim has the data.
+# The same pod serves for a restore, while the StatefulSet is scaled to 0.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -24,6 +25,8 @@ spec:
   volumes:
     - name: files
       persistentVolumeClaim: { claimName: files-shop-0 }
+    - name: backups
+      persistentVolumeClaim: { claimName: shop-backups }
   containers:
     - name: import
       image: shop
@@ -31,6 +34,7 @@ spec:
       args: [sleep, infinity]
       volumeMounts:
         - { name: files, mountPath: /var/lib/shop }
+        - { name: backups, mountPath: /backups }
       securityContext:
         allowPrivilegeEscalation: false
         capabilities: { drop: [ALL] }

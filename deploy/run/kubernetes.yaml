@@ -41,6 +41,10 @@ spec:
         # Otherwise every start would change the modes of the program's files.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      volumes:
+        # From kubernetes-backups.yaml.
+        - name: backups
+          persistentVolumeClaim: { claimName: shop-backups }
       containers:
         - name: shop
           image: shop
@@ -51,6 +55,7 @@ spec:
             - run
             - --data=/var/lib/shop/data
             - --state-dir=/var/lib/shop/state
+            - --backup-dir=/backups
             - --port=8080:3000
             - --ready=/healthz
             - --admin=0.0.0.0:9000
@@ -69,6 +74,7 @@ spec:
             - { name: admin, containerPort: 9000 }
           volumeMounts:
             - { name: files, mountPath: /var/lib/shop }
+            - { name: backups, mountPath: /backups }
           # It tests the supervisor, which checks and restarts the program itself.
           livenessProbe:
             httpGet: { path: /live, port: admin }

@@ -8,7 +8,7 @@ const RESTRICTED = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 
 interface Manifest {
   readonly kind: string;
-  readonly spec: { readonly template?: { readonly spec: object } };
+  readonly spec: { readonly template?: { readonly spec: { readonly volumes: readonly object[] } } };
 }
 
 it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }, async () => {
@@ -16,7 +16,8 @@ it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }
   onTestFinished(() => api.destroy());
   // No controller runs here that would create the account of the pods.
   const account = 'apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: default }\n';
-  const manifests = [account, runFile('kubernetes-import.yaml'), runFile('kubernetes.yaml')];
+  const files = ['kubernetes-backups.yaml', 'kubernetes-import.yaml', 'kubernetes.yaml'];
+  const manifests = [account, ...files.map(runFile)];
   await api.install('shop', manifests.join('---\n'));
 
   await api.ask('PATCH', NAMESPACE, { metadata: { labels: RESTRICTED } });
@@ -26,8 +27,9 @@ it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }
     api.ask('POST', `${NAMESPACE}/pods?dryRun=All`, { metadata: { name: 'pod' }, spec });
   await create(specOf('Pod'));
   // The StatefulSet adds its claim to each pod.
-  const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files-shop-0' } }];
-  const pod = { ...specOf('StatefulSet').template!.spec, volumes };
+  const claim = { name: 'files', persistentVolumeClaim: { claimName: 'files-shop-0' } };
+  const { spec } = specOf('StatefulSet').template!;
+  const pod = { ...spec, volumes: [...spec.volumes, claim] };
   await create(pod);
   await expect(create({ ...pod, securityContext: {} })).rejects.toThrow('violates PodSecurity');
 });

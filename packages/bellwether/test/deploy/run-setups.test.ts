@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { titled } from '@bellwether/testbed';
+import { isInstalled, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments, parseDocument } from 'yaml';
 import { blockOf } from '../docs/blocks.ts';
 import { Supervisors, WAIT, WHY_NO_RUN } from '../run/supervisors.ts';
+import { scratchDirectory } from '../support/scratch.ts';
 import { RUN_PAGE, runFile, runUnit } from './run-setups.ts';
 
 const VOLUME = '/var/lib/shop';
@@ -21,6 +22,9 @@ const compose = parse(runFile('compose.yaml'), { merge: true }) as {
   name: string;
   services: Record<string, { command: string; volumes: string[] }>;
 };
+
+const replicas = Object.entries(compose.services).filter(([name]) => name !== 'balancer');
+const WHY_NO_HAPROXY = isInstalled('haproxy') ? undefined : 'no haproxy in the PATH';
 
 /** A field of the first object of that kind. */
 function field(kind: string, path: string): unknown {
@@ -38,7 +42,7 @@ const valueOf = (flag: string): string => command[command.indexOf(flag) + 1]!;
 describe('the set-ups of bellwether run', () => {
   it('have the same command', () => {
     const ofUnit = /^ExecStart=\S*\/(.*)$/m.exec(runUnit().replaceAll('\\\n', ''))![1]!;
-    const ofCompose = Object.values(compose.services).map((it) => it.command);
+    const ofCompose = replicas.map(([, it]) => it.command);
     for (const text of [ofUnit, ...ofCompose]) expect(text.split(/\s+/)).toEqual(command);
   });
 
@@ -47,8 +51,32 @@ describe('the set-ups of bellwether run', () => {
       expect(text).toContain(`DATA_DIR=${valueOf('--data')}\n`);
     for (const flag of ['--data', '--state-dir']) expect(valueOf(flag)).toContain(`${VOLUME}/`);
     expect(field('StatefulSet', `${CONTAINER} volumeMounts 0 mountPath`)).toBe(VOLUME);
-    for (const [name, { volumes }] of Object.entries(compose.services))
-      expect(volumes).toEqual([`${name}:${VOLUME}`]);
+    for (const [name, { volumes }] of replicas)
+      expect(volumes).toEqual([`${name}:${VOLUME}`, `backups:${valueOf('--backup-dir')}`]);
+  });
+
+  it('mount one volume for the backups in all pods', () => {
+    const claimName = parseDocument(runFile('kubernetes-backups.yaml')).getIn(['metadata', 'name']);
+    const volume = { name: 'backups', persistentVolumeClaim: { claimName } };
+    const mount = { name: 'backups', mountPath: valueOf('--backup-dir') };
+    for (const [kind, spec] of [
+      ['StatefulSet', POD],
+      ['Pod', 'spec'],
+    ] as const) {
+      expect(field(kind, `${spec} volumes`)).toContainEqual(volume);
+      expect(field(kind, `${spec} containers 0 volumeMounts`)).toContainEqual(mount);
+    }
+  });
+
+  it.skipIf(WHY_NO_HAPROXY)(titled('have a valid load balancer', WHY_NO_HAPROXY), () => {
+    for (const text of [blockOf(RUN_PAGE, 'defaults\n'), runFile('haproxy.cfg')]) {
+      expect(text).toContain(`check port ${valueOf('--admin').split(':')[1]} `);
+      // HAProxy would look the names up.
+      const cwd = scratchDirectory({
+        'haproxy.cfg': text.replaceAll(/\w+(?=:8080)/g, '127.0.0.1'),
+      });
+      execFileSync('haproxy', ['-c', '-f', 'haproxy.cfg'], { cwd });
+    }
   });
 
   it("import into the first replica's volume", () => {
@@ -91,7 +119,9 @@ describe('the set-ups of bellwether run', () => {
       for (const flag of ['--port', '--admin']) flags.splice(flags.indexOf(flag), 2);
       for (const { name, args } of group.all) {
         mkdirSync(inGroup(name));
-        args.push(...flags.map((it) => it.replace(VOLUME, inGroup(name))));
+        const ours = (flag: string): string =>
+          flag.replace(VOLUME, inGroup(name)).replace(/^\/backups$/, inGroup('backups'));
+        args.push(...flags.map(ours));
       }
       mkdirSync(inGroup('old/data'), { recursive: true });
       writeFileSync(inGroup('old/data/orders'), 'existing');
@@ -109,6 +139,9 @@ describe('the set-ups of bellwether run', () => {
         const file = inGroup(replica.name, 'data/orders');
         await expect.poll(() => readFileSync(file, 'utf8'), WAIT).toBe('existing');
       }
+      await expect
+        .poll(() => readdirSync(inGroup('backups')).join(' '), WAIT)
+        .toMatch(/\.backup( |$)/);
     },
   );
 });

@@ -53,7 +53,7 @@ function copyOfFiles(): string {
   return directory;
 }
 
-type Services = Record<string, { readonly environment: Record<string, string> }>;
+type Services = Record<string, { readonly environment?: Record<string, string> }>;
 
 /** Returns the secrets that the script's commands give to the containers. */
 function secretsOf({ code, start }: (typeof SCRIPTS)[number], copy: string): string[] {
@@ -66,7 +66,7 @@ function secretsOf({ code, start }: (typeof SCRIPTS)[number], copy: string): str
     Object.values((parse(text) as { services: Services }).services),
   );
   return [
-    ...new Set(services.flatMap(({ environment }) => environment['BELLWETHER_SECRET'] ?? [])),
+    ...new Set(services.flatMap(({ environment }) => environment?.['BELLWETHER_SECRET'] ?? [])),
   ];
 }
 
