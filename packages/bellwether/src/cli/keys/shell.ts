@@ -69,11 +69,14 @@ class Shell {
   async run(): Promise<number> {
     let failures = 0;
     this.#terminal.on('SIGINT', () => this.#interrupt());
+    // The input can end while its lines are still being run. Node.js 24 then refuses a prompt.
+    let isOpen = true;
+    this.#terminal.once('close', () => (isOpen = false));
     this.#terminal.prompt();
     for await (const line of this.#terminal) {
       if (['exit', 'quit'].includes(line.trim())) break;
       if (!(await this.#do(line))) failures += 1;
-      this.#terminal.prompt();
+      if (isOpen) this.#terminal.prompt();
     }
     this.#terminal.close();
     return failures;
