@@ -25,8 +25,15 @@ export function attributesOf(stats: fs.Stats, target = ''): Attributes {
   return { kind, mode, uid, gid, mtimeUs: mtimeUsOf(stats), size, target };
 }
 
-/** As text, because `utimes` takes a negative number for the present. It drops nanoseconds. */
-export const secondsOf = ({ mtimeUs }: Attributes): string => `${(mtimeUs + 0.25) / 1e6}`;
+/**
+ * As text, because `utimes` takes a negative number for the present. Some releases of Node.js
+ * truncate the time to microseconds and others keep nanoseconds. With the added eighth of a
+ * microsecond, `mtimeUsOf` reads the same time back from both, in spite of rounding errors.
+ */
+export function secondsOf({ mtimeUs }: Pick<Attributes, 'mtimeUs'>): string {
+  const whole = Math.floor(mtimeUs / 1e6);
+  return `${whole + (mtimeUs - whole * 1e6 + 0.125) / 1e6}`;
+}
 
 /** Only root can give a file away, and not on every file system. */
 export const canSetOwners = (): boolean => process.geteuid?.() === 0;
