@@ -177,7 +177,7 @@ sessionRequireClientSASLAuth=true\nsuperUser=ann\nSASLAuthenticationProvider.sup
 
 test('the documentation has the same table', () => {
   const docs = readFileSync(
-    new URL('../../../../docs/operating/security.md', import.meta.url),
+    new URL('../../../../docs/reference/security.md', import.meta.url),
     'utf8',
   );
   const section = docs.split('## Security keys in zoo.cfg')[1]?.split('\n#')[0] ?? '';

@@ -1,6 +1,7 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { titled, whyNoCertificates } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePort, READY, startDev, type DevProcess } from '../e2e/dev-process.ts';
 import { titleOf, zkCli } from '../interop/requirements.ts';
@@ -9,6 +10,7 @@ import { blockOf } from './blocks.ts';
 import { installBellwether } from './installation.ts';
 
 const PAGE = 'docs/start/server.md';
+const PRODUCTION_PAGE = 'docs/operating/server-production.md';
 const CLI = 'node_modules/bellwether/dist/cli.js';
 /** Well above the session timeout of 10 s. */
 const WAIT = { timeout: 30_000 };
@@ -99,4 +101,24 @@ it.skipIf(zkCli.missing !== undefined)(
     expect(output).toMatch(/^hello$/m);
   },
   60_000,
+);
+
+const noOpenssl = whyNoCertificates();
+
+it.skipIf(noOpenssl !== undefined)(
+  titled(`the configuration of ${PRODUCTION_PAGE} is valid with the keys of that page`, noOpenssl),
+  async () => {
+    const cwd = scratchDirectory({ 'certs/node.yaml': blockOf(PRODUCTION_PAGE, 'nodeId:') });
+    installBellwether(cwd);
+    const commands = [
+      blockOf(PRODUCTION_PAGE, 'npx bellwether certificates'),
+      'cp certs/node-db1.example.pem certs/node.pem',
+      'npx bellwether serve certs/node.yaml --check',
+    ].join('\n');
+    const script = commands.replaceAll('npx bellwether', `node ${CLI}`);
+    const { stdout, stderr } = await promisify(execFile)('sh', ['-ec', script], { cwd });
+    expect(stdout).toContain('the configuration is fine: node 1 of 3 members');
+    expect(stderr).toBe('');
+  },
+  30_000,
 );
