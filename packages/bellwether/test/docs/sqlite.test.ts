@@ -5,11 +5,13 @@ import { promisify } from 'node:util';
 import { transformSync } from 'rolldown/utils';
 import { expect, it } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
-import { readBlocks, ROOT } from './blocks.ts';
+import { blockOf, readBlocks, ROOT } from './blocks.ts';
 
 /** pages.test.ts checks their types. Here they run in order, and share the first one's `db`. */
 it.each([
-  ['docs/guides/sqlite.md', 9],
+  ['docs/guides/sqlite.md', 7],
+  ['docs/guides/sqlite-transactions.md', 2],
+  ['docs/guides/sqlite-migrations.md', 1],
   ['docs/guides/sqlite-orms.md', 3],
 ])(
   'the programs of %s print what their comments show',
@@ -19,6 +21,9 @@ it.each([
       // Prisma needs a generated client; packages/sqlite/test/orms has one.
       .filter(({ code }) => !code.includes('PrismaClient'))
       .map(({ code }) => code);
+    // The backup's example continues with the accounts of the first guide.
+    if (guide === 'docs/guides/sqlite.md')
+      programs.push(blockOf('docs/operating/sqlite.md', 'import { openDatabase }'));
     const moduleOf = (code: string): string =>
       `${transformSync('block.ts', code).code}globalThis.db = db;`;
     const shown = programs.flatMap((code) => code.match(/(?<=console\.log.*; \/\/ ).*/g) ?? []);
