@@ -131,7 +131,7 @@ const RECOVER_HELP = `
 Use this when a majority of the nodes is permanently lost, or a standalone node is damaged. Stop
 every node, and list all remaining data directories, including damaged ones. For each group, the
 command picks the most complete copy, shows what may be missing, and asks for confirmation.
- It never changes or deletes an original file.
+It never changes or deletes an original file.
 
 Start each initial member of the new cluster on a copy of the result. The members, their ids and their
 number may differ from the old ones. All sessions end, zxids and fencing tokens continue above all earlier

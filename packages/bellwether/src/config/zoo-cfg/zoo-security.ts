@@ -1,6 +1,6 @@
 /*
  * All of ZooKeeper's keys for authentication, authorization and encryption.
- * docs/reference/configuration.md has the same table, with reasons. A key that asks for unsupported
+ * docs/reference/security.md has the same table, with reasons. A key that asks for unsupported
  * protection is an error, and is never ignored.
  */
 import { isOff } from '../booleans.ts';

@@ -24,7 +24,7 @@ interface ReadOptions {
 }
 
 const REMEDY =
-  'Pass --state-machines FILE, a module that exports stateMachineFor(name): see docs/operating/backup.md';
+  'Pass --state-machines FILE, a module that exports stateMachineFor(name): see docs/operating/app-backups.md';
 
 /** Calls `use` with what the directories hold. @throws as `Survivors`; DataError */
 export async function withSurvivors<T>(

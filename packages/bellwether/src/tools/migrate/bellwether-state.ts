@@ -220,7 +220,7 @@ export class ProgramData extends DataError {
   constructor() {
     super(
       'this is the data of a program that embeds the library, and only its state machine can read it: ' +
-        'call recoverCluster(), recoverDatabase() or backupStoppedNodes() in that program (docs/operating/backup.md)',
+        'call recoverCluster(), recoverDatabase() or backupStoppedNodes() in that program (docs/reference/backups.md)',
     );
   }
 }

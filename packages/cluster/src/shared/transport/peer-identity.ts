@@ -1,6 +1,6 @@
 /*
  * Distinguishes a node's certificate from a client's. One CA often signs both, so its signature
- * alone does not make a caller a peer. docs/operating/security.md has the rules for operators.
+ * alone does not make a caller a peer. docs/reference/security.md has the rules for operators.
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
