@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { backupStoppedNodes, Cluster, ClusterHost, inspectBackup } from '@bellwether/cluster';
@@ -88,6 +89,36 @@ describe('a Cluster', { timeout: 120_000 }, () => {
     tokens.push(await tokenOf([alone!]));
     expect(tokens[1]).toBeGreaterThan(tokens[0]!);
     expect(tokens[2]).toBeGreaterThan(tokens[1]!);
+  });
+
+  it('gives its restored state to an empty node, from a leader that joined with a copy', async () => {
+    const directory = temporaryDirectory();
+    const at = (name: string | number): string => join(directory, String(name));
+    const [old] = await startClusters([9], directory);
+    await old!.propose(5);
+    await old!.backup(at('backup'));
+    await restoreBackup(at('backup'), { to: [at(1), at(2)] });
+    const peers = await peersOf([1, 2, 3]);
+    const start = async (id: number): Promise<Counter> => {
+      const node = await Cluster.start({
+        id,
+        peers: peers.slice(0, id),
+        start: id === 1 ? 'founds' : 'joins',
+        dataDir: at(id),
+        stateMachine: counter(),
+      });
+      onTestFinished(() => node.stop());
+      return node;
+    };
+    const [founder, joiner] = [await start(1), await start(2)];
+    await founder.addNode(peers[1]!);
+    await expect.poll(() => joiner.status.raft.membership.voters, PATIENTLY).toEqual([1, 2]);
+    await founder.removeNode(1);
+    await expect.poll(() => joiner.leadership.role, PATIENTLY).toBe('leader');
+
+    const empty = await start(3);
+    await joiner.addNode(peers[2]!);
+    expect(await Promise.race([empty.read(undefined), once(joiner, 'error')])).toBe(5);
   });
 
   it.each(['last.backup', 'last.backup.gz'])('keeps the %s of another history', async (name) => {

@@ -1,4 +1,4 @@
-import type { InstallSnapshot } from '@bellwether/raft';
+import type { InstallSnapshot, Membership, SnapshotMetadata } from '@bellwether/raft';
 import type { Log, SnapshotReader, StorageError } from '@bellwether/storage';
 import { isFileDamage } from '@bellwether/storage';
 import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
@@ -52,10 +52,13 @@ function sendFile(
 ): void {
   const reader = openIntact(owner);
   if (reader === undefined) return onDone('failed');
+  const { index, term } = reader.metadata;
+  const membership = membershipOf(reader.metadata, owner.core);
+  if (membership === undefined) {
+    reader.close();
+    return onDone('failed');
+  }
   owner.work.onSnapshotSent(offer.to);
-  // An initial snapshot has no members. Any other may be ahead of the core, so its own list counts.
-  const { index, term, membership: stored } = reader.metadata;
-  const membership = stored.voters.length > 0 ? stored : owner.core.membershipAt(index);
   const source: SnapshotSource = {
     metadata: reader.metadata,
     readChunk: () => reportingDamage(owner, () => reader.readChunk()),
@@ -63,6 +66,21 @@ function sendFile(
   };
   const message = { ...offer, snapshot: { index, term, membership } };
   owner.transport.streamSnapshot(message, source, onDone);
+}
+
+/**
+ * A snapshot may be ahead of the core, so its own list counts. An initial one, from a restore or an
+ * import, has none, and gets the members that bootstrapped on it. A node that has joined with a copy
+ * of it knows those only from the entry that follows it.
+ */
+function membershipOf(
+  { index, membership }: SnapshotMetadata,
+  core: SnapshotSender['core'],
+): Membership | undefined {
+  if (membership.voters.length > 0) return membership;
+  const initial = core.membershipAt(index);
+  if (initial.voters.length > 0) return initial;
+  return core.commitIndex > index ? core.membershipAt(index + 1) : undefined;
 }
 
 function openIntact(owner: SnapshotSender): SnapshotReader | undefined {
