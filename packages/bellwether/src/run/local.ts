@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { PORT_MAX } from '../common/addresses.ts';
 import { EXIT_DONE, EXIT_FAILED } from '../common/exit-codes.ts';
@@ -129,6 +129,7 @@ function introduce(replicas: readonly LocalReplica[], { ports }: RunSettings, fi
     '  bellwether health        shows where it runs',
     '  bellwether switchover    moves it',
     '  kill -9 PID              ends a replica, and another takes over',
+    `The replicas' state directories are in ${dirname(file)}.`,
     'Ctrl-C stops everything.',
     '',
   ];

@@ -143,7 +143,7 @@ function problemsOf({ replicas, listed, isConnected }: Situation): readonly Prog
     ? `requests wait meanwhile; see its output on ${holder.name}`
     : replicas.every((it) => it.obstacle)
       ? 'it starts as soon as one of them has the data'
-      : 'it starts as soon as a majority of the replicas is connected';
+      : 'it starts as soon as a majority of the replicas is connected, and its last lease has run out';
   return [{ name, what, advice, isOutage }, ...problems];
 }
 

@@ -84,6 +84,17 @@ export const WITHOUT_DATA: Obstacle = {
 export const placeOf = ({ address = '' }: Pick<Replica, 'address'>): string =>
   address.replace(/^.*@/, '');
 
+/**
+ * A replica that stops without a majority stays listed until its session ends. It is known to be
+ * gone once a later one has its host and port.
+ *
+ * @param replicas oldest first
+ */
+export const withoutPredecessors = (replicas: readonly Replica[]): readonly Replica[] =>
+  replicas.filter(
+    (one, at) => !one.address || !replicas.slice(at + 1).some((it) => placeOf(it) === placeOf(one)),
+  );
+
 export interface Start extends Pick<ProgramRecord, 'tenure' | 'replica' | 'place' | 'hasData'> {
   readonly atMs: number;
   /** Why the previous start of this tenure has ended. */

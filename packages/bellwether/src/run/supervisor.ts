@@ -22,6 +22,7 @@ import {
   type Replica,
   type ReplicaData,
   replicasOf,
+  withoutPredecessors,
   type RunApp,
   WITHOUT_DATA,
 } from './shared-state.ts';
@@ -78,7 +79,7 @@ export class Supervisor {
     if (dataDir) void watchDisk(dataDir, (isFull) => this.#onEvent({ type: 'disk', isFull }));
   }
 
-  /** False after a whole lease without a majority. */
+  /** False once its session has had no connection for a whole lease, as without a majority. */
   get isConnected(): boolean {
     return this.#isConnected;
   }
@@ -96,7 +97,7 @@ export class Supervisor {
   get replicas(): readonly Replica[] {
     const { own } = this;
     const others = this.#isConnected ? replicasOf(this.#parts.app) : [];
-    return [...others.filter(({ id }) => id !== own.id), own];
+    return withoutPredecessors([...others.filter(({ id }) => id !== own.id), own]);
   }
 
   get record(): ProgramRecord | undefined {

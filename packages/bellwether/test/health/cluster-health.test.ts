@@ -90,7 +90,9 @@ describe('the health of a cluster', () => {
     test('counts the voters that it hears', async () => {
       const health = await hearing(3);
       expect(health.nodes.map(({ state }) => state)).toEqual(['silent', 'waiting', 'heard']);
-      expect(problemsIn(health)[0]).toMatch(/^no leader, though 2 of 3 .*, and start node 1$/);
+      expect(problemsIn(health)[0]).toMatch(
+        /^no leader, though 2 of 3 .*start node 1, because a new cluster may wait/,
+      );
     });
 
     test('has no quorum if it hears none', async () => {

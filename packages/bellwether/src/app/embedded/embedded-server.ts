@@ -252,6 +252,8 @@ function forReplica(log: Logger): Logger {
     event(event, message, fields) {
       // A replica corrects its own address in the member list.
       if (event === 'settings') return;
+      // Discovery keeps an empty replica from starting a second cluster.
+      if (event === 'mayStartAlone') return;
       // The first state of a cluster arrives the way a backup does.
       if (event === 'backupRestored' && fields?.['sessionsEnded'] === 0) return;
       const isQuota = event === 'limitReached' && fields?.['resource'] === 'data';

@@ -8,6 +8,7 @@ import { type FailoversJson, failoversJson } from '../../node/reports/failover-r
 import { MachineReporter } from '../../node/reports/machine-reporter.ts';
 import type { GroupFigures } from '../../node/reports/node-report.ts';
 import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts';
+import { worded } from '../../remote/cluster-check/wording/worded.ts';
 import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
@@ -34,10 +35,23 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
     ...outboxNotes(groups),
   ];
-  const amend = (health: ClusterHealth) => withReport(health, readReport(settings.report));
+  const amend = (health: ClusterHealth) =>
+    withVoterCount(withReport(health, readReport(settings.report)), groups?.node?.voters.kept);
   const names = new KnownNames(views);
   const { keeper } = node.groups;
   return { product: 'app', defaultGroup, keeper, views, names, groupReports, notes, amend };
+}
+
+/**
+ * A replica that has never joined is not a member, so no other check misses it.
+ *
+ * @param wanted the voters that the declared size of an application with disks asks for
+ */
+function withVoterCount(health: ClusterHealth, wanted = 0): ClusterHealth {
+  const { status, voters, tolerance, problems } = health;
+  if (status !== 'well' || tolerance > 0 || voters >= wanted) return health;
+  const problem = worded({ code: 'tooFewVoters', voters, wanted });
+  return { ...health, status: 'impaired', problems: [...problems, problem] };
 }
 
 /** A group that the program has closed still votes, and one that has failed is no longer open. */

@@ -1,4 +1,5 @@
 import { DRAIN_MS } from '../../objects/limits.ts';
+import type { JoinOptions } from '../options.ts';
 
 /** pm2's defaults are 3,000 and 1,600 ms, which a start or a hand-over often exceeds. */
 const RELOAD_SETTINGS = { wait_ready: true, listen_timeout: 60_000, kill_timeout: 30_000 };
@@ -19,16 +20,18 @@ export function pm2Warning(environment: NodeJS.ProcessEnv = process.env): string
 
 /** Explains why `startWaitMs` must be ignored: pm2 would replace members with replicas that wait. */
 export function pm2EarlyStartWarning(
-  { startWaitMs }: { readonly startWaitMs?: number | undefined },
+  { startWaitMs, dataDir }: Pick<JoinOptions, 'startWaitMs' | 'dataDir'>,
   environment: NodeJS.ProcessEnv = process.env,
 ): string | undefined {
   const isPacedByPort =
     environment['exec_mode'] === 'cluster_mode' && environment['wait_ready'] !== 'true';
   if (!isPacedByPort || !Number.isFinite(startWaitMs)) return undefined;
-  return (
-    'startWaitMs is ignored, because `pm2 reload` stops a replica as soon as its successor listens: ' +
-    "set wait_ready, and call process.send('ready') after app.ready()"
-  );
+  // With disks, `wait_ready` would hold back the voters that the first process waits for.
+  const remedy =
+    dataDir === undefined
+      ? "set wait_ready, and call process.send('ready') after app.ready()"
+      : 'replace it with failFast: true';
+  return `startWaitMs is ignored, because \`pm2 reload\` stops a replica as soon as its successor listens: ${remedy}`;
 }
 
 /** Advises on a `kill_timeout` that ends the process before a chosen `drainTimeoutMs` does. */

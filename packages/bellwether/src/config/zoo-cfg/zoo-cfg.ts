@@ -166,8 +166,9 @@ function readDataDir(settings: ZooSettings, findings: Findings): Placed<string> 
   const value = resolve(property.value);
   if (hasZooKeeperData(value)) {
     const own = join(value, DATA_SUBDIRECTORY);
-    const empty = ', and starts empty unless "bellwether import" creates that directory';
-    const advice = `this node keeps its own data in ${own}${existsSync(own) ? '' : empty}`;
+    const advice = existsSync(own)
+      ? `this node keeps its own data in ${own}; after an import, this needs no action`
+      : `this node keeps its own data in ${own}, and starts empty unless "bellwether import" creates that directory`;
     findings.warn(place, `ZooKeeper data in ${value} is not read`, advice, 'unreadZooKeeperData');
   }
   return { value, place };

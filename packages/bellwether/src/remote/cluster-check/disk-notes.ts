@@ -27,8 +27,9 @@ export function diskNotes(
     const advice = repair.found === 'damaged' ? 'its disk' : 'that the right volume is mounted';
     return `${voice.name({ node })} started with ${FOUND[repair.found]} ${ago} ago: check ${advice}`;
   });
+  // Discovery keeps an application's empty replica from starting a second cluster.
   const alone = views
-    .filter(({ history }) => history?.mayStartAlone)
+    .filter(({ history }) => history?.mayStartAlone && voice.noun !== 'replica')
     .map(
       ({ node }) =>
         `${voice.name({ node })} was started as the only voter, and could start a second cluster ` +

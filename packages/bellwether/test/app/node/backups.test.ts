@@ -21,6 +21,7 @@ import { type App, joinCluster } from '../../../src/app/index.ts';
 import { findFreePortPairs } from '../../../src/testing/ports.ts';
 import { openClusterBackup } from '../../../src/zookeeper/backup-format/cluster-file.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
+import { healthOf } from './reports.ts';
 import { openShop, output, refusal, start } from './shop.ts';
 
 const MACHINES = fileURLToPath(new URL('./total-machine.mjs', import.meta.url));
@@ -131,6 +132,20 @@ describe("an application's backup", { timeout: 60_000 }, () => {
     await output('restore', file, '--to', dataDir);
     expect(await tokenOf(await start({ dataDir }))).toBeGreaterThan(token);
   });
+
+  it('is degraded until all listed replicas have joined, and then has no advice for servers', async () => {
+    const plans = await layOutThree(scratchDirectory());
+    for (const { dataDir } of plans)
+      await output('restore', treeOnly, '--to', dataDir, '--cluster-id', 'app.restored');
+    const health = () => healthOf({ ...plans[0]!, name: 'app' });
+    await Promise.all(plans.slice(0, 2).map(start));
+    await expect
+      .poll(() => health(), { timeout: 30_000 })
+      .toMatchObject({ code: 1, out: expect.stringContaining('only 2 of the 3 expected') });
+    await start(plans[2]!);
+    await expect.poll(() => health(), { timeout: 30_000 }).toMatchObject({ code: 0 });
+    expect((await health()).out).not.toContain('only voter');
+  }, 90_000);
 
   it('restores from version 2 of the format, also if a restart comes before the groups', async () => {
     const dataDir = scratchDirectory();

@@ -137,6 +137,7 @@ describe('startWaitMs', { timeout: 60_000 }, () => {
   it('is ignored where pm2 would take the port for readiness', () => {
     const pm2 = { exec_mode: 'cluster_mode' };
     expect(pm2EarlyStartWarning(EARLY, pm2)).toContain('set wait_ready');
+    expect(pm2EarlyStartWarning({ ...EARLY, dataDir: 'data' }, pm2)).toMatch(/: replace it with/);
     expect(pm2EarlyStartWarning(EARLY, { ...pm2, wait_ready: 'true' })).toBeUndefined();
   });
 });

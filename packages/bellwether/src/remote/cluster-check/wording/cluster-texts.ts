@@ -32,12 +32,18 @@ export const CLUSTER_TEXTS: Texts<ClusterProblems> = {
     };
   },
   noLeader: (it, voice) => {
-    const start = it.silent.length === 0 ? '' : `, and start ${voice.anyOf(Infinity, it.silent)}`;
+    const check = 'check their logs for failed peer connections or repairs';
+    const start = `start ${voice.anyOf(Infinity, it.silent)}, because a new cluster may wait for all its voters`;
     return {
       what: `no leader, though ${answering(it)}`,
-      advice: `check their logs for failed peer connections or repairs${start}`,
+      advice: it.silent.length === 0 ? check : `${start}; otherwise ${check}`,
     };
   },
+  tooFewVoters: ({ voters, wanted }) => ({
+    what: `only ${voters} of the ${wanted} expected replicas ${voters === 1 ? 'votes' : 'vote'}, so no failure is tolerated`,
+    advice:
+      'start the others, or wait until they have caught up; their logs say why they do not join',
+  }),
   lastingOutage: ({ leaderlessMs }, { noun, isEmbedded }) => {
     const remedy = isEmbedded
       ? `see their logs and ${RECOVERY_PAGE}`
@@ -92,7 +98,7 @@ export const CLUSTER_TEXTS: Texts<ClusterProblems> = {
     const { remedy = `run "bellwether restore ${shellWord(it.file)}" there` } = it;
     return {
       what: `this cluster started empty, but an earlier one left a backup from ${timeText(it)} on ${voice.name(it)}`,
-      advice: `if its data was lost, ${voice.quote(remedy)}; otherwise move that cluster's backups out of the directory`,
+      advice: `if its data was lost, ${voice.quote(remedy)}, unless you have a newer backup; otherwise move that cluster's backups out of the directory`,
     };
   },
   backupFailed: (it, voice) => {
