@@ -43,7 +43,9 @@ describe('the set-ups of bellwether run', () => {
   it('have the same command', () => {
     const ofUnit = /^ExecStart=\S*\/(.*)$/m.exec(runUnit().replaceAll('\\\n', ''))![1]!;
     const ofCompose = replicas.map(([, it]) => it.command);
-    for (const text of [ofUnit, ...ofCompose]) expect(text.split(/\s+/)).toEqual(command);
+    // Only the unit's load balancer has an address that is known beforehand.
+    for (const text of [ofUnit.replace(/ --trust-proxy \S+/, ''), ...ofCompose])
+      expect(text.split(/\s+/)).toEqual(command);
   });
 
   it("tell the program of the folder that is replicated, on each replica's own volume", () => {

@@ -28,7 +28,7 @@ let groupServers: string;
 /** Runs a block on one node's machine, and resolves with all that it prints. */
 async function on(node: TestNode, section: string, position = 0): Promise<string> {
   let printed = '';
-  for (const command of book.commands(section, position)) {
+  for (const command of book.commands(section, position).flatMap((line) => line.split(' && '))) {
     if (command === 'systemctl stop bellwether') await node.stop();
     else if (command === 'systemctl start bellwether') node.start();
     else {

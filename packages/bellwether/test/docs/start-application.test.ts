@@ -90,7 +90,7 @@ it(`the count of ${PAGE} survives its kills, and returns with its backup`, async
   await countGoesOn();
   for (const { child } of running()) child.kill('SIGINT');
   await Promise.all(all.map(({ ended }) => ended));
-  expect(run(blockOf(BACKUPS, 'mv data'))).toMatchObject({ status: 0 });
+  expect(run(blockOf(BACKUPS, 'npx bellwether restore'))).toMatchObject({ status: 0 });
   const restored = [start(), start(), start()];
   await expect.poll(() => countsOf(restored), WAIT).not.toEqual([]);
   expect(Math.min(...countsOf(restored))).toBeGreaterThan(beforeBackup);

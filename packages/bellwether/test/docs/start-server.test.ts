@@ -1,8 +1,10 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { titled, whyNoCertificates } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
+import { digestId } from '../../src/zookeeper/connections/digest-scheme.ts';
 import { freePort, READY, startDev, type DevProcess } from '../e2e/dev-process.ts';
 import { titleOf, zkCli } from '../interop/requirements.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -11,6 +13,7 @@ import { installBellwether } from './installation.ts';
 
 const PAGE = 'docs/start/server.md';
 const PRODUCTION_PAGE = 'docs/operating/server-production.md';
+const IMPORT_PAGE = 'docs/migrating/import.md';
 const CLI = 'node_modules/bellwether/dist/cli.js';
 /** Well above the session timeout of 10 s. */
 const WAIT = { timeout: 30_000 };
@@ -121,4 +124,17 @@ it.skipIf(noOpenssl !== undefined)(
     expect(stderr).toBe('');
   },
   30_000,
+);
+
+it.skipIf(noOpenssl !== undefined)(
+  titled(`the super user of ${IMPORT_PAGE} has the password in its file`, noOpenssl),
+  async () => {
+    const cwd = scratchDirectory({});
+    const script = blockOf(IMPORT_PAGE, '(umask 077');
+    const { stdout } = await promisify(execFile)('sh', ['-ec', script], { cwd });
+    const password = readFileSync(join(cwd, 'super-password'), 'utf8').trim();
+    expect(stdout).toBe(
+      `DigestAuthenticationProvider.superDigest=${digestId(`super:${password}`, 'SHA1')}\n`,
+    );
+  },
 );
