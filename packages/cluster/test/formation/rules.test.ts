@@ -102,7 +102,8 @@ describe('a replica without a cluster', () => {
   /** Replica 5 has probed each of `peers`, which DNS lists, and has waited for `waitedMs`. */
   function stepWith(
     peers: Readonly<Record<number, ProbeResult>>,
-    { waitedMs = 3_000, isListed = true, expectedReplicas = 1 } = {},
+    { waitedMs = 3_000, isListed = true, expectedReplicas = 1, hasMetCluster = false } = {},
+    own: Partial<FormationSettings> = {},
   ): string {
     const settings: FormationSettings = {
       name: 'app',
@@ -111,6 +112,7 @@ describe('a replica without a cluster', () => {
       expectedReplicas,
       maxVoters: 5,
       isDurable: false,
+      ...own,
     };
     let nowMs = 0;
     const listed = [...Object.keys(peers).map(Number), ...(isListed ? [5] : [])].map(at);
@@ -125,6 +127,7 @@ describe('a replica without a cluster', () => {
     });
     table.lookUp(0);
     for (const { address } of table.sightings) table.probe(address, 0);
+    if (hasMetCluster) table.clusterHeardMs = nowMs;
     nowMs = waitedMs;
     const step = firstStep({ id: 5, settings, table, nowMs });
     return step.kind === 'wait' ? step.reason : step.kind;
@@ -158,6 +161,21 @@ describe('a replica without a cluster', () => {
     const step = stepWith(peers, situation);
     expect(expected === 'bootstrap' ? step === expected : step.includes(expected), step).toBe(true);
   });
+
+  it.for<[string, number, Partial<FormationSettings>]>([
+    ['To start without any data', 3_600_000, { isDurable: true }],
+    ['may be restarting', 9_000, { isDurable: true, isRestored: true }],
+    ['^bootstrap$', 10_000, { isDurable: true, isRestored: true }],
+    ['^bootstrap$', 10_000, { isDurable: true, hasWitness: true }],
+    ['^bootstrap$', 10_000, { isDurable: false }],
+  ])(
+    'decides "%s" %d ms after the survivor of a cluster has stopped',
+    ([expected, waitedMs, own]) => {
+      const situation = { waitedMs, expectedReplicas: 3, hasMetCluster: true };
+      const peers = { 6: announcement(6), 7: 'vacant' } as const;
+      expect(stepWith(peers, situation, own)).toMatch(new RegExp(expected));
+    },
+  );
 });
 
 describe('the replica file', () => {

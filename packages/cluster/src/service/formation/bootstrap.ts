@@ -113,9 +113,8 @@ function missingCondition({ settings, table, nowMs }: Situation): string | undef
   const { expectedReplicas, isDynamic, isDurable, address, countsHosts, siblings = [] } = settings;
   if (table.lookupProblem !== undefined) return table.lookupProblem;
   if (!table.isComplete) return 'not every replica has been probed again';
-  if (isDurable && nowMs - table.clusterHeardMs < FORMATION_LIMITS.unreachableMs) {
-    return 'a replica with data has stopped, and may be restarting';
-  }
+  const formerCluster = isDurable ? formerClusterText(settings, table, nowMs) : undefined;
+  if (formerCluster !== undefined) return formerCluster;
   const answered = table.sightings.filter(({ outcome }) => outcome === 'answered');
   const hosts = new Set([address.host, ...answered.map((it) => it.address.host)]);
   const present = countsHosts ? hosts.size : 1 + answered.length;
@@ -142,4 +141,23 @@ function missingCondition({ settings, table, nowMs }: Situation): string | undef
   if (nowMs - knownSinceMs >= FORMATION_LIMITS.settleMs) return undefined;
   if (isDynamic) return 'other replicas may not be in DNS yet';
   return hasUnlisted ? 'other replicas may run on further ports' : undefined;
+}
+
+/**
+ * A cluster that has gone silent still has its data on some disk, so an empty one must not take its
+ * place. Only restored data or a witness can show that it is to be replaced.
+ */
+function formerClusterText(
+  { isRestored, hasWitness }: FormationSettings,
+  { clusterHeardMs }: PeerTable,
+  nowMs: number,
+): string | undefined {
+  if (nowMs - clusterHeardMs < FORMATION_LIMITS.unreachableMs) {
+    return 'a replica with data has stopped, and may be restarting';
+  }
+  if (clusterHeardMs === -Infinity || isRestored === true || hasWitness === true) return undefined;
+  return (
+    'a replica with data has stopped. Start it again, or see docs/operating/recovery.md. ' +
+    'To start without any data, restart all replicas that wait'
+  );
 }
