@@ -254,6 +254,22 @@ describe('scheduled backups', () => {
     },
   );
 
+  it("report a predecessor's backup that they cannot read, and write no empty one", async () => {
+    const nodes = new Nodes(1);
+    await nodes.pass(10_000);
+    await nodes.stopAll();
+    const [name = ''] = readdirSync(nodes.directory);
+    // Permissions do not stop root.
+    writeFileSync(join(nodes.directory, name), '');
+    Object.assign(nodes, { identity: 'second', contents: 'empty' });
+    nodes.start(1);
+    const remedyLater = () =>
+      nodes.pass(10_000).then(() => nodes.schedules.get(1)?.status.predecessor?.remedy);
+    await expect.poll(remedyLater).toContain(`${name}, which cannot be read`);
+    await nodes.pass(2 * EVERY_MS);
+    expect(readdirSync(nodes.directory)).toEqual([name]);
+  });
+
   it("remove neither another identity's backups nor other files", async () => {
     const nodes = new Nodes(1);
     await nodes.pass(10_000);

@@ -21,6 +21,10 @@ const timeInName = (name: string): number =>
 
 type Examined = EarlierBackup | 'unrelated';
 
+type UnreadableBackup = Pick<EarlierBackup, 'file' | 'timeMs'> & { readonly isUnreadable: true };
+
+export type Predecessor = EarlierBackup | UnreadableBackup;
+
 export interface StoreOwner {
   readonly dataDir: string;
   readonly clusterId: string;
@@ -83,15 +87,17 @@ export class BackupStore {
 
   /**
    * The newest backup of an earlier history with this cluster's name, if this history began empty. A
-   * history that has a backup after `sinceMs` belongs to another running cluster.
+   * history that has a backup after `sinceMs` belongs to another running cluster. A history without
+   * any readable file may be this cluster's too, as when its user has got another uid.
    */
-  async findPredecessor(sinceMs: number, source: BackupSource): Promise<EarlierBackup | undefined> {
+  async findPredecessor(sinceMs: number, source: BackupSource): Promise<Predecessor | undefined> {
     const { dataDir } = this.#node;
     if (readIdentity(new RealFileSystem(), dataDir)?.origin !== 'bootstrap') return undefined;
     const names = await readdir(this.#config.directory).catch(() => []);
     const known = this.#examined;
     this.#examined = new Map();
     const seen = new Set([this.#tag()]);
+    const unreadable = new Map<string, UnreadableBackup>();
     for (const name of names
       .filter((it) => BACKUP_FILE.test(it))
       .sort()
@@ -99,12 +105,18 @@ export class BackupStore {
       const [, tag = ''] = name.split(/[-.]/);
       if (seen.has(tag)) continue;
       const backup = known.get(name) ?? (await this.#examine(name, source).catch(() => undefined));
-      if (backup === undefined) continue;
+      if (backup === undefined) {
+        const file = join(this.#config.directory, name);
+        if (!unreadable.has(tag))
+          unreadable.set(tag, { file, timeMs: timeInName(name), isUnreadable: true });
+        continue;
+      }
+      unreadable.delete(tag);
       this.#examined.set(name, backup);
       seen.add(tag);
       if (backup !== 'unrelated' && backup.timeMs < sinceMs) return backup;
     }
-    return undefined;
+    return [...unreadable.values()].find(({ timeMs }) => timeMs < sinceMs);
   }
 
   /** Returns 'unrelated' for the backup of a cluster with another name. @throws if it is unreadable */

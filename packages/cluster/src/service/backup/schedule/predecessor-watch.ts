@@ -1,6 +1,6 @@
 import type { BackupStatus } from './backup-record.ts';
 import type { BackupSource, ScheduleLog } from './backup-source.ts';
-import type { BackupStore } from './backup-store.ts';
+import type { BackupStore, Predecessor } from './backup-store.ts';
 import { SCHEDULE_LIMITS } from './limits.ts';
 
 type Found = Omit<NonNullable<BackupStatus['predecessor']>, 'node'>;
@@ -42,12 +42,17 @@ export class PredecessorWatch {
     const isRecent = timeMs - sinceMs < SCHEDULE_LIMITS.predecessorMsMax;
     const matters = contents === 'empty' || (contents === 'written' && isRecent);
     const found = matters ? await this.#store.findPredecessor(sinceMs, this.#source) : undefined;
-    const remedy = found && this.#source.remedyFor?.(found);
+    const remedy = found && this.#remedyFor(found);
     if (found !== undefined && this.#found === undefined) {
       const text = 'this cluster started empty, but an earlier one has left a backup';
       const advice = remedy && { advice: `if its data was lost, ${remedy}` };
       this.#log.event('predecessorFound', text, { file: found.file, ...advice });
     }
     this.#found = found && { file: found.file, timeMs: found.timeMs, ...(remedy && { remedy }) };
+  }
+
+  #remedyFor(found: Predecessor): string | undefined {
+    if (!('isUnreadable' in found)) return this.#source.remedyFor?.(found);
+    return `check the owner and the checksums of ${found.file}, which cannot be read there, and restore it`;
   }
 }
