@@ -83,11 +83,11 @@ function summaryOf({ replicas, record, nowMs }: Situation): string {
   }
   const state = `the program ${STAGES[holder.stage!]} on ${holder.name}`;
   if (record === undefined || record.tenure !== holder.tenure) return state;
-  const { lastMove, lastRestart, sinceMs } = record;
-  const parts = [holder.stage === 'running' ? `${state} since ${at(sinceMs)}` : state];
+  const { lastMove, lastRestart, sinceMs, startedMs } = record;
+  const parts = [holder.stage === 'running' ? `${state} since ${at(startedMs)}` : state];
   if (lastMove) parts.push(`it moved from ${lastMove.from} because ${lastMove.reason}`);
   if (lastRestart && lastRestart.atMs >= sinceMs)
-    parts.push(`it was restarted at ${at(lastRestart.atMs)} because ${lastRestart.reason}`);
+    parts.push(`it was restarted there because ${lastRestart.reason}`);
   return parts.join('; ');
 }
 

@@ -4,6 +4,7 @@ import { memberListOf } from '../../src/remote/cluster-check/configuration-text.
 import { healthText } from '../../src/remote/cluster-check/health-text.ts';
 import { withIds } from '../../src/remote/cluster-check/same-host.ts';
 import { stopVerdict } from '../../src/remote/cluster-check/stop-verdict.ts';
+import { withoutSymptoms } from '../../src/remote/cluster-check/symptoms.ts';
 import type { RelayedReport } from '../../src/remote/reports/node-view.ts';
 import type { ServerAnswer } from '../../src/remote/server-answer.ts';
 import { codesIn, answerOf, silence, viewOf } from './support.ts';
@@ -31,6 +32,17 @@ describe('a node that only its peers reach', () => {
   test('is a problem if its service does not answer them', async () => {
     const { problems } = await healthOf(answers, { node: 3 });
     expect(problems).toMatchObject([{ code: 'nodeUnresponsive', node: 3, part: 'service' }]);
+  });
+
+  test('is not said to lack a group while it does not answer them', () => {
+    const cause = { code: 'nodeUnresponsive', node: 3, clients: null, part: 'service' } as const;
+    const symptom = { code: 'replicaNotOpened', node: 3, groups: ['data'], groupCount: 1 } as const;
+    expect(withoutSymptoms([cause, symptom])).toEqual([cause]);
+  });
+
+  test('is shown as the leader if it leads', async () => {
+    const health = await healthOf([silence(1), answerOf(2), answerOf(3)]);
+    expect(healthText(health)).toMatch(/^1 +\S+ +leader .*reachable by peers/m);
   });
 
   test('is a problem only if the caller has named its address', async () => {

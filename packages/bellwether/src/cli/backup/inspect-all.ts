@@ -22,7 +22,7 @@ import { statesLines } from './states-text.ts';
 import { contentsOfBytes, type StoredState } from './stored-states.ts';
 
 const OWNERS = {
-  server: 'a server',
+  server: 'a server, or of an application without databases',
   cluster: 'a program',
   host: 'a program',
   app: 'an application',

@@ -61,6 +61,9 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
   return EXIT_DONE;
 }
 
+const COPY_ADVICE =
+  'Give a copy to every initial member, or run the same command on each, before you start any.';
+
 async function restoreFile(
   path: string,
   options: RestoreOptions,
@@ -105,7 +108,7 @@ async function restoreAllToDirectory(
   await removingOnSignal(unfinishedDirectory(to), () => writeInitialDirectories([to], cluster));
   say(`${to} is ready; zxids continue from ${groups[0]?.zxid} in the default group.`);
   if (kind === 'app') say(startReplicasText(image.manifest.groups));
-  else say('Give a copy to every initial member, or run the same command on each.');
+  else say(COPY_ADVICE);
   return { backup, to, groups };
 }
 
@@ -127,6 +130,6 @@ async function restoreDirectory(
     writeInitialDirectory(to, { coordinator, clusterId, origin: 'restore', timeMs }, progress),
   );
   say(`${to} is ready; zxids continue from ${zxidText(zxid)}.`);
-  say('Give a copy to every initial member, or start one node with it and let the others join.');
+  say(COPY_ADVICE);
   return { ...planFields(summary), to, zxid: zxidText(zxid), stateDigest: coordinator.digest() };
 }

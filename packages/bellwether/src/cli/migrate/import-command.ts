@@ -12,8 +12,8 @@ PATH is a data directory of ZooKeeper 3.4 to 3.9, its zoo.cfg, or a snapshot. St
 first, and list the directories of a majority of its servers: the one that would win an election is
 imported. The original files are not changed.
 
-DIR becomes the dataDir of the new nodes. Give a copy to every initial member, or start one node with
-it and let the others join (docs/migrating/import.md). With a zoo.cfg, use dataDir/bellwether.
+DIR becomes the dataDir of the new nodes. Give a copy to every initial member before you start any
+(docs/migrating/import.md). With a zoo.cfg, use dataDir/bellwether.
 Clients keep their sessions, locks and ephemerals if they reconnect in time.
 
 To consolidate several ensembles, import each with its own --group into the same DIR before any node

@@ -157,6 +157,6 @@ function adviceOf({ to, group }: Outcome, options: ImportCommandOptions): string
   }
   if (to === null) return 'The cluster serves the imported tree. Clients must create new sessions.';
   return group === undefined
-    ? `${to} is ready. Give a copy to every initial member, or start one node with it and let the others join.`
+    ? `${to} is ready. Give a copy to every initial member before you start any.`
     : `${to} is ready. Import any further groups into it, then give a copy to every initial member.`;
 }

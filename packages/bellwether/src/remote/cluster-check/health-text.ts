@@ -97,9 +97,11 @@ function groupsLine({ groups = [] }: ClusterHealth): readonly string[] {
 
 const ROLES: Readonly<Record<string, string>> = { observer: 'learner' };
 
-function cellsOf(node: NodeHealth, { group }: ClusterHealth): readonly string[] {
+function cellsOf(node: NodeHealth, { group, leader }: ClusterHealth): readonly string[] {
   const { clients, mode, phase, behind, state, reason } = node;
-  const role = mode === null ? (node.role ?? '-') : (ROLES[mode] ?? mode);
+  const isHeardToLead = state === 'heard' && node.node === leader?.node;
+  const hearsay = isHeardToLead ? 'leader' : (node.role ?? '-');
+  const role = mode === null ? hearsay : (ROLES[mode] ?? mode);
   return [
     node.node === null ? '-' : String(node.node),
     clients ?? '-',

@@ -66,7 +66,7 @@ const RULES: readonly Rule[] = [
   },
   {
     causes: ['nodeUnresponsive', 'runsAlone'],
-    symptoms: ['linkDown', 'linkRelayed', ...NOT_SERVING],
+    symptoms: ['linkDown', 'linkRelayed', 'replicaNotOpened', ...NOT_SERVING],
     explains: inSamePlace,
   },
   {

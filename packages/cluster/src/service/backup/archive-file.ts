@@ -153,7 +153,11 @@ async function checkIsReplaceable(file: string, { kind }: Manifest): Promise<voi
   if (statSync(file).isFile()) {
     const start = await beginningOf(file);
     // The application wrote that format until it had its first group.
-    if (kind === 'app' && start.startsWith(TREE_MAGIC)) return;
+    if (start.startsWith(TREE_MAGIC)) {
+      if (kind === 'app') return;
+      const message = `${file} exists, and is a backup in another format: name another file`;
+      throw new ClusterError('BACKUP_FAILED', message);
+    }
     if (/^\0*$/.test(start) || start.startsWith(isPacked(file) ? GZIP_MAGIC : ARCHIVE_MAGIC))
       return;
   }

@@ -67,7 +67,7 @@ function unreachableVoters({ peers, raft }: NodeStatus): readonly string[] {
     .filter(
       ({ nodeId, connected }) => !connected && [...voters, ...votersOutgoing].includes(nodeId),
     )
-    .map(({ nodeId, address }) => `${nodeId} at ${address}`);
+    .map(({ address }) => address);
 }
 
 export function reachesMajority({ peers, raft }: NodeStatus): boolean {

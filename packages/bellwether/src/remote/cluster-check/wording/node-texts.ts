@@ -39,7 +39,8 @@ export const NODE_TEXTS: Texts<NodeProblems> = {
     const part = it.part === 'service' && voice.isEmbedded ? 'event loop' : it.part;
     return {
       what: `${voice.name(it)} runs, but its ${part} does not respond`,
-      advice: 'it is blocked, suspended or swapping: if this lasts, restart it',
+      advice:
+        'repeat the check, because its machine may have just failed; if this lasts, it is blocked, suspended or swapping: restart it',
     };
   },
   runsAlone: (it, voice) => ({
