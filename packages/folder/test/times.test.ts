@@ -5,8 +5,10 @@ import { titled, whyNoLinux } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { mtimeUsOf, secondsOf } from '../src/local/files.ts';
 
-it.skipIf(whyNoLinux() !== undefined)(
-  titled('a modification time reads back as it was set, to the microsecond', whyNoLinux()),
+const missing = whyNoLinux('file times to the microsecond on every usual file system');
+
+it.skipIf(missing)(
+  titled('a modification time reads back as it was set, to the microsecond', missing),
   () => {
     const directory = fs.mkdtempSync(join(tmpdir(), 'bellwether-times-'));
     onTestFinished(() => fs.rmSync(directory, { recursive: true }));

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, titled, whyNoPosix } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
 import { blockOf, ROOT } from './blocks.ts';
@@ -20,7 +20,9 @@ describe(PAGE, () => {
     expect(blockOf(PAGE, begin)).toBe(file.replace(/^(?:#.*\n)+/, ''));
   });
 
-  it('has a program that serves, passes its probes, writes a backup and stops', async () => {
+  const missing = whyNoPosix('SIGTERM that a process can handle');
+  const title = 'has a program that serves, passes its probes, writes a backup and stops';
+  it.skipIf(missing)(titled(title, missing), { timeout: 90_000 }, async () => {
     const [port] = await findFreePorts(1);
     const cwd = scratchDirectory({
       'package.json': '{ "type": "module" }',
@@ -41,5 +43,5 @@ describe(PAGE, () => {
       .toContainEqual(expect.stringMatching(/\.backup$/));
     child.kill('SIGTERM');
     expect(await once(child, 'exit')).toEqual([0, null]);
-  }, 90_000);
+  });
 });
