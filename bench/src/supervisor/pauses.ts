@@ -161,10 +161,13 @@ function nextProgram(visitors: readonly Visitor[], oldPid: number | undefined): 
 }
 
 /** From the program's start until it listens, plus the time from the signal until its exit. */
-async function timeProgramAlone(stop: Fault['stop']): Promise<number> {
+export async function timeProgramAlone(
+  stop: Fault['stop'],
+  command = WEB_PROGRAM,
+): Promise<number> {
   const environment = { PORT: String(await findFreePorts(1)) };
   const startMs = performance.now();
-  const program = new ServerProcess(WEB_PROGRAM, environment);
+  const program = new ServerProcess(command, environment);
   await program.waitForOutput(/listening/);
   const listeningMs = performance.now();
   await program.end(stop ?? 'SIGKILL');

@@ -4,6 +4,11 @@ import { HOST } from './trio.ts';
 
 const BETWEEN_REQUESTS_MS = 5;
 
+export interface VisitorOptions {
+  readonly pauseMs?: number;
+  readonly onAnswer?: () => void;
+}
+
 /** A client with one connection, which sends a request shortly after each answer or error. */
 export class Visitor {
   readonly method: 'GET' | 'POST';
@@ -13,11 +18,13 @@ export class Visitor {
   gapMs = 0;
   failures = 0;
   readonly #port: number;
+  readonly #options: VisitorOptions;
   readonly #agent = new Agent({ keepAlive: true });
   #answeredMs: number | undefined;
   #isStopped = false;
 
-  constructor(port: number, method: 'GET' | 'POST') {
+  constructor(port: number, method: 'GET' | 'POST', options: VisitorOptions = {}) {
+    this.#options = options;
     this.#port = port;
     this.method = method;
     void this.#run();
@@ -34,7 +41,7 @@ export class Visitor {
       if (this.#isStopped) return;
       if (pid === undefined) this.failures += 1;
       else this.#onAnswer(pid);
-      await sleep(BETWEEN_REQUESTS_MS);
+      await sleep(this.#options.pauseMs ?? BETWEEN_REQUESTS_MS);
     }
   }
 
@@ -43,6 +50,7 @@ export class Visitor {
     this.gapMs = Math.max(this.gapMs, nowMs - (this.#answeredMs ?? nowMs));
     this.#answeredMs = nowMs;
     this.pid = pid;
+    this.#options.onAnswer?.();
   }
 
   /** Resolves with the program's pid, or with undefined if the request fails. */

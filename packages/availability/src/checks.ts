@@ -1,4 +1,4 @@
-import { failureTolerance, type Scenario, WITNESS_DEFAULT } from './scenario.ts';
+import { failureTolerance, PROGRAM_DEFAULT, type Scenario, WITNESS_DEFAULT } from './scenario.ts';
 
 /** An invalid value in a scenario, and how to correct it. */
 export interface ScenarioProblem {
@@ -20,6 +20,9 @@ export const ZONES_MAX = 5;
 /** Maximum number of standby machines. */
 export const SPARES_MAX = 5;
 
+/** The shortest and the longest lease of `bellwether run`, ms. */
+export const LEASE_MS = { min: 1_000, max: 24_000 } as const;
+
 /** Returns all problems in a scenario; an empty list if it is valid. */
 export function validateScenario(scenario: Scenario): readonly ScenarioProblem[] {
   return [
@@ -27,6 +30,7 @@ export function validateScenario(scenario: Scenario): readonly ScenarioProblem[]
     ...counts(scenario),
     ...voterProblems(scenario),
     ...timingProblems(scenario),
+    ...leaseProblems(scenario),
   ];
 }
 
@@ -37,7 +41,7 @@ export function mistakesIn(scenario: Scenario): readonly Mistake[] {
 
 function positiveTimes(scenario: Scenario): ScenarioProblem[] {
   const { failures, zones, maintenance, disks, stalls, timing, machine, members, gray } = scenario;
-  const { witness = WITNESS_DEFAULT } = scenario;
+  const { witness = WITNESS_DEFAULT, program = PROGRAM_DEFAULT } = scenario;
   const mustBePositive: Record<string, number> = {
     'failures.mtbfMs': failures.mtbfMs,
     'failures.mttrMs': failures.mttrMs,
@@ -54,6 +58,7 @@ function positiveTimes(scenario: Scenario): ScenarioProblem[] {
     'witness.mtbfMs': witness.mtbfMs,
     'witness.mttrMs': witness.mttrMs,
     'witness.rejoinMs': witness.rejoinMs,
+    'program.mtbfMs': program.mtbfMs,
     'members.replaceMs': members.replaceMs,
     'timing.tickMs': timing.tickMs,
     'timing.heartbeatMs': timing.heartbeatMs,
@@ -67,6 +72,8 @@ function positiveTimes(scenario: Scenario): ScenarioProblem[] {
     'timing.campaignStepMs': timing.campaignStepMs,
     'timing.retryMs': timing.retryMs,
     'witness.requestMs': witness.requestMs,
+    'program.startMs': program.startMs,
+    'program.stopMs': program.stopMs,
     'machine.rttMs': machine.rttMs,
     'machine.flushMs': machine.flushMs,
     'machine.hopMs': machine.hopMs,
@@ -173,4 +180,10 @@ function timingProblems({ timing }: Scenario): ScenarioProblem[] {
     add('timing.tickMs', what, 'heartbeats are sent on ticks: use a shorter tick');
   }
   return problems;
+}
+
+function leaseProblems({ program: { leaseMs } = PROGRAM_DEFAULT }: Scenario): ScenarioProblem[] {
+  if (leaseMs >= LEASE_MS.min && leaseMs <= LEASE_MS.max) return [];
+  const advice = `it must be from ${LEASE_MS.min / 1_000} s to ${LEASE_MS.max / 1_000} s`;
+  return [{ field: 'program.leaseMs', code: 'out-of-range', what: `is ${leaseMs} ms`, advice }];
 }

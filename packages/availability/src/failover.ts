@@ -1,5 +1,6 @@
 import { assert } from './assert.ts';
 import type { Distribution } from './distribution.ts';
+import { programTerms } from './program.ts';
 import { isWitnessedPair, quorumOf, silenceBoundMs } from './scenario.ts';
 import type { Machine, PairScenario, Scenario, Timing } from './scenario.ts';
 import { splitVoteProbability } from './split-vote.ts';
@@ -56,8 +57,12 @@ export function failoverTerms(
   };
 }
 
-/** Models an election or, with two voters and a witness, a takeover. Requires `canFailOver`. */
+/**
+ * Models an election, a takeover by one of two voters with a witness, or the move of a program.
+ * Requires `canFailOver`.
+ */
 export function recoveryTerms(kind: FailureKind, scenario: Scenario): FailoverTerms {
+  if (scenario.program !== undefined) return programTerms(kind, scenario.program);
   if (isWitnessedPair(scenario)) return takeoverTerms(kind, scenario);
   return failoverTerms(kind, scenario.members.voters, scenario.timing, scenario.machine);
 }

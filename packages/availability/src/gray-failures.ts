@@ -22,10 +22,10 @@ export type GrayFailureKind = keyof typeof PAUSES_MS;
  * heartbeats, so their pauses scale like the failover after silence. A client has its own timeout,
  * but cannot be served before a frozen leader is replaced.
  *
- * @returns undefined with fewer than three voters, since no majority remains
+ * @returns undefined with fewer than three voters, since no majority remains, and for a program
  */
 export function grayPausesMs(scenario: Scenario): Record<GrayFailureKind, number> | undefined {
-  if (scenario.members.voters < 3) return undefined;
+  if (scenario.members.voters < 3 || scenario.program !== undefined) return undefined;
   const silenceMs = ({ timing, machine }: Scenario): number =>
     meanFailoverMs(failoverTerms('silence', scenario.members.voters, timing, machine));
   const scale = silenceMs(scenario) / silenceMs(SCENARIO_DEFAULT);

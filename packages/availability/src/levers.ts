@@ -1,7 +1,13 @@
-import { VOTERS_MAX } from './checks.ts';
+import { LEASE_MS, VOTERS_MAX } from './checks.ts';
 import { ninesOf } from './poisson.ts';
 import { predict } from './predict.ts';
-import { canFailOver, isWitnessedPair, type Scenario, withVoters } from './scenario.ts';
+import {
+  canFailOver,
+  isWitnessedPair,
+  type ProgramFigures,
+  type Scenario,
+  withVoters,
+} from './scenario.ts';
 
 export const LEVERS = [
   'common',
@@ -15,6 +21,9 @@ export const LEVERS = [
   'crews',
   'silence',
   'witnessMttr',
+  'start',
+  'lease',
+  'programMtbf',
 ] as const;
 /** The name of a parameter that can be changed to improve availability. */
 export type LeverName = (typeof LEVERS)[number];
@@ -57,6 +66,7 @@ export function leversFor(scenario: Scenario): readonly Lever[] {
     ...moreCrews(scenario, goal),
     ...lessSilence(scenario, goal),
     ...fasterWitness(scenario, goal),
+    ...betterProgram(scenario, goal),
   ];
   const useful = levers.filter((lever) => lever.nines >= now + NINES_MIN);
   // Ties keep the order above.
@@ -90,9 +100,20 @@ export function withLever(scenario: Scenario, name: LeverName, value: number): S
       return { ...scenario, failures: { ...failures, silentShare: value } };
     case 'witnessMttr':
       return witness ? { ...scenario, witness: { ...witness, mttrMs: value } } : scenario;
+    case 'start':
+      return withProgram(scenario, { startMs: value });
+    case 'lease':
+      return withProgram(scenario, { leaseMs: value });
+    case 'programMtbf':
+      return withProgram(scenario, { mtbfMs: value });
     default:
       return name satisfies never;
   }
+}
+
+function withProgram(scenario: Scenario, change: Partial<ProgramFigures>): Scenario {
+  const { program } = scenario;
+  return program ? { ...scenario, program: { ...program, ...change } } : scenario;
 }
 
 /** Scales the heartbeat interval and both silence bounds together. */
@@ -139,6 +160,16 @@ function moreSpares(scenario: Scenario, goal: number): Lever[] {
   const { spares, voters } = scenario.members;
   if (voters < 3 || spares >= 2) return [];
   return [firstOf('spares', spares, [spares + 1, spares + 2], scenario, goal)];
+}
+
+function betterProgram(scenario: Scenario, goal: number): Lever[] {
+  if (scenario.program === undefined) return [];
+  const { startMs, leaseMs, mtbfMs } = scenario.program;
+  return [
+    times('start', startMs, 1 / TIMES_MAX, scenario, goal),
+    times('lease', leaseMs, LEASE_MS.min / leaseMs, scenario, goal),
+    times('programMtbf', mtbfMs, TIMES_MAX, scenario, goal),
+  ];
 }
 
 function moreCrews(scenario: Scenario, goal: number): Lever[] {

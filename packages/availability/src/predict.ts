@@ -5,6 +5,7 @@ import { FAILURE_KINDS, type FailureKind, meanFailoverMs, recoveryTerms } from '
 import { grayPausesMs } from './gray-failures.ts';
 import { pairModel } from './pair-chain.ts';
 import { downtimeMsPerYear, ninesOf } from './poisson.ts';
+import { coldStartMs, programStallMs, resumeMs, SUPERVISOR } from './program.ts';
 import {
   canFailOver,
   completeScenario,
@@ -12,13 +13,13 @@ import {
   isWitnessedPair,
   quorumOf,
 } from './scenario.ts';
-import type { KnownScenario, Scenario } from './scenario.ts';
+import type { KnownScenario, ProgramFigures, Scenario } from './scenario.ts';
 import { stallCost } from './stalls.ts';
 import { YEAR_MS } from './time.ts';
 
 /**
  * The causes of downtime: all nodes fail together, the quorum is lost, the leader is replaced, or
- * a link is bypassed.
+ * a link is bypassed. A program also starts again after an outage, and after its own crash.
  */
 export const CAUSES = [
   'common',
@@ -30,6 +31,8 @@ export const CAUSES = [
   'stall',
   'cutLink',
   'oneWay',
+  'resume',
+  'programCrash',
 ] as const;
 /** One of `CAUSES`. */
 export type Cause = (typeof CAUSES)[number];
@@ -52,7 +55,7 @@ export interface Prediction {
   readonly quorum: number;
   /** Number of voters that may be down. */
   readonly failureTolerance: number;
-  /** Fraction of time in which a write through a running node is not acknowledged. */
+  /** Fraction of time in which a write or request through a running node is not answered. */
   readonly unavailability: number;
   readonly availability: number;
   readonly nines: number;
@@ -100,7 +103,9 @@ export function predict(known: KnownScenario = {}): Prediction {
   const isPair = isWitnessedPair(scenario);
   const figures = isPair ? solve(pairModel(scenario)) : solve(majorityModel(scenario));
   const { voters } = scenario.members;
-  const interruptions = interruptionsOf(scenario, figures);
+  const interruptions = scenario.program
+    ? programInterruptions(scenario, scenario.program, figures)
+    : interruptionsOf(scenario, figures);
   // Renewal reward (Ross, 7.4): up for 1 / rate, then down for as long as a failover takes.
   const noQuorum = figures.stopped + figures.lost;
   const withQuorum = 1 - noQuorum;
@@ -198,6 +203,58 @@ function interruptionsOf(scenario: Scenario, figures: ChainFigures): readonly In
     { cause: 'stall', perMs: stallsPerMs, meanMs: stall.meanMs },
     ...grayInterruptions(scenario, withQuorum),
   ];
+}
+
+/** The same for a program, which depends on its active replica as writes do on the leader. */
+function programInterruptions(
+  scenario: Scenario,
+  program: ProgramFigures,
+  figures: ChainFigures,
+): readonly Interruption[] {
+  const { failures, stalls, members, gray } = scenario;
+  const withQuorum = 1 - figures.stopped - figures.lost;
+  const own: readonly Interruption[] = [
+    resumption(scenario, program, figures),
+    {
+      cause: 'programCrash',
+      perMs: withQuorum / program.mtbfMs,
+      meanMs: SUPERVISOR.restartMs + program.startMs,
+    },
+  ];
+  const stall = { cause: 'stall', perMs: withQuorum / stalls.everyMs } as const;
+  if (!canFailOver(scenario)) return [{ ...stall, meanMs: stalls.lastsMs }, ...own];
+  const { silence: lossMs, handover: moveMs } = recoveries(scenario);
+  // The chain of a pair counts the loss of either node, but only one of them has the program.
+  const isPair = isWitnessedPair(scenario);
+  const share = isPair ? 0.5 : 1;
+  const { node, zone, maintenance } = figures.leaderLossesPerMs;
+  const cutsPerMs = (withQuorum * (1 - 1 / members.voters)) / (gray?.linkMtbfMs ?? Infinity);
+  return [
+    { cause: 'crash', perMs: share * node * (1 - failures.silentShare), meanMs: lossMs },
+    { cause: 'silence', perMs: share * node * failures.silentShare, meanMs: lossMs },
+    { cause: 'zone', perMs: share * zone, meanMs: lossMs },
+    { cause: 'handover', perMs: share * maintenance, meanMs: moveMs },
+    { ...stall, meanMs: programStallMs(program, stalls.lastsMs) },
+    { cause: 'cutLink', perMs: cutsPerMs, meanMs: isPair ? lossMs : SUPERVISOR.relayAfterMs },
+    { cause: 'oneWay', perMs: withQuorum / (gray?.oneWayMtbfMs ?? Infinity), meanMs: lossMs },
+    ...own,
+  ];
+}
+
+/** Each outage stops the program. The failure that costs the quorum hits any of its nodes alike. */
+function resumption(
+  scenario: Scenario,
+  program: ProgramFigures,
+  figures: ChainFigures,
+): Interruption {
+  const { voters } = scenario.members;
+  const [common, lost] = [commonStop(scenario, figures).perMs, figures.quorumLossesPerMs];
+  const perMs = common + lost;
+  const ofQuorum = isWitnessedPair(scenario) ? 1 : 1 / quorumOf(voters);
+  // A supervisor that runs alone has no lease.
+  const afterLossMs = resumeMs(program, voters === 1 ? 0 : ofQuorum);
+  const load = common * coldStartMs(program) + lost * afterLossMs;
+  return { cause: 'resume', perMs, meanMs: perMs === 0 ? 0 : load / perMs };
 }
 
 /** Of all links, only the one between a client's node and the leader delays that client. */

@@ -133,6 +133,26 @@ export const WITNESS_DEFAULT: WitnessFigures = {
   rejoinMs: SECOND_MS,
 };
 
+/** A program under `bellwether run`, which runs on one voter at a time. Times in ms. */
+export interface ProgramFigures {
+  /** From its start until it is ready. */
+  readonly startMs: number;
+  /** From the beginning of a planned move until it has finished its requests and ended. */
+  readonly stopMs: number;
+  /** Mean time between its own crashes; Infinity for never. */
+  readonly mtbfMs: number;
+  /** The supervisors' `--lease`. */
+  readonly leaseMs: number;
+}
+
+/** A web application that does not crash, under the default lease. */
+export const PROGRAM_DEFAULT: ProgramFigures = {
+  startMs: 5 * SECOND_MS,
+  stopMs: 500,
+  mtbfMs: Infinity,
+  leaseMs: 6 * SECOND_MS,
+};
+
 /** All inputs of a prediction. */
 export interface Scenario {
   readonly members: Members;
@@ -145,6 +165,8 @@ export interface Scenario {
   readonly gray?: GrayFailures;
   /** It has an effect only with two voters. Default: there is none. */
   readonly witness?: WitnessFigures;
+  /** With it, the prediction is about the program's requests, and not about writes to the log. */
+  readonly program?: ProgramFigures;
   readonly timing: Timing;
   readonly machine: Machine;
 }
@@ -196,7 +218,8 @@ export function completeScenario(known: KnownScenario): Scenario {
   const scenario = Object.fromEntries(whole) as unknown as Scenario;
   const electable = known.members?.electable ?? scenario.members.voters;
   const witness = known.witness && { witness: { ...WITNESS_DEFAULT, ...known.witness } };
-  return { ...scenario, ...witness, members: { ...scenario.members, electable } };
+  const program = known.program && { program: { ...PROGRAM_DEFAULT, ...known.program } };
+  return { ...scenario, ...witness, ...program, members: { ...scenario.members, electable } };
 }
 
 /** A scenario with two voters and a witness. */

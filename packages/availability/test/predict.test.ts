@@ -48,7 +48,7 @@ describe('a prediction', () => {
       gray: { linkMtbfMs: YEAR_MS, oneWayMtbfMs: YEAR_MS },
     };
     const { causes, downtimeMsPerYear, unavailability, availability } = predict(scenario);
-    expect(causes.map(({ cause }) => cause)).toEqual(CAUSES);
+    expect([...causes.map(({ cause }) => cause), 'resume', 'programCrash']).toEqual(CAUSES);
     const sum = causes.reduce((total, each) => total + each.downtimeMsPerYear, 0);
     expect(sum / downtimeMsPerYear).toBeCloseTo(1, 12);
     expect(downtimeMsPerYear / YEAR_MS / unavailability).toBeCloseTo(1, 12);

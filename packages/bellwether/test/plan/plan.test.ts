@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PROGRAM_DEFAULT } from '@bellwether/availability';
 import { describe, expect, it } from 'vitest';
+import { RUN_DEFAULTS } from '../../src/run/limits.ts';
 import { planPlots } from '../../src/tools/plan/plan-charts.ts';
 import { assumedScenario } from '../../src/tools/plan/plan-scenario.ts';
 import { type Outcome, outcomeOf } from '../support/outcome.ts';
@@ -240,5 +242,33 @@ describe('bellwether plan with a witness', () => {
   it('checks its options, which imply it', async () => {
     const { code, err } = await plan('--witness-mttr', 'never');
     expect([code, err]).toEqual([2, expect.stringContaining('--witness-mttr is never')]);
+  });
+});
+
+describe('bellwether plan --run', () => {
+  it("adds the default lease and the program's start to a failover", async () => {
+    const { code, out } = await plan('--program-start', '10s');
+    expect(code).toBe(0);
+    expect(out).toMatch(/^a program on 3 nodes: quorum 2/);
+    expect(out).toMatch(/^crash +6\.3\d s +120 ms +10 s +16\.5 s/m);
+    expect(out).not.toMatch(/to the leader|heartbeat|the start time is assumed/);
+    expect(PROGRAM_DEFAULT.leaseMs).toBe(RUN_DEFAULTS.leaseMs);
+  });
+
+  it('asks for the start time, and plots its effect', async () => {
+    const directory = scratchDirectory({});
+    const { notes } = await json('--run', '--witness', '--plots', directory);
+    expect(notes).toContainEqual(expect.stringContaining('give --program-start'));
+    expect(readFileSync(join(directory, 'start.svg'), 'utf8')).not.toContain('NaN');
+  });
+
+  it.each([
+    ['--heartbeat 1s', '--heartbeat describes servers'],
+    ['--config node.yaml', '--config describes servers'],
+    ['--lease 100ms', '--lease is 100 ms: it must be from 1 s to 24 s'],
+    ['--program-start never', '--program-start is never'],
+  ])('refuses %s', async (flags, message) => {
+    const { code, err } = await plan('--run', ...flags.split(' '));
+    expect([code, err]).toEqual([2, expect.stringContaining(message)]);
   });
 });

@@ -7,7 +7,7 @@ const PLAN_HELP = `
 TIME is a number and a unit: us, ms, s, m, h, d, w, y (30d, 1.5h, 1h30m), or "never". Missing
 values come from --config, or are assumed; the assumptions are listed. --model textbook computes the
 textbook's formula instead, from --heartbeat, --election, --sync and --period. The options for
-TLS apply to --measured https://...
+TLS apply to --measured https://... --lease and the options --program-* imply --run.
 docs/concepts/availability.md explains the model.
 `;
 
@@ -25,6 +25,7 @@ export function addPlan(program: Command, onExitCode: (code: number) => void): v
     .option('--config <file>', 'plan for the cluster in this configuration')
     .option('--measured <url>', "use measurements of a live cluster, from a node's admin server")
     .option('--witness', 'plan for two voters and a witness', false)
+    .option('--run', 'plan for a program under "bellwether run"', false)
     .option('--placement <zones>', 'the zone of each voter, as in a,a,b,b,c')
     .option('--check-zones', 'exit with 1 unless any one zone may fail', false)
     .option('--json', 'print JSON', false)

@@ -5,7 +5,7 @@ import { UserError } from '../../common/user-error.ts';
 import { loadConfig } from '../../config/load-config.ts';
 import type { TlsFlags } from '../../remote/tls-flags.ts';
 import { knobValue } from '../../tools/plan/knob-values.ts';
-import { isOfWitness, KNOBS } from '../../tools/plan/knobs.ts';
+import { appliesTo, KNOBS, partOf } from '../../tools/plan/knobs.ts';
 import { withLiveCluster } from '../../tools/plan/live-cluster.ts';
 import { planPlots } from '../../tools/plan/plan-charts.ts';
 import { planHtml } from '../../tools/plan/plan-html.ts';
@@ -17,6 +17,7 @@ import {
   type PlanScenario,
   withConfig,
   withOptions,
+  withProgram,
   withWitness,
 } from '../../tools/plan/plan-scenario.ts';
 import {
@@ -36,6 +37,7 @@ export interface PlanOptions extends TlsFlags {
   /** The zone of each voter, separated by commas. */
   readonly placement?: string;
   readonly witness?: boolean;
+  readonly run?: boolean;
   readonly checkZones?: boolean;
   readonly model: 'default' | 'textbook';
   readonly election: string;
@@ -86,7 +88,10 @@ function checkZones({ placement }: PlanReport): void {
 }
 
 async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
-  let scenario = assumedScenario();
+  const texts = textsOf(options);
+  const parts = KNOBS.filter(({ name }) => texts.has(name)).map(partOf);
+  const hasProgram = options.run === true || parts.includes('program');
+  let scenario = hasProgram ? programPlan(options, texts) : assumedScenario();
   if (options.config !== undefined) {
     const { config } = loadConfig(options.config);
     scenario = withConfig(scenario, config);
@@ -95,10 +100,7 @@ async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
   }
   if (options.measured !== undefined)
     scenario = await withLiveCluster(scenario, options.measured, options);
-  const texts = textsOf(options);
-  if (options.witness === true || [...texts.keys()].some(isOfWitness)) {
-    scenario = withWitness(scenario);
-  }
+  if (options.witness === true || parts.includes('witness')) scenario = withWitness(scenario);
   const rival = LAYOUT_KNOBS.find((name) => texts.has(name));
   if (options.placement !== undefined) {
     if (rival !== undefined)
@@ -107,6 +109,19 @@ async function scenarioOf(options: PlanOptions): Promise<PlanScenario> {
   }
   scenario = withOptions(scenario, texts);
   return checkedPlan(rival === undefined ? scenario : withoutLayout(scenario));
+}
+
+/** @throws UserError for an option that would have no effect */
+function programPlan(options: PlanOptions, texts: ReadonlyMap<string, string>): PlanScenario {
+  const given = withProgram(assumedScenario());
+  const ofServers = KNOBS.filter(
+    (it) => partOf(it) !== 'witness' && !appliesTo(given.scenario, it),
+  );
+  const name =
+    ['config', 'measured'].find((it) => options[it] !== undefined) ??
+    ofServers.find((it) => texts.has(it.name))?.name;
+  if (name === undefined) return given;
+  throw new UserError(`--${name} describes servers, and has no effect with --run: omit it`, 2);
 }
 
 function textsOf(options: PlanOptions): ReadonlyMap<string, string> {

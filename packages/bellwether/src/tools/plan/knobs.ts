@@ -55,7 +55,12 @@ export const KNOBS: readonly Knob[] = [
     'mean time between planned stops of a node',
   ),
   knob('maintenance-time', 'duration', 'maintenance.lastsMs', 'how long a planned stop lasts'),
-  knob('stalls', 'duration', 'stalls.everyMs', 'mean time between two stalls of the leader'),
+  knob(
+    'stalls',
+    'duration',
+    'stalls.everyMs',
+    'mean time between stalls of the leader or active replica',
+  ),
   knob('stall-time', 'duration', 'stalls.lastsMs', 'how long a stall lasts on average'),
   knob('link-mtbf', 'duration', 'gray.linkMtbfMs', 'mean time between failures of one link'),
   knob(
@@ -70,10 +75,23 @@ export const KNOBS: readonly Knob[] = [
   knob('witness-mttr', 'duration', 'witness.mttrMs', 'mean time until the witness is back'),
   knob('witness-time', 'duration', 'witness.requestMs', 'mean time of a write to the witness'),
   knob('witness-rejoin', 'duration', 'witness.rejoinMs', 'time until a returning node votes again'),
+  knob('program-start', 'duration', 'program.startMs', 'time until a started program is ready'),
+  knob('program-stop', 'duration', 'program.stopMs', 'time in which it finishes and ends'),
+  knob('program-mtbf', 'duration', 'program.mtbfMs', 'mean time between its own crashes'),
+  knob('lease', 'duration', 'program.leaseMs', 'the --lease of "bellwether run"'),
 ];
 
-/** Such an option implies --witness. */
-export const isOfWitness = (name: string): boolean => name.startsWith('witness-');
+/** The part of a scenario that an option sets. Those of a witness or a program add that part. */
+export const partOf = ({ fields: [field] }: Knob): keyof Scenario =>
+  field.split('.')[0] as keyof Scenario;
+
+/** A program's pauses do not depend on how quickly the cluster elects a leader. */
+export function appliesTo(scenario: Scenario, knob: Knob): boolean {
+  const part = partOf(knob);
+  const isOfElections = part === 'timing' || part === 'machine' || knob.name === 'electable';
+  if (scenario.program !== undefined && isOfElections) return false;
+  return (part !== 'witness' && part !== 'program') || scenario[part] !== undefined;
+}
 
 function knob(name: string, kind: KnobKind, field: string, what: string): Knob {
   return { name, kind, fields: [field], what };

@@ -33,7 +33,9 @@ export function planPlots(scenario: Scenario): readonly Plot[] {
   const charts: readonly (readonly [string, LineChart | undefined])[] = [
     ['nodes', nodesChart(scenario)],
     ['repair', repairChart(scenario)],
-    ['heartbeat', heartbeatChart(scenario)],
+    scenario.program
+      ? ['start', startChart(scenario, scenario.program.startMs)]
+      : ['heartbeat', heartbeatChart(scenario)],
     ['failover', failoverChart(scenario)],
   ];
   return charts.flatMap(([name, chart]) =>
@@ -126,6 +128,22 @@ function ninesLines(
   return lines.filter(({ points }) => points.length > 0);
 }
 
+function startChart(scenario: Scenario, startMs: number): LineChart {
+  const values = sweep(100, 600 * SECOND_MS);
+  const series = ninesLines(withPair([1, 3, 5], scenario), values, (voters, value) =>
+    withField(resized(scenario, voters), 'program.startMs', value),
+  );
+  return {
+    title: 'Start time',
+    subtitle: 'availability against the time that the program needs to start',
+    x: timeAxis('start time', values, TIME_MARKS),
+    y: ninesAxis(series),
+    labels: 'end',
+    series,
+    here: hereIn(values, startMs, 'now'),
+  };
+}
+
 /** Scales heartbeats and timeouts together, as an operator would. */
 function heartbeatChart(scenario: Scenario): LineChart {
   const { heartbeatMs } = scenario.timing;
@@ -169,7 +187,11 @@ function failoverChart(scenario: Scenario): LineChart | undefined {
   return {
     title: 'Failover time',
     subtitle: 'share of failovers that are complete by this time',
-    x: timeAxis('time since the leader failed', values, FAILOVER_MARKS),
+    x: timeAxis(
+      `time since the ${scenario.program ? 'replica' : 'leader'} failed`,
+      values,
+      FAILOVER_MARKS,
+    ),
     y: { title: 'share', kind: 'linear', format: (p) => `${Math.round(p * 100)} %`, range: [0, 1] },
     labels: 'rise',
     series: distributions.map(({ kind, of }) => ({

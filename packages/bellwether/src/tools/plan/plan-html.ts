@@ -28,7 +28,7 @@ export function planHtml(report: PlanReport): string {
     cards(report),
     `<div class="plots">${plots.join('\n')}</div>`,
     ...zones(report),
-    section('Where the downtime comes from', causesText(report), causeRows(prediction)),
+    section('Where the downtime comes from', causesText(report), causeRows(report)),
     section('With other numbers of nodes', '', voterRows(byVoters), here),
     ...(report.levers.length === 0
       ? []
@@ -44,8 +44,8 @@ export function planHtml(report: PlanReport): string {
       : [
           section(
             'Failover phases',
-            'From the failure of the leader until a waiting write is acknowledged: the mean of each phase, and the mean, median and 99th percentile of the total.',
-            failoverRows(failovers),
+            `From the failure of the ${scenario.program ? 'active replica until a waiting request is answered' : 'leader until a waiting write is acknowledged'}: the mean of each phase, and the mean, median and 99th percentile of the total.`,
+            failoverRows(report),
           ),
         ]),
     ...(report.grayPausesMs === null

@@ -17,7 +17,7 @@ import {
   withVoters,
 } from '@bellwether/availability';
 import type { ZonesReport } from '../../remote/cluster-check/zones-report.ts';
-import { fieldOf, isOfWitness, KNOBS } from './knobs.ts';
+import { appliesTo, fieldOf, KNOBS } from './knobs.ts';
 import type { Origin, PlanScenario } from './plan-scenario.ts';
 import { plannedZones, zoneNotes } from './plan-zones.ts';
 
@@ -43,7 +43,7 @@ export interface PlanReport {
   /** The same cluster with 1, 3, 5, 7 voters, and with its own number. */
   readonly byVoters: readonly Prediction[];
   readonly failovers: readonly FailoverFigures[];
-  /** null with fewer than three voters. */
+  /** null with fewer than three voters, and for a program. */
   readonly grayPausesMs: Readonly<Record<GrayFailureKind, number>> | null;
   readonly levers: readonly Lever[];
   readonly assumptions: readonly Assumption[];
@@ -66,7 +66,7 @@ export function planReport(plan: PlanScenario): PlanReport {
     levers: leversFor(scenario),
     assumptions: assumptionsOf(plan),
     placement: plannedZones(plan),
-    notes: [...notes, ...zoneNotes(plan), ...witnessNotes(scenario)],
+    notes: [...notes, ...zoneNotes(plan), ...witnessNotes(scenario), ...programNotes(plan)],
   };
 }
 
@@ -76,6 +76,16 @@ function witnessNotes({ witness, members }: Scenario): readonly string[] {
   return [
     'the figures assume that the nodes keep their disks, and that the witness fails independently of them and their zones',
     ...(members.spares > 0 ? ['the figures for two voters do not include standbys'] : []),
+  ];
+}
+
+function programNotes({ scenario, origins }: PlanScenario): readonly string[] {
+  if (scenario.program === undefined) return [];
+  const hint =
+    'the start time is assumed: time your program until it answers, and give --program-start';
+  return [
+    'downtime includes the time for which requests wait, although they are answered afterwards',
+    ...(origins.has('program.startMs') ? [] : [hint]),
   ];
 }
 
@@ -121,12 +131,11 @@ function failover(scenario: Scenario, kind: FailureKind): FailoverFigures {
 }
 
 function assumptionsOf({ scenario, origins }: PlanScenario): readonly Assumption[] {
-  const knobs = KNOBS.filter(({ name }) => scenario.witness !== undefined || !isOfWitness(name));
-  return knobs
-    .filter(({ fields }) => fields.length === 1)
-    .map(({ name, fields: [field] }) => ({
+  return KNOBS.filter((knob) => knob.fields.length === 1 && appliesTo(scenario, knob)).map(
+    ({ name, fields: [field] }) => ({
       option: name,
       value: fieldOf(scenario, field),
       origin: origins.get(field) ?? 'assumed',
-    }));
+    }),
+  );
 }

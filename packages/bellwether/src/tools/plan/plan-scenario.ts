@@ -1,4 +1,5 @@
 import {
+  PROGRAM_DEFAULT,
   type ScenarioProblem,
   validateScenario,
   type Scenario,
@@ -44,6 +45,16 @@ export function withWitness(plan: PlanScenario): PlanScenario {
       ['members.electable', 2],
     ],
     'assumed',
+  );
+}
+
+/** Adds a program under `bellwether run`. */
+export function withProgram(plan: PlanScenario): PlanScenario {
+  const scenario = { ...plan.scenario, program: PROGRAM_DEFAULT };
+  return withValues(
+    { ...plan, scenario },
+    [['program.leaseMs', PROGRAM_DEFAULT.leaseMs]],
+    'default',
   );
 }
 

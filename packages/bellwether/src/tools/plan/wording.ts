@@ -14,12 +14,7 @@ import { digits } from '../../common/text/digits.ts';
 import { formatAvailability, formatDuration, formatPercent } from '../../common/text/duration.ts';
 import { formatKnob } from './knob-values.ts';
 import { KNOBS } from './knobs.ts';
-import {
-  type Assumption,
-  downtimeParts,
-  type FailoverFigures,
-  type PlanReport,
-} from './plan-report.ts';
+import { type Assumption, downtimeParts, type PlanReport } from './plan-report.ts';
 import type { Origin } from './plan-scenario.ts';
 
 const CAUSES: Readonly<Record<Cause, string>> = {
@@ -32,7 +27,20 @@ const CAUSES: Readonly<Record<Cause, string>> = {
   stall: 'stall of the leader',
   cutLink: 'cut link to the leader',
   oneWay: 'one-way failure of the leader',
+  resume: 'start after an outage',
+  programCrash: 'crash of the program',
 };
+
+const PROGRAM_CAUSES: typeof CAUSES = {
+  ...CAUSES,
+  handover: 'planned move',
+  stall: 'stall of the active replica',
+  cutLink: 'cut link to the active replica',
+  oneWay: 'one-way failure of the active replica',
+};
+
+const causesOf = ({ scenario }: PlanReport): typeof CAUSES =>
+  scenario.program ? PROGRAM_CAUSES : CAUSES;
 
 const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   suspect: 'suspect',
@@ -40,6 +48,12 @@ const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   elect: 'elect',
   catchUp: 'catch up',
   serve: 'serve',
+};
+
+const PROGRAM_PHASE_NAMES: Partial<typeof PHASE_NAMES> = {
+  suspect: 'lease or stop',
+  elect: 'move',
+  serve: 'start',
 };
 
 const KINDS: Readonly<Record<FailureKind, string>> = {
@@ -59,7 +73,8 @@ const ORIGINS: Readonly<Record<Origin, string>> = {
 export function headline({ prediction, scenario }: PlanReport): string {
   const { voters, quorum, failureTolerance } = prediction;
   const { zones, members } = scenario;
-  const nodes = voters === 1 ? '1 node' : `${voters} nodes`;
+  const subject = scenario.program ? 'a program on ' : '';
+  const nodes = `${subject}${voters === 1 ? '1 node' : `${voters} nodes`}`;
   const places = zones.count === 1 ? '' : ` in ${zones.count} zones`;
   const spares = members.spares === 0 ? '' : `, ${members.spares} on standby`;
   const failures = failureTolerance === 1 ? '1 failure' : `${failureTolerance} failures`;
@@ -71,23 +86,22 @@ export function headline({ prediction, scenario }: PlanReport): string {
   return `${nodes}${places}${spares}: quorum ${quorum}, tolerates ${tolerates}`;
 }
 
-export function causeRows(prediction: Prediction): readonly (readonly string[])[] {
+export function causeRows(report: PlanReport): readonly (readonly string[])[] {
   const row = (each: CauseOfDowntime): readonly string[] => [
-    CAUSES[each.cause],
+    causesOf(report)[each.cause],
     digits(each.perYear),
     formatDuration(each.meanMs),
     formatDuration(each.downtimeMsPerYear),
     formatPercent(each.share),
   ];
   const headings = ['cause of downtime', 'times a year', 'each', 'a year', 'share'];
-  return [headings, ...prediction.causes.map(row)];
+  return [headings, ...report.prediction.causes.map(row)];
 }
 
-export function failoverRows(
-  failovers: readonly FailoverFigures[],
-): readonly (readonly string[])[] {
-  const phases = Object.keys(PHASE_NAMES) as Phase[];
-  const headings = ['failover after', ...Object.values(PHASE_NAMES), 'mean', 'median', '99 %'];
+export function failoverRows({ failovers, scenario }: PlanReport): readonly (readonly string[])[] {
+  const names = scenario.program ? PROGRAM_PHASE_NAMES : PHASE_NAMES;
+  const phases = Object.keys(names) as Phase[];
+  const headings = ['failover after', ...Object.values(names), 'mean', 'median', '99 %'];
   const rows = failovers.map(({ kind, phasesMs, meanMs, medianMs, p99Ms }) => [
     KINDS[kind],
     ...phases.map((phase) => formatDuration(phasesMs[phase])),
@@ -167,14 +181,15 @@ export function commonText({ scenario, assumptions }: PlanReport): string {
 }
 
 /** Names the largest cause of downtime, and what reduces it. */
-export function limitText({ prediction }: PlanReport): string {
-  const worst = prediction.causes.reduce<CauseOfDowntime | undefined>(
+export function limitText(report: PlanReport): string {
+  const worst = report.prediction.causes.reduce<CauseOfDowntime | undefined>(
     (most, each) => (most === undefined || each.share > most.share ? each : most),
     undefined,
   );
   if (worst === undefined) return 'Under these assumptions the cluster never stops.';
   const share = formatPercent(worst.share);
-  return `${share} of the downtime is "${CAUSES[worst.cause]}". ${LIMITS[worst.cause]}`;
+  const advice = (report.scenario.program ? PROGRAM_LIMITS : LIMITS)[worst.cause];
+  return `${share} of the downtime is "${causesOf(report)[worst.cause]}". ${advice}`;
 }
 
 const LIMITS: Readonly<Record<Cause, string>> = {
@@ -188,6 +203,20 @@ const LIMITS: Readonly<Record<Cause, string>> = {
   stall: 'A steadier machine helps.',
   cutLink: 'A more reliable network or a shorter heartbeat interval helps.',
   oneWay: 'A more reliable network or a shorter timeout helps.',
+  resume: 'A quicker start helps.',
+  programCrash: 'A quicker start or fewer crashes help; more nodes do not.',
+};
+
+const QUICKER_MOVE = 'A quicker start or a shorter --lease helps; more nodes do not.';
+
+const PROGRAM_LIMITS: typeof LIMITS = {
+  ...LIMITS,
+  crash: QUICKER_MOVE,
+  silence: QUICKER_MOVE,
+  zone: QUICKER_MOVE,
+  oneWay: QUICKER_MOVE,
+  handover: 'A quicker start and stop, or rarer maintenance, help.',
+  cutLink: 'A more reliable network helps.',
 };
 
 /** "repair in 3 min instead of 10 min". */
@@ -216,6 +245,9 @@ const LEVER_WORDS: Readonly<Record<LeverName, Words>> = {
   zones: words('', digits, ' zones'),
   zoneMttr: words('zones back in ', formatDuration),
   witnessMttr: words('the witness back in ', formatDuration),
+  start: words('a program that starts in ', formatDuration),
+  lease: words('a lease of ', formatDuration),
+  programMtbf: words('a program that crashes every ', formatDuration),
   spares: words('', learners, ' on standby'),
   crews: words('repair of ', (value) => (value === Infinity ? 'all' : digits(value)), ' at once'),
   silence: words('', (value) => `${digits(value * 100)} %`, ' of failures silent (a watchdog)'),
