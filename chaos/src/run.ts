@@ -6,6 +6,7 @@ import {
   environmentWith,
   installCommit,
   installPackage,
+  watchResources,
   whyNoNetworks,
 } from '@bellwether/testbed';
 import type { Command, Environment } from '@bellwether/testbed';
@@ -19,7 +20,6 @@ import type { Strike } from './nemesis/schedule.ts';
 import { ChaosCluster } from './nodes/chaos-cluster.ts';
 import type { ChaosNode } from './nodes/chaos-node.ts';
 import { parseOptions, USAGE, UsageError, type ChaosOptions } from './options.ts';
-import { watchResources } from './resources.ts';
 import { brokenPromises, runRound, type RoundResult } from './round.ts';
 import { formatSummary, Tally } from './summary.ts';
 
@@ -90,7 +90,10 @@ function faultsOf(cluster: ChaosCluster, options: ChaosOptions): readonly FaultN
 
 function keepRunning(node: ChaosNode, { directory }: Artefacts): () => readonly string[] {
   node.isLasting = true;
-  return watchResources(node.pid!, node.dataDirectory, join(directory, 'resources.jsonl'));
+  return watchResources(
+    { pid: node.pid!, directory: node.dataDirectory },
+    join(directory, 'resources.jsonl'),
+  );
 }
 
 /** Runs rounds until the cluster's limit is reached, the time is up, or one fails. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { RandomSource } from '@bellwether/simulator';
-import { watchResources } from '../resources.ts';
+import { watchResources } from '@bellwether/testbed';
 import { BAD_JOBS } from './bad-jobs.ts';
 import type { Deployment } from './deployment.ts';
 import { nowMs } from './events.ts';
@@ -70,7 +70,7 @@ function* endure(deployment: Deployment, minutes: number): Generator<Step> {
   const { pid, service } = deployment.routed[0]!;
   deployment.lasting = service;
   const file = join(deployment.site.directory, 'logs', 'resources.jsonl');
-  const judge = watchResources(pid, service.volume?.directory, file);
+  const judge = watchResources({ pid, directory: service.volume?.directory }, file);
   const endMs = nowMs() + minutes * 60_000;
   for (const step of drawSteps(deployment)) {
     if (nowMs() > endMs) break;

@@ -67,6 +67,7 @@ export {
   RandomSql,
   summaryOf,
 } from './random-sql.ts';
+export { watchResources } from './resources.ts';
 export { Replica } from './replica.ts';
 export { withReplicas, type Member, type MemberPlace, type ReplicaSet } from './replica-set.ts';
 export { runToEnd, ServerProcess, type CommandResult } from './server-process.ts';

@@ -39,6 +39,8 @@ export interface Client {
   /** Returns the name under which the program keeps it. */
   upload(via: Address, key: string, bytes: Buffer): Promise<string>;
   download(via: Address, name: string): Promise<Buffer>;
+  /** Deletes writes and uploads, so that the data of an endurance run stays within a bound. */
+  remove?(via: Address, keys: readonly string[], names: readonly string[]): Promise<void>;
   /** Starts the program's own upkeep of its files, which the failover then interrupts. */
   beforeFailover?(via: Address): Promise<void>;
   close?(): void;

@@ -1,6 +1,6 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Client, Installation } from './application.ts';
+import type { Application, Client, Installation } from './application.ts';
 import { call, callForJson, form, json } from './http.ts';
 import { copyProject, installOnce, runIn } from './installation.ts';
 import { PYTHON } from './integrity.ts';
@@ -43,13 +43,19 @@ const client: Client = {
     return (await call(via, '/attachments', { body: form('file', key, bytes) })).toString();
   },
   download: (via, id) => call(via, `/attachments/${id}`),
+  async remove(via, keys, ids) {
+    await call(via, '/removals', json({ keys, ids }));
+  },
 };
 
-describeApplication({
+const django: Application = {
   name: 'Django',
   folders: ['data'],
   readyPath: '/healthz',
   databases: ['db.sqlite3'],
   install,
   setUp: async () => client,
-});
+};
+
+const minutes = Number(process.env['ENDURE_MINUTES'] ?? 0);
+describeApplication(django, minutes);

@@ -6,6 +6,8 @@ export interface Failover {
   readonly name: string;
   /** No HTTP request may fail. */
   readonly isPlanned?: true;
+  /** The active replica's supervisor keeps running. */
+  readonly isSurvived?: true;
   /** Returns what ends the fault, if a restart does not. */
   cause(replicas: Replicas, active: number): Promise<(() => Promise<void>) | void>;
 }
@@ -23,12 +25,14 @@ export const FAILOVERS: readonly Failover[] = [
   {
     // Clients still reach it, so it can acknowledge what the others never get.
     name: 'a partition',
+    isSurvived: true,
     cause: ({ machines }, active) =>
       machines.network.lose(othersThan(active).flatMap((other) => bothWays(active, other))),
   },
   {
     name: 'a switchover',
     isPlanned: true,
+    isSurvived: true,
     cause: (replicas, active) => replicas.switchOver(othersThan(active).at(-1)!),
   },
   {

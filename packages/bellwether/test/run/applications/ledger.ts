@@ -22,17 +22,18 @@ export class Ledger {
   /** The program's names, by serial number. */
   readonly #files = new Map<number, string>();
   readonly #sent = { writes: 0, uploads: 0 };
+  readonly #removed = { writes: 0, uploads: 0 };
 
   constructor(client: Client) {
     this.#client = client;
   }
 
   get writes(): number {
-    return this.#keys.length;
+    return this.#removed.writes + this.#keys.length;
   }
 
   get uploads(): number {
-    return this.#files.size;
+    return this.#removed.uploads + this.#files.size;
   }
 
   async write(via: Address): Promise<void> {
@@ -44,6 +45,20 @@ export class Ledger {
   async upload(via: Address): Promise<void> {
     const serial = (this.#sent.uploads += 1);
     this.#files.set(serial, await this.#client.upload(via, `file-${serial}`, fileOf(serial)));
+  }
+
+  /** Deletes all but the latest writes and uploads. They are forgotten even if that fails. */
+  async prune(via: Address, kept: { writes: number; uploads: number }): Promise<void> {
+    const keys = this.#keys.splice(0, Math.max(0, this.#keys.length - kept.writes));
+    const files = [...this.#files].slice(0, -kept.uploads);
+    for (const [serial] of files) this.#files.delete(serial);
+    this.#removed.writes += keys.length;
+    this.#removed.uploads += files.length;
+    await this.#client.remove!(
+      via,
+      keys,
+      files.map(([, name]) => name),
+    );
   }
 
   /** Describes what was acknowledged before this call, and is missing or different. */

@@ -1,5 +1,11 @@
 import { join } from 'node:path';
-import { type Command, type ManagedProcess, poll, removeDirectory } from '@bellwether/testbed';
+import {
+  type Command,
+  type ManagedProcess,
+  poll,
+  removeDirectory,
+  watchResources,
+} from '@bellwether/testbed';
 import type { Address, Application, Installation } from './application.ts';
 import { HOSTS, type Machines, nameOf, othersThan, WAIT_MS_MAX } from './machines.ts';
 
@@ -69,6 +75,13 @@ export class Replicas {
 
   async switchOver(target: number): Promise<void> {
     await this.machines.run(othersThan(target)[0]!, this.#bellwether('switchover', nameOf(target)));
+  }
+
+  /** Samples a supervisor that keeps running. The result ends that, and returns the problems. */
+  watch(host: number): () => readonly string[] {
+    const watched = { pid: this.#supervisors.get(host)!.pid!, directory: this.#stateOf(host) };
+    const file = join(this.machines.directory, 'resources.jsonl');
+    return watchResources({ ...watched, isSupervisor: true }, file);
   }
 
   /** Fails as soon as a supervisor has ended by itself. */

@@ -12,8 +12,12 @@ const ROUNDS = 10;
 const SEED = Number(process.env['CHAOS_SEED'] ?? 1);
 const INSTALL_MS_MAX = 900_000;
 
-/** Defines the proof. Each step begins where the one before has ended, so a failure ends it. */
-export function describeApplication(application: Application): void {
+/**
+ * Defines the proof. Each step begins where the one before has ended, so a failure ends it.
+ *
+ * @param endureMinutes for how long further failovers follow; the client must have `remove`
+ */
+export function describeApplication(application: Application, endureMinutes = 0): void {
   const reason = whyNoNetworks() ?? whyNoPython() ?? application.whyNot;
   const title = titled(`${application.name} under bellwether run --data`, reason);
   describe.skipIf(reason)(title, { timeout: 300_000 }, () => {
@@ -53,6 +57,13 @@ export function describeApplication(application: Application): void {
       const failover = FAILOVERS[(round + SEED + FAILOVERS.length - 2) % FAILOVERS.length]!;
       const after = round % 2 === 1 ? 'write' : 'upload';
       it(`${round}: loses nothing in ${failover.name}`, () => trial.failOver(failover, after));
+    }
+
+    if (endureMinutes > 0) {
+      const timeout = (endureMinutes + 10) * 60_000;
+      it(`levels off in ${endureMinutes} minutes of failovers`, { timeout }, async () => {
+        expect(await trial.endure(endureMinutes)).toEqual([]);
+      });
     }
 
     it('leaves intact folders, on which the program runs alone', async () => {

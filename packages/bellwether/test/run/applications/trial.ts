@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { type Place, whileAlone } from './alone.ts';
 import { type Client, Unavailable } from './application.ts';
-import type { Failover } from './failovers.ts';
+import { type Failover, FAILOVERS } from './failovers.ts';
 import { checkDatabases } from './integrity.ts';
 import { Ledger } from './ledger.ts';
 import { HOSTS, nameOf, othersThan } from './machines.ts';
@@ -12,6 +12,11 @@ import { type Kind, Workload } from './workload.ts';
 const ORIGIN = 2;
 const EXISTING = { writes: 20, uploads: 8 };
 const WRITES_BEFORE_FAILOVER = 30;
+/** In an endurance run, this replica is never restarted. */
+const LASTING = 1;
+/** Each round of it first adds this many bursts of uploads, and then deletes the oldest data. */
+const BURSTS = 20;
+const KEPT = { writes: 2_000, uploads: 100 };
 
 /** One application's way from a single machine to three, through failovers, and back. */
 export class Trial {
@@ -85,6 +90,21 @@ export class Trial {
     }
   }
 
+  /** Repeats all failovers, and returns the resources of one replica that have not levelled off. */
+  async endure(minutes: number): Promise<readonly string[]> {
+    const judge = this.#replicas.watch(LASTING);
+    const endMs = Date.now() + minutes * 60_000;
+    for (let round = 0; Date.now() < endMs; round += 1) {
+      const failover = FAILOVERS[round % FAILOVERS.length]!;
+      this.#place.machines.note(`round ${round}: ${failover.name}`);
+      await this.#moveTo(LASTING);
+      await this.#turnDataOver();
+      if (!failover.isSurvived) await this.#moveTo(othersThan(LASTING)[round % 2]!);
+      await this.failOver(failover, round % 2 === 0 ? 'write' : 'upload');
+    }
+    return judge();
+  }
+
   /** Stops Bellwether, and runs the application alone on the last active replica's folders. */
   async leave(): Promise<void> {
     const { machines, application } = this.#place;
@@ -119,6 +139,22 @@ export class Trial {
     this.#client.close?.();
     const outcomes = this.#workload?.outcomes ?? [];
     return outcomes.map((it) => JSON.stringify({ ...it, error: it.error?.message }));
+  }
+
+  async #moveTo(host: number): Promise<void> {
+    if ((await this.#replicas.activeAmong(HOSTS)) !== host) await this.#replicas.switchOver(host);
+  }
+
+  async #turnDataOver(): Promise<void> {
+    for (let burst = 0; burst < BURSTS; burst += 1) {
+      const uploads = this.#ledger.uploads + HOSTS.length;
+      this.#workload!.setPace('busy');
+      await this.#replicas.until('enough uploads', () => this.#ledger.uploads >= uploads);
+    }
+    this.#workload!.setPace('calm');
+    await this.#ledger.prune(this.#replicas.addressOf(LASTING), KEPT).catch((error: unknown) => {
+      if (!(error instanceof Unavailable)) throw error;
+    });
   }
 
   /** Waits until a new write has been acknowledged through each of these replicas. */

@@ -20,6 +20,16 @@ def upload(request):
     return HttpResponse(Attachment.objects.create(file=request.FILES['file']).pk, status=201)
 
 
+@csrf_exempt
+def remove(request):
+    wanted = json.loads(request.body)
+    Note.objects.filter(key__in=wanted['keys']).delete()
+    for attachment in Attachment.objects.filter(pk__in=wanted['ids']):
+        attachment.file.delete(save=False)
+        attachment.delete()
+    return HttpResponse(status=204)
+
+
 def download(request, pk):
     return FileResponse(get_object_or_404(Attachment, pk=pk).file.open())
 
@@ -28,5 +38,6 @@ urlpatterns = [
     path('healthz', lambda request: HttpResponse('ok')),
     path('notes', notes),
     path('attachments', upload),
+    path('removals', remove),
     path('attachments/<int:pk>', download),
 ]
