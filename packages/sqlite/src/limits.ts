@@ -191,6 +191,8 @@ export const NODE_LIMITS = {
   announcementsKept: 64,
   importChunksInFlight: 8,
   importHeartbeatMs: 1000,
+  /** The replica that has imported a file looks for later writes to it at this interval. */
+  importedCheckMs: 1000,
   /** Another replica takes over an import that has been silent for this long. */
   importSilenceMsMax: 5000,
   /** How long a replica that lacks the file waits for another to begin the import. */

@@ -184,7 +184,9 @@ async function openBackend(settings: AppSettings, log: Logger): Promise<Backend>
   const replica = newIdentity(settings);
   if (settings.servers !== undefined)
     return connectToServers(settings.servers, settings, replica, log);
-  if (settings.discovery === undefined && process.env['NODE_ENV'] === 'production') {
+  const { NODE_ENV, KUBERNETES_SERVICE_HOST } = process.env;
+  const isDeployed = NODE_ENV === 'production' || KUBERNETES_SERVICE_HOST !== undefined;
+  if (settings.discovery === undefined && isDeployed) {
     log.warn(
       'BELLWETHER_DISCOVERY is not set, so this replica runs alone: any other replica has its ' +
         'own singletons, locks and maps',

@@ -75,7 +75,7 @@ export class Outages {
   refusal(source: string, options: AppCallOptions): ClusterError | undefined {
     if (!this.#failsFast(options)) return undefined;
     const problem = this.#problem();
-    if (problem !== undefined) return new ClusterError('NO_MAJORITY', `${source}: ${problem}`);
+    if (problem !== undefined) return failedFast(source, problem);
     if (this.#abandoned < ABANDONED_CALLS_MAX) return undefined;
     const message = `${source}: ${this.#abandoned} calls that timed out are still unanswered: try again later`;
     return new ClusterError('OVERLOADED', message);
@@ -112,7 +112,7 @@ export class Outages {
     return new Promise((resolve, reject) => {
       const indeterminate = kind === 'write';
       const fail = (problem: string): void =>
-        reject(new ClusterError('NO_MAJORITY', `${source}: ${problem}`, { indeterminate }));
+        reject(failedFast(source, problem, { indeterminate }));
       void start()
         .then(resolve, reject)
         .then(() => this.#waiting.delete(fail));
@@ -196,4 +196,9 @@ export class Outages {
     this.#cancelAll = new AbortController();
     cancel.abort();
   }
+}
+
+function failedFast(source: string, problem: string, details = { indeterminate: false }) {
+  const message = `${source}: ${problem} (with failFast: false, the call waits instead)`;
+  return new ClusterError('NO_MAJORITY', message, details);
 }

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { realTime } from '@bellwether/basics';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type App, type AppLock, joinCluster } from '../../src/app/index.ts';
+import { SELF_WAIT_MS } from '../../src/objects/locks/self-waits.ts';
 import { numbers, PATIENT } from './queues/support.ts';
 import { useReplicas } from './replicas.ts';
 
@@ -113,4 +115,28 @@ it('leaves the reserve of a full memory quota to locks in use and counters', asy
     await useOnce(lock);
   }
   expect(await app.counter('visits').add(1)).toBe(1);
+});
+
+describe('a call that waits for a holder in its own process', () => {
+  it('is reported after 30 s, unless it has given up', async () => {
+    const lines: string[] = [];
+    const log = { info() {}, warn: (line: string) => void lines.push(line), error() {} };
+    const app = await joinCluster({ log, closeOnSignals: false });
+    onTestFinished(() => app.close());
+    const timers = vi.spyOn(realTime, 'setTimeout');
+    const cleared = vi.spyOn(realTime, 'clearTimeout');
+    onTestFinished(() => void vi.restoreAllMocks());
+    const watches = () =>
+      timers.mock.calls.flatMap(([, ms], at) => (ms === SELF_WAIT_MS ? [at] : []));
+    const hold = await app.lock('invoice').acquire();
+    expect(await app.lock('invoice').tryAcquire()).toBeUndefined();
+    for (const at of watches())
+      expect(cleared).toHaveBeenCalledWith(timers.mock.results[at]!.value);
+    timers.mockClear();
+    const inner = useOnce(app.lock('invoice'));
+    timers.mock.calls[watches()[0]!]![0]();
+    expect(lines).toEqual([expect.stringMatching(/lock "invoice".*30 s.*not reentrant/)]);
+    await hold.release();
+    await inner;
+  });
 });

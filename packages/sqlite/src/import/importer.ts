@@ -6,9 +6,9 @@ import { NODE_LIMITS } from '../limits.ts';
 import { IMPORT_COPY_FILE } from '../machine/database-machine.ts';
 import type { OpenState } from '../machine/open-state.ts';
 import { awaitControl, readCurrent, untimed, valueOf } from '../replica.ts';
-import { type Log, type Replica } from '../replica.ts';
+import type { DatabaseCluster, Log, Replica } from '../replica.ts';
 import { Attempt, type ProposeStep } from './attempt.ts';
-import { copySource, importError } from './source.ts';
+import { copySource, importError, versionOfDatabase } from './source.ts';
 import { type ImportState, isLoading } from './staging.ts';
 import { standaloneReplicasIn } from './standalone-directory.ts';
 
@@ -106,6 +106,30 @@ async function send(
   const copy = join(machine.directory, IMPORT_COPY_FILE);
   const write = () => copySource(file, copy, machine.transactions, reporting);
   const begin = { kind: 'import', step: 'begin', stalledAt } as const;
+  const version = versionOfDatabase(file);
   const hasArrived = await new Attempt(propose, reporting).run(begin, copy, write);
-  if (hasArrived) options.log(`imported ${file}`, 'info');
+  if (!hasArrived) return;
+  options.log(`imported ${file}`, 'info');
+  if (version !== undefined) warnOfLaterWrites(file, version, cluster, options.log);
+}
+
+/** In a rolling deploy, the program that had the file may still be running. */
+function warnOfLaterWrites(
+  file: string,
+  version: string,
+  cluster: DatabaseCluster,
+  log: Log,
+): void {
+  const check = (): void => {
+    const current = versionOfDatabase(file);
+    if (cluster.failure !== undefined || current === undefined) return;
+    if (current === version) return later();
+    log(
+      `${file} has changed since it was imported, and this database lacks those writes: stop the ` +
+        'program that writes to it, and copy its new rows or import it into a new database',
+      'warn',
+    );
+  };
+  const later = (): void => void realTime.setTimeout(check, NODE_LIMITS.importedCheckMs).unref();
+  later();
 }

@@ -14,6 +14,8 @@ import { previewOf } from './sql-file.ts';
 import { copyStopped, standaloneReplicasIn } from './standalone-directory.ts';
 import { prepareCopy } from './preparation.ts';
 
+const SUFFIXES = ['', ...JOURNAL_SUFFIXES];
+
 export function importError(file: string, fault: string, cause?: unknown): ClusterError {
   return new ClusterError('BAD_OPTIONS', `importFrom: ${file} ${fault}`, { cause });
 }
@@ -58,13 +60,11 @@ export async function copyWithJournals(
   if (!(await startOf(file, MAGIC.length)).equals(MAGIC)) {
     throw new Error('it is not an SQLite database or a dump, or it is compressed or encrypted');
   }
-  const suffixes = ['', ...JOURNAL_SUFFIXES];
-  const versions = (): (string | undefined)[] => suffixes.map((it) => versionOf(file + it));
-  const before = versions();
-  for (const suffix of suffixes.filter((_, at) => before[at] !== undefined)) {
+  const before = versionsOf(file);
+  for (const suffix of SUFFIXES.filter((_, at) => before[at] !== undefined)) {
     await writeNewFile(copy + suffix, chunksOf(file + suffix, signal));
   }
-  if (String(versions()) === String(before)) return;
+  if (String(versionsOf(file)) === String(before)) return;
   throw new Error('it changed while it was read. Stop the program that writes to it');
 }
 
@@ -80,6 +80,17 @@ async function sqlSourceOf(file: string): Promise<SqlSource | undefined> {
   if (!/^(?:pragma|begin|savepoint|create|drop|insert|\.)$/.test(key)) return undefined;
   return { file, isDump: key === '.' || beginsAsDump(start) };
 }
+
+/** Changes with every write to a file or its journals. Undefined for anything but a readable file. */
+export function versionOfDatabase(file: string): string | undefined {
+  try {
+    return statSync(file).isFile() ? String(versionsOf(realpathSync(file))) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const versionsOf = (file: string) => SUFFIXES.map((suffix) => versionOf(file + suffix));
 
 /** Undefined for a missing or empty file. */
 function versionOf(file: string): string | undefined {

@@ -160,3 +160,11 @@ describe('the findings of an import', () => {
     expect(await db.all('SELECT a FROM t WHERE b = 2')).toEqual([{ a: 1 }]);
   });
 });
+
+it('warns if the former program still writes to an imported file', async () => {
+  const [importFrom, events] = [await databaseWith(NOTES, {}), [] as string[]];
+  await newDatabase().start(1, { importFrom, onEvent: (text) => void events.push(text) });
+  await withThread(importFrom, 'write', (it) => it.execEach([NEXT_NOTE]));
+  const warnings = () => events.filter((it) => it.includes('has changed since it was imported'));
+  await expect.poll(warnings, { timeout: 30_000 }).toHaveLength(1);
+});

@@ -388,7 +388,7 @@ export class EmbeddedBackend implements Backend {
       settings: this.#settings,
       log: this.#log,
       platform: this.#platform,
-      votersKept: voters?.kept,
+      voters,
       groups: this.groups,
       onFatal,
     });

@@ -4,6 +4,7 @@ import {
   type ConsensusClient,
   type BackupSchedule,
   discoveryAddress,
+  type GroupVoters,
   historyBoundsOf,
   holdMsOf,
   resolveBackups,
@@ -79,7 +80,7 @@ export interface EmbeddedServerOptions {
   readonly log: Logger;
   readonly platform: Platform;
   readonly groups: AppGroups | undefined;
-  readonly votersKept: number | undefined;
+  readonly voters: GroupVoters | undefined;
   readonly onFatal: (error: Error) => void;
 }
 
@@ -106,7 +107,7 @@ export class EmbeddedServer {
     this.node = assemble(options, { backups: () => this.#schedule?.status });
     this.consensus = this.node.consensus;
     this.replica = this.node.defaultGroup;
-    const parts = { node: this.node, groups, settings };
+    const parts = { node: this.node, groups, settings, votersDeclared: options.voters?.declared };
     this.routes = new ServerRoutes(parts);
     this.backups = backupFilesOf(parts);
     this.tokens = new TokenFloor(this.replica);
@@ -181,7 +182,7 @@ export class EmbeddedServer {
 }
 
 function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<ZookeeperServer> {
-  const { setup, settings, platform, votersKept, onFatal } = given;
+  const { setup, settings, platform, voters, onFatal } = given;
   const log = forReplica(given.log);
   const config = configOf(setup, settings);
   const options = consensusOptionsOf(config, replicaTlsOf(settings.tls));
@@ -220,7 +221,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
     system: platform.system,
     resources: budgets && new NodeResources(budgets, log, SYSTEM.nowMs),
     createService: (replica) => new ZookeeperServer({ ...replica.options, ...ofService }, replica),
-    votersKept,
+    votersKept: voters?.kept,
     log,
     onFatal,
   });

@@ -9,4 +9,6 @@ export interface ServerParts {
   /** Undefined without a `dataDir`. */
   readonly groups: AppGroups | undefined;
   readonly settings: AppSettings;
+  /** The voters that the application's declared size asks for. */
+  readonly votersDeclared: number | undefined;
 }

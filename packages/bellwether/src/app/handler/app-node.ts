@@ -17,7 +17,7 @@ import { memoryOnlyNotes } from '../memory-only.ts';
 import { readReport, withReport } from './program-report.ts';
 
 /** Starts answering the checks of the other replicas. */
-export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode {
+export function appNodeOf({ node, groups, settings, votersDeclared }: ServerParts): EmbeddedNode {
   const { defaultGroup } = node;
   const groupReports = () => withUse(node.groups.report(), groups);
   const failoversOf = (group: true | string): FailoversJson | null => {
@@ -36,21 +36,21 @@ export function appNodeOf({ node, groups, settings }: ServerParts): EmbeddedNode
     ...outboxNotes(groups),
   ];
   const amend = (health: ClusterHealth) =>
-    withVoterCount(withReport(health, readReport(settings.report)), groups?.node?.voters.kept);
+    withVoterCount(withReport(health, readReport(settings.report)), votersDeclared);
   const names = new KnownNames(views);
   const { keeper } = node.groups;
   return { product: 'app', defaultGroup, keeper, views, names, groupReports, notes, amend };
 }
 
 /**
- * A replica that has never joined is not a member, so no other check misses it.
+ * A replica that has never joined, or that the others have removed, is not a member, so no other check misses it.
  *
- * @param wanted the voters that the declared size of an application with disks asks for
+ * @param wanted the voters that the declared size of the application asks for
  */
 function withVoterCount(health: ClusterHealth, wanted = 0): ClusterHealth {
   const { status, voters, tolerance, problems } = health;
   if (status !== 'well' || tolerance > 0 || voters >= wanted) return health;
-  const problem = worded({ code: 'tooFewVoters', voters, wanted });
+  const problem = worded({ code: 'votersMissing', voters, wanted });
   return { ...health, status: 'impaired', problems: [...problems, problem] };
 }
 

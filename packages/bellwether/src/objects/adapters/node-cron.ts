@@ -1,5 +1,5 @@
 import { rethrowLater } from '@bellwether/basics';
-import { isClientError, type Client } from '@bellwether/client';
+import { ClientError, isClientError, type Client } from '@bellwether/client';
 import { retry, withDeadline } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { decodeKnown } from '../app-format.ts';
@@ -112,6 +112,10 @@ class Coordinator {
       const follow: ClaimOptions['follow'] = async (previous) =>
         this.#runs?.follow({ name, path }, previous, signal) ?? {};
       return retry(client, () => claim(client, path, ours, { nowMs, signal, follow }), signal);
+    }).catch((cause: unknown) => {
+      if (!isClientError(cause, 'operationTimeout')) throw cause;
+      const message = `node-cron task "${name}": no answer within ${timeoutMs} ms (timeoutMs)`;
+      throw new ClientError('operationTimeout', { message, cause });
     });
     if (isOurs) this.#running.set(name, { id, count: (this.#running.get(name)?.count ?? 0) + 1 });
     return isOurs;

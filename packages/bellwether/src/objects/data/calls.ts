@@ -42,7 +42,7 @@ function withinLimits<Result>(
       settle(outcome);
     };
     const timer = setTimer(() => {
-      const message = `${source}: the ${kind} did not finish within ${timeoutMs} ms`;
+      const message = `${source}: the ${kind} did not finish within ${timeoutMs} ms (timeoutMs)`;
       end(reject, new ClusterError('TIMED_OUT', message, { indeterminate }));
     }, timeoutMs ?? Infinity);
     const stopListening = signal && onceAborted(signal, () => end(reject, aborted(indeterminate)));

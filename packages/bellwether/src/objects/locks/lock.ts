@@ -10,6 +10,7 @@ import type { AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
 import type { Activity } from './activity.ts';
 import { LockParents, type Parents } from './parents.ts';
+import { SELF_WAIT_MS, type SelfWaitWatch } from './self-waits.ts';
 
 /**
  * A fair lock or semaphore that all replicas share. It is not reentrant: calls in one process wait
@@ -50,7 +51,13 @@ export function lockContextOf(
 export function openLock(context: JobContext, activity: Activity, name: string): AppLock {
   const path = objectPath(context, 'lock', name);
   const recipe = (options: LockOptions) => new Lock(context.client, path, options);
-  return new TransientLock(context, activity, recipe, [path]);
+  const watch = activity.selfWaits.watchOf(path, () =>
+    context.warn?.(
+      `lock ${JSON.stringify(name)}: a call has waited ${SELF_WAIT_MS / 1_000} s for a holder in this process. ` +
+        'Locks are not reentrant, so a function that takes its own lock again waits for ever',
+    ),
+  );
+  return new TransientLock(context, activity, recipe, [path], watch);
 }
 
 export function openSemaphore(
@@ -76,6 +83,7 @@ class TransientLock implements AppLock {
   readonly #recipe: Lock | Semaphore;
   readonly #parents: Parents;
   readonly #keeper: LockParents;
+  readonly #watch: SelfWaitWatch | undefined;
   /** Why the servers have refused the latest attempt to create the parents. */
   #refusal: unknown;
 
@@ -84,6 +92,7 @@ class TransientLock implements AppLock {
     activity: Activity,
     recipe: (options: LockOptions) => Lock | Semaphore,
     parents: Parents,
+    watch?: SelfWaitWatch,
   ) {
     const options = { id: context.replica.name, [CREATE_PARENT]: this.#onParentMissing };
     this.#context = context;
@@ -91,6 +100,7 @@ class TransientLock implements AppLock {
     this.#recipe = recipe(options);
     this.#keeper = LockParents.of(context);
     this.#parents = parents;
+    this.#watch = watch;
   }
 
   async use<T>(
@@ -134,6 +144,7 @@ class TransientLock implements AppLock {
     if (this.#activity.isClosed) throw new ClientError('closed');
     if (!this.#keeper.isLikelyThere(this.#parents)) this.#createParents();
     let hold: Taken | undefined;
+    const endWait = this.#watch?.onWait();
     try {
       hold = await take();
       if (hold && client === patience.opened)
@@ -143,6 +154,7 @@ class TransientLock implements AppLock {
       hold?.release().catch(() => undefined);
       throw error;
     } finally {
+      endWait?.();
       if (hold === undefined) void this.#keeper.delete(this.#parents);
       else this.#track(hold);
     }
@@ -150,7 +162,9 @@ class TransientLock implements AppLock {
 
   #track(hold: Hold): void {
     const end = this.#activity.begin(() => Hold.askToStop(hold, 'the application is closing'));
+    const endHold = this.#watch?.onHold();
     Hold.onReleased(hold, () => {
+      endHold?.();
       this.#keeper.onReleased(this.#parents);
       end();
     });

@@ -66,7 +66,7 @@ export interface ClusterProblems {
   noQuorum: Votes & { readonly missing: number; readonly silent: readonly Subject[] };
   noLeader: Votes & { readonly silent: readonly Subject[] };
   /** An application has fewer voters than its declared size asks for, and so no redundancy. */
-  tooFewVoters: { readonly voters: number; readonly wanted: number };
+  votersMissing: { readonly voters: number; readonly wanted: number };
   lastingOutage: { readonly leaderlessMs: number };
   severalLeaders: { readonly leaders: readonly Subject[] };
   diverged: Difference;

@@ -46,6 +46,12 @@ it.each(['dataDir', 'allowMemoryOnly'])('does not warn with %s', SLOW, async (op
   expect(await health()).toMatchObject({ code: 0, out: expect.not.stringContaining(RISK) });
 });
 
+it('is degraded while two of three expected replicas run', SLOW, async () => {
+  const { health } = await startReplicas(2, { expectedReplicas: 3 });
+  const out = expect.stringContaining('only 2 of the 3 expected') as string;
+  await expect.poll(health, SLOW).toMatchObject({ code: 1, out });
+});
+
 it('does not warn a process that runs alone', async () => {
   const lines: string[] = [];
   await (await start({ log: logInto(lines) })).queue('mail').put(1);

@@ -252,7 +252,9 @@ export class Hold {
     this.#endMs = runtime.nowMs() + leftMs;
     this.#timer = runtime.setTimer(end, leftMs);
     const isLease = this.#lease.leftMs() <= LEASE_NOTICE_MS;
-    this.#abortSignal(isLease ? 'its lease was not renewed' : 'the session may expire soon');
+    this.#abortSignal(
+      isLease ? 'its lease was not renewed (leaseMs)' : 'the session may expire soon',
+    );
   }
 
   /** Loses the hold if another client deletes its znode. */

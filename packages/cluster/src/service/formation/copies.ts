@@ -33,11 +33,16 @@ export interface GroupVoters {
   readonly wanted: number;
   /** A new group starts on one replica, and waits for others only if `minCopies` is set. */
   readonly required: number;
+  /** The cluster has less redundancy than its declared size promises while it has fewer. */
+  readonly declared: number;
 }
 
 export function groupVotersOf(sizes: Sizes): GroupVoters {
   const required = sizes.minCopies === undefined ? 1 : votersForCopies(sizes);
-  return { kept: votersKept(sizes), wanted: votersToServe(sizes), required };
+  const kept = votersKept(sizes);
+  const declared =
+    Math.min(sizes.expectedReplicas, sizes.maxVoters) >= 3 ? Math.max(3, kept) : kept;
+  return { kept, wanted: votersToServe(sizes), required, declared };
 }
 
 /** The voters that a replica waits for. By default, a majority of the declared size can start. */

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isLoopback } from '../../shared/transport/interfaces.ts';
 import type { Address } from './announcement.ts';
 import { type DiscoveryOptions, secretsOf } from './discovery-options.ts';
 import { addressesFrom, sharesHost, type Discovery } from './discovery.ts';
@@ -35,4 +36,18 @@ export function formationSettingsOf(
       secretTags: secretsOf(options.secret)?.map(tagOf),
     }),
   };
+}
+
+/** A name does not say how many replicas there are, and nothing shows that until it is too late. */
+export function secondClusterRisk(
+  { expectedReplicas, witness }: DiscoveryOptions,
+  discovery: Discovery | undefined,
+): string | undefined {
+  if (discovery?.kind !== 'name' || (expectedReplicas ?? witness) !== undefined) return undefined;
+  if (discovery.entries.every(({ host }) => host === 'localhost' || isLoopback(host)))
+    return undefined;
+  return (
+    'a new replica that DNS or a firewall hides from the others would start a second cluster: set ' +
+    '`expectedReplicas` to the number of replicas'
+  );
 }

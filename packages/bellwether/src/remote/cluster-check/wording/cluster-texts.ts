@@ -39,7 +39,7 @@ export const CLUSTER_TEXTS: Texts<ClusterProblems> = {
       advice: it.silent.length === 0 ? check : `${start}; otherwise ${check}`,
     };
   },
-  tooFewVoters: ({ voters, wanted }) => ({
+  votersMissing: ({ voters, wanted }) => ({
     what: `only ${voters} of the ${wanted} expected replicas ${voters === 1 ? 'votes' : 'vote'}, so no failure is tolerated`,
     advice:
       'start the others, or wait until they have caught up; their logs say why they do not join',
