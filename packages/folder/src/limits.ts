@@ -51,6 +51,8 @@ export const FOLDER_LIMITS = {
 
   /** A standby collects changes for this long before it writes them to its folder. */
   mirrorMs: 100,
+  /** A larger database is written anew only for a connection that is known to be open. */
+  renewedBytesMax: 64 * MIB,
   /** One that stops gets this long to write the last of them. */
   closeMs: 10_000,
   /** A replica that may write to its folder records that for this long ahead. */

@@ -8,6 +8,8 @@ export type Notice =
   | { readonly type: 'locked'; readonly path: string }
   /** A symbolic link, through which the program could write what is not replicated. */
   | { readonly type: 'leadsOutside'; readonly path: string }
+  /** A connection that was not the program's has been left with a deleted copy of this database. */
+  | { readonly type: 'cutOff'; readonly path: string }
   /** Another directory has taken the place of one of the folders. */
   | { readonly type: 'replaced'; readonly path: string }
   /** Each change makes the supervisor read all of it. */

@@ -111,8 +111,16 @@ export class FolderReplica {
       isActive: this.#tenure !== undefined,
       sentBytes: this.#follower?.sentBytes ?? 0,
       problem:
-        this.machine.databaseFacts.problem() ?? this.#follower?.problem ?? this.#mirror?.problem,
+        this.machine.databaseFacts.problem() ??
+        this.lostVolume ??
+        this.#follower?.problem ??
+        this.#mirror?.problem,
     };
+  }
+
+  /** Names a volume of the folders that is no longer mounted. */
+  get lostVolume(): string | undefined {
+    return this.#local.volumes.problem;
   }
 
   /** Call it when the group has applied all that was committed. */
@@ -300,7 +308,7 @@ export class FolderReplica {
   #poll(): void {
     this.#stamp.beat();
     try {
-      this.#local.checkMounts();
+      this.#local.checkMounts(this.#tenure === undefined ? 'standby' : 'active');
       this.#removeLateMarkers();
     } catch {
       // As without a free descriptor. The next poll tries again.

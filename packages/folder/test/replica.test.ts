@@ -1,4 +1,6 @@
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -10,7 +12,7 @@ import {
   whyNoMounts,
   whyNoSymlinks,
 } from '@bellwether/testbed';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ADOPT_MARKER, exclusionsOf } from '../src/local/exclusions.ts';
 import type { ReplicaOptions } from '../src/replica.ts';
 import { lowerLimits, type Member, TestCluster, THIS_PROCESS } from './cluster.ts';
@@ -272,6 +274,65 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     } finally {
       disk.remove();
     }
+  });
+
+  test.skipIf(whyNoMounts()).each(['', 'uploads'])(
+    titled('does not replicate the loss of a volume at "%s"', whyNoMounts()),
+    async (place) => {
+      create();
+      restore = lowerLimits({ pollMs: 5, faultMs: 0, retryMs: 5 });
+      fs.mkdirSync(a.at(place), { recursive: true });
+      let disk = new SmallDisk(a.at(place), MIB);
+      try {
+        fs.writeFileSync(a.at(join(place, 'file')), 'kept');
+        await cluster.start();
+        await expectCopied();
+        disk.remove();
+        await expect(replicated()).rejects.toThrow(/volume at .* is no longer mounted/);
+        await moveTo(b);
+        expect(fs.readFileSync(b.at(join(place, 'file')), 'utf8')).toBe('kept');
+        expect(a.replica.status!.problem).toMatch(/no longer mounted/);
+        expect(fs.readdirSync(a.at(place))).toEqual([]);
+        disk = new SmallDisk(a.at(place), MIB);
+        await expect.poll(() => fs.readdirSync(a.at(place))).toEqual(['file']);
+        await expect.poll(() => a.replica.status!.problem).toBeUndefined();
+      } finally {
+        disk.remove();
+      }
+    },
+  );
+
+  test.each([
+    ['small', {}],
+    ['large', { renewedBytesMax: 0 }],
+  ])('keeps a forgotten connection from rolling a %s database back', async (_, limits) => {
+    create();
+    restore = lowerLimits(limits);
+    createDatabase('WAL').database.close();
+    await cluster.start();
+    const shell = spawn(process.execPath, [
+      join(import.meta.dirname, 'reader.mjs'),
+      a.at('app.db'),
+    ]);
+    onTestFinished(() => void shell.kill());
+    await once(shell.stdout, 'data');
+    const insertOn = async (member: Member): Promise<unknown> => {
+      const database = openPlainDatabase(member.at('app.db'));
+      database.exec("INSERT INTO t (v) VALUES ('row')");
+      const [count] = database.prepare('SELECT count(*) AS count FROM t').all();
+      database.close();
+      await replicated(member);
+      return count;
+    };
+    await insertOn(a);
+    await moveTo(b);
+    await insertOn(b);
+    await moveTo(a);
+    await insertOn(a);
+    shell.stdin.end();
+    await once(shell, 'exit');
+    expect(await insertOn(a)).toEqual({ count: 4 });
+    expect(a.notices).toEqual([{ type: 'cutOff', path: a.at('app.db') }]);
   });
 
   test('takes a change for its own only until its last sign of life', async () => {

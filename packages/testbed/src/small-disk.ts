@@ -39,6 +39,11 @@ export class SmallDisk {
     run('mount', ['-o', `remount,size=${bytes}`, this.#directory]);
   }
 
+  /** Does what the kernel does after an error of the device. */
+  makeReadOnly(): void {
+    run('mount', ['-o', 'remount,ro', this.#directory]);
+  }
+
   /** Undoes `fill`. */
   empty(): void {
     rmSync(this.#ballast, { force: true });

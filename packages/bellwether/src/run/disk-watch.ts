@@ -1,9 +1,10 @@
 /*
  * A replica whose log cannot grow loses its lock without notice, and the program may fill the disk.
  * So a file reserves some room. It is deleted when the disk is full, which allows a planned move.
+ * The program also moves away from a folder in which it cannot write.
  */
 import { randomFillSync } from 'node:crypto';
-import { rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { access, constants, rm, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -15,11 +16,20 @@ const FULL_BYTES = MIB;
 const ROOMY_BYTES = 2 * RESERVE_BYTES;
 const POLL_MS = 500;
 
-export async function watchDisk(directory: string, onChange: (isFull: boolean) => void) {
-  const reserve = join(directory, 'reserve');
+export interface Disks {
+  readonly stateDirectory: string;
+  /** Those of `--data`, which may be on other disks. */
+  readonly folders: readonly string[];
+  readonly hasLostVolume: () => boolean;
+}
+
+/** @param onChange gets the fault, which completes "the disk of this replica is ..." */
+export async function watchDisks(disks: Disks, onChange: (fault: string | undefined) => void) {
+  const reserve = join(disks.stateDirectory, 'reserve');
   let isReserved = (await stat(reserve).catch(() => undefined))?.size === RESERVE_BYTES;
+  let fault: string | undefined;
   for (let isFull = false; ;) {
-    const freeBytes = await freeBytesIn(directory);
+    const freeBytes = await freeBytesIn(disks.stateDirectory);
     const wasFull: boolean = isFull;
     isFull = freeBytes < (wasFull ? ROOMY_BYTES : FULL_BYTES);
     if (isFull && !wasFull) await rm(reserve, { force: true }).catch(() => undefined);
@@ -28,9 +38,22 @@ export async function watchDisk(directory: string, onChange: (isFull: boolean) =
       isReserved = true;
       await writeFile(reserve, incompressible()).catch(() => undefined);
     }
-    if (isFull !== wasFull) onChange(isFull);
+    const before = fault;
+    fault = isFull ? 'full' : await faultOfFolders(disks, before === 'full');
+    if (fault !== before) onChange(fault);
     await delay(POLL_MS, undefined, { ref: false });
   }
+}
+
+export async function faultOfFolders(disks: Disks, wasFull: boolean): Promise<string | undefined> {
+  if (disks.hasLostVolume()) return 'no longer mounted';
+  for (const folder of disks.folders) {
+    const error = await access(folder, constants.W_OK).catch((it: NodeJS.ErrnoException) => it);
+    if (error?.code === 'EROFS') return 'read-only';
+    if (error?.code === 'EIO') return 'failing';
+    if ((await freeBytesIn(folder)) < (wasFull ? ROOMY_BYTES : FULL_BYTES)) return 'full';
+  }
+  return undefined;
 }
 
 /** Infinity if the file system does not say. */

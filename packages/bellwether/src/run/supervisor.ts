@@ -7,7 +7,7 @@ import type { ProgramData } from './data/program-data.ts';
 import { Decider } from './decisions/decider.ts';
 import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import { isSound, type Obstacle } from './decisions/standing.ts';
-import { watchDisk } from './disk-watch.ts';
+import { watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
 import type { RunSettings } from './settings.ts';
 import {
@@ -57,6 +57,8 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
+  /** The latest one, which may have ended. */
+  #diskFault = '';
   #published: Metadata | undefined;
   /** Why the previous start of this tenure has ended. */
   #restartReason: string | undefined;
@@ -75,8 +77,15 @@ export class Supervisor {
     recordsOf(app).on('change', () => this.#look());
     app.client.on('state', (state) => this.#onSession(state === 'connected'));
     this.#look();
-    const { dataDir } = this.#parts.settings.cluster;
-    if (dataDir) void watchDisk(dataDir, (isFull) => this.#onEvent({ type: 'disk', isFull }));
+    const { settings, data } = this.#parts;
+    const { dataDir: stateDirectory } = settings.cluster;
+    if (!stateDirectory) return;
+    const folders = data?.settings.folders.map(({ path }) => path) ?? [];
+    const hasLostVolume = (): boolean => data?.replica.lostVolume !== undefined;
+    void watchDisks({ stateDirectory, folders, hasLostVolume }, (fault) => {
+      this.#diskFault = fault ?? this.#diskFault;
+      this.#onEvent({ type: 'disk', hasFault: fault !== undefined });
+    });
   }
 
   /** False once its session has had no connection for a whole lease, as without a majority. */
@@ -127,7 +136,11 @@ export class Supervisor {
   get #data(): ReplicaData | undefined {
     const { data } = this.#parts;
     const stall = data?.stall ? [data.stall] : [];
-    return data && { ...data.standing, problems: [...stall, ...data.warnings.problems] };
+    const { hasDiskFault, obstacle } = this.#decider.standing;
+    const what = `has a disk that is ${this.#diskFault}`;
+    const fault = { name: 'dataFailed', what, advice: 'correct that; it continues by itself' };
+    const faults = hasDiskFault && obstacle === undefined && !data?.stall ? [fault] : stall;
+    return data && { ...data.standing, problems: [...faults, ...data.warnings.problems] };
   }
 
   #look(): void {
@@ -277,7 +290,7 @@ export class Supervisor {
     const { name } = this.#parts.app.replica;
     if (cause.type === 'failed') return `on ${name} it ${cause.failure.message}`;
     if (cause.type === 'expiring') return `${name} was paused or had no majority`;
-    if (cause.type === 'diskFull') return `the disk of ${name} was full`;
+    if (cause.type === 'diskFault') return `the disk of ${name} was ${this.#diskFault}`;
     return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
   }
 

@@ -39,7 +39,7 @@ export async function switchOver(
     throw new UserError('no replica runs the program: see "bellwether health"');
   const to = targetAmong(replicas, from, options.target);
   if (to === from) return { from: from.name, to: to.name, hasMoved: false };
-  if (to.isDiskFull) throw new UserError(`the disk of ${to.name} is full`);
+  if (to.hasDiskFault) throw new UserError(`the disk of ${to.name} is full or unusable`);
   if (to.obstacle) throw new UserError(`${to.name} ${to.obstacle.what}: ${to.obstacle.advice}`);
   const record = await recordsOf(app).update(RECORD, (old) =>
     old?.tenure === from.tenure && !old!.switchover ? { ...old!, switchover: { to: to.id } } : old,

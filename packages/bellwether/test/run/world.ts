@@ -136,7 +136,7 @@ export class World {
   }
 
   setDiskFull(index: number, isFull: boolean): void {
-    this.#step(this.nodes[index]!, { type: 'disk', isFull });
+    this.#step(this.nodes[index]!, { type: 'disk', hasFault: isFull });
   }
 
   switchOver(index: number): void {

@@ -3,11 +3,11 @@ import { FolderError } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
 import { attributesOf, isSettled, kindOf } from '../local/files.ts';
 import { HardLinks } from '../local/hard-links.ts';
-import { journalModeOf, withFile } from '../local/sqlite-files.ts';
+import { journalModeOf, OF_WAL, withFile } from '../local/sqlite-files.ts';
 import { parentOf } from '../paths.ts';
 import type { Tree } from '../state/tree.ts';
 import type { Reason } from './changes.ts';
-import { Contents, type ContentsParts, OF_WAL } from './contents.ts';
+import { Contents, type ContentsParts } from './contents.ts';
 
 /** A file or a symbolic link that must be read. */
 interface Found {

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { attributesOf, readAt } from '../local/files.ts';
-import { journalModeOf } from '../local/sqlite-files.ts';
+import { journalModeOf, OF_WAL } from '../local/sqlite-files.ts';
 import type { EventType } from '../local/watch.ts';
 import type { OnNotice } from '../notices.ts';
 import { Appenders } from './appends.ts';
@@ -13,9 +13,6 @@ export interface ContentsParts extends DatabaseParts {
   readonly pids: () => readonly number[];
   readonly onNotice: OnNotice;
 }
-
-/** A database's WAL and its index. */
-export const OF_WAL = /(?<=[^/])-(wal|shm)$/;
 
 const CHUNK = Buffer.allocUnsafe(FOLDER_LIMITS.chunkBytes);
 

@@ -180,7 +180,10 @@ export class Follower {
     const session = this.#session;
     const { outbox } = session;
     const { comparedBytes, sentBytes } = outbox;
+    const { volumes } = this.#parts.local;
+    volumes.check();
     await session.read(() => (this.#served = this.#waiters.length));
+    volumes.check();
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const { backgroundMs, backgroundMsPerMib, backgroundMsMax } = FOLDER_LIMITS;

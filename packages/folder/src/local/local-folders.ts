@@ -5,6 +5,7 @@ import { bytesOfText, nameOf, native, parentOf, PathMap, rootOf, textOfBytes } f
 import type { Entry } from '../state/entry.ts';
 import { COMPANION, exclusionsOf } from './exclusions.ts';
 import { canSetOwners } from './files.ts';
+import { readMounts, Volumes } from './volumes.ts';
 import { Watch, type WatchListener } from './watch.ts';
 
 export interface FolderPlace {
@@ -36,6 +37,7 @@ const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_DIRECTORY } = fs.constants;
 /** The program's folders on this machine. No method follows a link out of them. */
 export class LocalFolders {
   readonly watch: Watch;
+  readonly volumes = new Volumes();
   readonly known = new PathMap<Known>();
   /** The real path of each folder, by its name. */
   readonly roots: ReadonlyMap<string, string>;
@@ -56,7 +58,7 @@ export class LocalFolders {
     this.#exclusions = exclusionsOf(exclude);
     this.#own = ownDirectories.flatMap((path) => this.pathOf(real(path, 0o700)) ?? []);
     this.watch = new Watch(eventsMax);
-    this.checkMounts();
+    this.checkMounts('standby');
   }
 
   /** Passes on the events of names that are replicated. */
@@ -73,14 +75,24 @@ export class LocalFolders {
     };
   }
 
-  /** A mount causes no event, and the watch stays on the directory that it hides. */
-  checkMounts(): void {
-    const unescaped = (text: string): string =>
-      text.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
-    const lines = fs.readFileSync('/proc/self/mountinfo', 'latin1').split('\n');
-    const mounts = lines.filter((it) => this.pathOf(unescaped(it.split(' ')[4] ?? ''))).join();
-    if (mounts !== (this.#mounts ?? mounts)) this.watch.overflow();
-    this.#mounts = mounts;
+  /**
+   * A mount causes no event, and the watch stays on the directory that it hides.
+   *
+   * @param role only a standby accepts new volumes. A program may mount and unmount its own, and
+   *   must not continue on another one
+   */
+  checkMounts(role: 'active' | 'standby'): void {
+    const isAbove = (place: string): boolean =>
+      place !== '' && [...this.roots.values()].some((root) => root.startsWith(`${place}/`));
+    const isInside = (place: string): boolean => {
+      const path = this.pathOf(place);
+      return path !== undefined && !this.isExcluded(path);
+    };
+    const mounts = readMounts().filter(({ place }) => isAbove(place) || isInside(place));
+    const lines = mounts.map(({ line }) => line).join();
+    if (role === 'standby') this.volumes.accept(mounts.map(({ place }) => place));
+    if (lines !== (this.#mounts ?? lines)) this.watch.overflow();
+    this.#mounts = lines;
   }
 
   /** True if a symbolic link leads to something writable outside the folders. */

@@ -19,6 +19,18 @@ export function journalModeOf(descriptor: number): 'wal' | 'rollback' | undefine
   return head.subarray(VERSIONS_AT).equals(WAL_VERSIONS) ? 'wal' : 'rollback';
 }
 
+/** A database's WAL and its index. */
+export const OF_WAL = /(?<=[^/])-(wal|shm)$/;
+
+/** Every connection in WAL mode keeps a lock. Those of other containers are not listed. */
+export function hasConnection({ ino }: fs.Stats): boolean {
+  try {
+    return new RegExp(`POSIX.*:${ino} `).test(fs.readFileSync('/proc/locks', 'latin1'));
+  } catch {
+    return false;
+  }
+}
+
 export function withFile<T>(descriptor: number | undefined, use: (descriptor: number) => T) {
   if (descriptor === undefined) return undefined;
   try {

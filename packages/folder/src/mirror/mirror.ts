@@ -140,6 +140,7 @@ export class Mirror {
   async #writeMarked(): Promise<void> {
     const store = this.#store;
     if (store === undefined || store.isClosed) throw new StoreClosed();
+    this.#parts.local.volumes.check();
     const roots = this.#roots();
     const isFirst = roots.some((it) => !this.#complete.has(it));
     const isAll = roots.length === this.#parts.local.roots.size;

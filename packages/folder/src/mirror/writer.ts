@@ -11,7 +11,7 @@ import {
 } from '../local/files.ts';
 import { HardLinks } from '../local/hard-links.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
-import { withFile } from '../local/sqlite-files.ts';
+import { hasConnection, journalModeOf, OF_WAL, withFile } from '../local/sqlite-files.ts';
 import type { OnNotice } from '../notices.ts';
 import { pace } from '../pace.ts';
 import { native, parentOf } from '../paths.ts';
@@ -55,6 +55,8 @@ export class Writer {
     if (stats === undefined) this.#forget(path);
     this.#links.set(path, entry?.kind === 'hardLink' ? entry.target : undefined);
     if (entry === undefined && stats !== undefined && local.isLocked(path, stats)) return;
+    if (entry === undefined && stats?.isFile() && OF_WAL.test(path))
+      await this.#cutOffConnections(path.replace(OF_WAL, ''));
     if (entry === undefined) return this.#clear(path, stats && kindOf(stats) && stats);
     if (entry.kind === 'directory') return this.#writeDirectory(store, path, stats);
     if (entry.kind === 'symlink') return this.#writeSymlink(path, entry, stats);
@@ -154,6 +156,22 @@ export class Writer {
       fs.closeSync(file);
     }
     for (const other of this.#links.to(path)) mark(other);
+  }
+
+  /**
+   * A connection that outlives its WAL, as that of a forgotten `sqlite3` shell, would write the old
+   * pages into the database when it closes. SQLite does not if that has become another file.
+   */
+  async #cutOffConnections(database: string): Promise<void> {
+    const { local, onNotice, mark } = this.#parts;
+    const stats = local.stat(database);
+    if (!stats?.isFile() || local.isLocked(database, stats)) return;
+    if (withFile(local.open(database), journalModeOf) !== 'wal') return;
+    const isOpen = hasConnection(stats);
+    if (!isOpen && stats.size > FOLDER_LIMITS.renewedBytesMax) return;
+    if (isOpen) onNotice({ type: 'cutOff', path: local.describe(database) });
+    await this.#clear(database, stats);
+    mark(database);
   }
 
   /** False if a write would lose somebody's file, or would also change it under another name. */

@@ -6,6 +6,9 @@ import { DATA_LIMITS } from '../limits.ts';
 import type { Hazards } from './hazards.ts';
 
 const GAPS = {
+  cutOff:
+    'was open in another process, such as an sqlite3 shell, which now has a deleted copy of it: ' +
+    'end that process, and open the database only where the program runs',
   locked:
     "is another user's, and is not replicated: give it to the program's user, or add --exclude",
   leadsOutside:

@@ -78,9 +78,9 @@ export class Decider {
   /** The series of failures on this replica, across tenures. */
   #failed: { readonly last: Failure; readonly count: number; readonly atMs: number } | undefined;
   #timeouts = 0;
-  /** The tenures in a row that it began while leaving, or with a full disk. */
+  /** The tenures in a row that it began while leaving, or with a faulty disk. */
   #turnsUnfit = 0;
-  #isDiskFull = false;
+  #hasDiskFault = false;
   #obstacle: Obstacle | undefined;
   #stop: 'none' | 'asked' | 'forced' = 'none';
   #askedMs = 0;
@@ -108,7 +108,7 @@ export class Decider {
     return {
       stage: isUnused ? undefined : STAGES[name],
       isSettling: name === 'settling',
-      isDiskFull: this.#isDiskFull,
+      hasDiskFault: this.#hasDiskFault,
       obstacle: this.#obstacle,
       tenure: this.#tenure?.number,
       token: this.#tenure?.token,
@@ -144,7 +144,7 @@ export class Decider {
       case 'force':
         return this.#onStop(event.type);
       case 'disk':
-        return void (this.#isDiskFull = event.isFull);
+        return void (this.#hasDiskFault = event.hasFault);
       case 'data':
         return void (this.#obstacle = event.obstacle);
       case 'acquired':
@@ -195,7 +195,7 @@ export class Decider {
     if (!phase.isQueued) return this.#release(undefined);
     this.#lastTenure = number;
     this.#hasTakenBack = this.#isFallback;
-    this.#turnsUnfit = this.#isFallback || this.#isDiskFull ? this.#turnsUnfit + 1 : 0;
+    this.#turnsUnfit = this.#isFallback || this.#hasDiskFault ? this.#turnsUnfit + 1 : 0;
     this.#phase = { name: 'waiting' };
   }
 
@@ -312,7 +312,7 @@ export class Decider {
     if (this.#tenure.isExpiring) return { type: 'expiring' };
     const mustStay = this.#hasTakenBack && this.#hasStayingPeer() && !this.#others().some(isSound);
     if (this.#stop !== 'none' && !mustStay) return { type: 'leaving' };
-    if (this.#isDiskFull && this.#others().some(isSound)) return { type: 'diskFull' };
+    if (this.#hasDiskFault && this.#others().some(isSound)) return { type: 'diskFault' };
     const isAsked = this.#view?.switchover?.tenure === this.#tenure.number;
     return isAsked ? { type: 'switchover' } : undefined;
   }

@@ -19,7 +19,7 @@ export type RunEvent =
   | { readonly type: 'stop' }
   /** A further stop signal, or a fatal error of the replica. */
   | { readonly type: 'force' }
-  | { readonly type: 'disk'; readonly isFull: boolean }
+  | { readonly type: 'disk'; readonly hasFault: boolean }
   | { readonly type: 'data'; readonly obstacle: Obstacle | undefined }
   | { readonly type: 'acquired'; readonly tenure: number }
   /** The lease is about to end, or has ended. */
@@ -44,7 +44,7 @@ export interface Failure {
 
 /** Why the program is stopped. */
 export type Cause =
-  | { readonly type: 'leaving' | 'switchover' | 'diskFull' | 'expiring' }
+  | { readonly type: 'leaving' | 'switchover' | 'diskFault' | 'expiring' }
   | { readonly type: 'failed'; readonly failure: Failure };
 
 export type Effect =

@@ -19,7 +19,8 @@ export interface Standing {
   readonly token?: number | undefined;
   /** The program serves until its long requests have ended, and then moves. */
   readonly isSettling: boolean;
-  readonly isDiskFull: boolean;
+  /** A disk is full or read-only, or is no longer mounted. */
+  readonly hasDiskFault: boolean;
   /** Why its folders do not allow it to take the program. */
   readonly obstacle?: Obstacle | undefined;
   /** It has been asked to stop. */
@@ -43,7 +44,7 @@ export const isAvailable = (it: Standing): boolean =>
 
 /** It stays, and nothing speaks against it. */
 export const isSound = (it: Standing): boolean =>
-  !it.isLeaving && !it.isDiskFull && it.failure === undefined && it.obstacle === undefined;
+  !it.isLeaving && !it.hasDiskFault && it.failure === undefined && it.obstacle === undefined;
 
 /** The program has failed there, and has never worked there: a sign of a bad release. */
 export const cannotStart = (it: Standing): boolean => it.failure !== undefined && !it.hasRun;
@@ -58,7 +59,7 @@ export function succession(candidates: readonly Candidate[], target?: string): r
   // In a rolling deploy the older replicas stop next, and a bad release should show early.
   const isDeploy = candidates.some((it) => it.isLeaving);
   const costOf = (it: Candidate): number => {
-    if (it.id === target && !it.isLeaving && !it.isDiskFull) return -2;
+    if (it.id === target && !it.isLeaving && !it.hasDiskFault) return -2;
     if (!isSound(it)) return 1 + it.lastTenure;
     return it.hasRun && !isDeploy ? -1 : 0;
   };
