@@ -72,6 +72,10 @@ describe('a schedule', () => {
     );
   });
 
+  it('reads a step from a single value', () => {
+    expect(new Schedule('2/5 * * * *', 'UTC', 'cron').after(3 * MINUTE)).toBe(7 * MINUTE);
+  });
+
   it.each([
     ['61 * * * *', 'UTC', /invalid expression "61/],
     ['0 0 30 2 *', 'UTC', /no date matches/],

@@ -1,4 +1,4 @@
-import { OpCode } from '@bellwether/protocol';
+import { OpCode, sortContenders } from '@bellwether/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   LeaderElection,
@@ -57,10 +57,12 @@ async function leaveAll({ controllers, holds }: Waiting): Promise<void> {
 }
 
 const lines = {
-  Lock: (signal) => new Lock(client, '/line').acquire({ signal }),
-  LeaderElection: (signal) => new LeaderElection(client, '/line').campaign({ signal }),
-  'ReadWriteLock, writers': (signal) => new ReadWriteLock(client, '/line').acquireWrite({ signal }),
-} satisfies Record<string, (signal: AbortSignal) => Promise<Hold>>;
+  Lock: (signal, id = '') => new Lock(client, '/line', { id }).acquire({ signal }),
+  LeaderElection: (signal, id = '') =>
+    new LeaderElection(client, '/line', { id }).campaign({ signal }),
+  'ReadWriteLock, writers': (signal, id = '') =>
+    new ReadWriteLock(client, '/line', { id }).acquireWrite({ signal }),
+} satisfies Record<string, (signal: AbortSignal, id?: string) => Promise<Hold>>;
 
 describe.each(Object.entries(lines))('%s', (_name, acquire) => {
   it('wakes one waiter when the holder leaves', async () => {
@@ -75,7 +77,9 @@ describe.each(Object.entries(lines))('%s', (_name, acquire) => {
   });
 
   it('wakes one waiter when a contender in the middle leaves', async () => {
-    const waiting = await standInLine(acquire);
+    // Contenders with different ids do not share their places.
+    let count = 0;
+    const waiting = await standInLine((signal) => acquire(signal, `${(count += 1)}`));
     waiting.controllers[50]!.abort();
     await world.advance(100);
     expect(events).toBe(1);
@@ -85,6 +89,33 @@ describe.each(Object.entries(lines))('%s', (_name, acquire) => {
     await leaveAll(waiting);
     expect(tree.childrenOf('/line')).toEqual([]);
   });
+});
+
+it('a burst of contenders shares its listings', async () => {
+  const lock = new Lock(client, '/line');
+  const holder = await lock.acquire();
+  server.received.length = 0;
+  const calls = Array.from({ length: WAITING }, () => lock.use(() => undefined));
+  await world.advance(1_000);
+  const lists = server.received.filter(({ opCode }) => opCode === OpCode.getChildren2);
+  expect(lists.length).toBeLessThanOrEqual(3);
+  await holder.release();
+  await world.advance(1_000);
+  await Promise.all(calls);
+});
+
+it('callers that give up leave the front of the line to the next ones of their client', async () => {
+  const waiting = await standInLine(lines.Lock);
+  const front = () => sortContenders(tree.childrenOf('/line')).slice(0, 2);
+  const before = front();
+  for (const controller of waiting.controllers.slice(1, 50)) controller.abort();
+  await world.advance(100);
+  expect([front(), tree.childrenOf('/line').length]).toEqual([before, WAITING - 49]);
+  await (await waiting.holds[0]!).release();
+  await world.advance(100);
+  expect((await waiting.holds[50]!).path).toBe(`/line/${before[1]!.name}`);
+  await leaveAll(waiting);
+  expect(tree.childrenOf('/line')).toEqual([]);
 });
 
 it('readers waiting for a writer wake together, and each reads once', async () => {

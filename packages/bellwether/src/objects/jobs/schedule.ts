@@ -33,7 +33,12 @@ export class Schedule {
     this.timeZone = timeZone;
     try {
       // With `no-wildcard`, "30 2,14 * * *" also runs once on the days when the clocks change.
-      const rules = { mode: '5-or-6-parts', fixedTimeRule: 'no-wildcard' } as const;
+      // With `sloppyRanges`, "0/5" means "0-59/5", as in most schedulers.
+      const rules = {
+        mode: '5-or-6-parts',
+        fixedTimeRule: 'no-wildcard',
+        sloppyRanges: true,
+      } as const;
       this.#cron = new Cron(expression, { timezone: timeZone, ...rules });
     } catch (error) {
       throw refuse(`${invalid}: ${messageOf(error).replace(/^CronPattern: /, '')}`, error);

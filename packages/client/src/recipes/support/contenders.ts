@@ -4,7 +4,7 @@ import type { DataAndStat } from '../../operations/results.ts';
 import { joinPath } from '../../paths.ts';
 import { formatSessionId } from '../../session/handshake.ts';
 import type { WatchOptions } from '../../watching-client.ts';
-import { sortAll, sortContenders, type Contender } from '@bellwether/protocol';
+import { sortAll, sortContenders, type Contender, type Role } from '@bellwether/protocol';
 import { waitFor, type Waiting, type WaitOptions } from './wait.ts';
 import { retry } from './retry.ts';
 
@@ -62,14 +62,57 @@ export async function childrenOf(
   return (await ignoreError('noNode', client.getChildren(path, options)))?.children ?? [];
 }
 
+/** The children of a queue's znode at one moment. */
+export class Listing {
+  readonly children: readonly string[];
+  #contenders: readonly Contender[] | undefined;
+
+  constructor(children: readonly string[]) {
+    this.children = children;
+  }
+
+  /** In arrival order. */
+  contenders(role?: Role): readonly Contender[] {
+    if (role === 'lease') return sortAll(this.children);
+    return (this.#contenders ??= sortContenders(this.children));
+  }
+}
+
+/** The listing of a path that has been sent, and the one that follows it. */
+interface Request {
+  readonly sent: Promise<Listing>;
+  next?: Promise<Listing>;
+}
+
+const requests = new WeakMap<Client, Map<string, Request>>();
+
+/**
+ * Lists the children at some time after the call. Callers that arrive while a request is under way
+ * share the next one, or a long queue would take quadratic time.
+ */
+export function listingOf(client: Client, path: string): Promise<Listing> {
+  const byPath = requests.get(client) ?? new Map<string, Request>();
+  requests.set(client, byPath);
+  const send = (): Promise<Listing> => {
+    const current: Request = {
+      sent: childrenOf(client, path).then((children) => new Listing(children)),
+    };
+    const onEnded = (): void => void (current.next ?? byPath.delete(path));
+    byPath.set(path, current);
+    current.sent.then(onEnded, onEnded);
+    return current.sent;
+  };
+  const current = byPath.get(path);
+  return current === undefined ? send() : (current.next ??= current.sent.then(send, send));
+}
+
 /** Lists the contenders in arrival order. */
 export async function readContenders(
   client: Client,
   path: string,
   role?: 'lease',
 ): Promise<readonly Contender[]> {
-  const children = await childrenOf(client, path);
-  return role === 'lease' ? sortAll(children) : sortContenders(children);
+  return (await listingOf(client, path)).contenders(role);
 }
 
 export function readIfExists(

@@ -6,7 +6,6 @@ import type { WatchOptions } from '../../watching-client.ts';
 import { Alarm } from './alarm.ts';
 import {
   contenderName,
-  sortAll,
   sortContenders,
   type Contender,
   type Layout,
@@ -17,7 +16,8 @@ import { canHold, prepareHold } from './lease.ts';
 import { untilAdmitted } from './pacing.ts';
 import { throwIfAborted, waitFor, type WaitOptions } from './wait.ts';
 import { ensureDeleted, isTransient, pause, retry } from './retry.ts';
-import { blockedByHolder, childrenOf } from './contenders.ts';
+import { blockedByHolder, childrenOf, Listing, listingOf } from './contenders.ts';
+import { SharedPlaces } from './shared-places.ts';
 
 /** Describes a wait queue and how a contender waits in it. */
 export interface WaitQueueOptions {
@@ -54,8 +54,6 @@ export function nearest(before: readonly Contender[]): Contender | undefined {
 export function nearestWriter(before: readonly Contender[]): Contender | undefined {
   return before.findLast(({ isReader }) => !isReader);
 }
-
-const childrenIn = ({ children }: { readonly children: readonly string[] }) => children;
 
 /** The result of checking our position in the queue. */
 interface Seen {
@@ -147,12 +145,12 @@ class Place {
         const kind = { kind: 'ephemeral', sequential: true, signal } as const;
         const creating = this.#client.create(joinPath(path, this.#name), data, kind);
         // Replies arrive in order, so pipelining this acquires a free lock in one round trip.
-        const listing = runtime.hasOnlyChild ? undefined : this.#tryList(signal);
+        const listing = runtime.hasOnlyChild ? undefined : this.#tryList();
         const created = await creating;
         const token = { path: created.path, czxid: created.stat.czxid, sessionNumber };
         this.#listed = runtime.hasOnlyChild?.(path, token.czxid)
           ? FIRST
-          : this.#positionIn(await (listing ?? this.#tryList(signal)), token);
+          : this.#positionIn(await (listing ?? this.#tryList()), token);
         return token;
       } catch (error) {
         if (isClientError(error) && error.indeterminate) this.#isDoubtful = true;
@@ -266,33 +264,35 @@ class Place {
     return retry(this.#client, see, signal);
   }
 
-  #tryList(signal?: AbortSignal): Promise<readonly string[] | undefined> {
-    const listing = this.#client.getChildren(this.#options.path, { signal });
-    return listing.then(childrenIn, () => undefined);
+  #tryList(): Promise<Listing | undefined> {
+    return listingOf(this.#client, this.#options.path).catch(() => undefined);
   }
 
   /** Returns undefined if the listing lacks our znode or has a duplicate, to force a new one. */
-  #positionIn(children: readonly string[] | undefined, token: Token): Seen | undefined {
-    if (children === undefined || this.#hasDuplicate(children, token)) return undefined;
-    const seen = this.#seenIn(children, token);
+  #positionIn(listing: Listing | undefined, token: Token): Seen | undefined {
+    if (listing === undefined || this.#hasDuplicate(listing, token)) return undefined;
+    const seen = this.#seenIn(listing, token);
     return seen.isThere ? seen : undefined;
   }
 
   async #list(token: Token, watch: WatchOptions): Promise<Seen> {
-    const children = await childrenOf(this.#client, this.#options.path, watch);
+    const { path } = this.#options;
+    const listing = watch.onWatch
+      ? new Listing(await childrenOf(this.#client, path, watch))
+      : await listingOf(this.#client, path);
     // Delete the duplicate to avoid a deadlock: others may wait for it while we wait for them.
-    if (this.#hasDuplicate(children, token)) await this.#deleteOthers(nameOf(token.path));
-    return this.#seenIn(children, token);
+    if (this.#hasDuplicate(listing, token)) await this.#deleteOthers(nameOf(token.path));
+    return this.#seenIn(listing, token);
   }
 
-  #hasDuplicate(children: readonly string[], token: Token): boolean {
+  #hasDuplicate({ children }: Listing, token: Token): boolean {
     const ours = nameOf(token.path);
     return children.some((name) => name !== ours && this.#isOurs(name));
   }
 
-  #seenIn(children: readonly string[], token: Token): Seen {
+  #seenIn(listing: Listing, token: Token): Seen {
     const { role, blocker } = this.#options;
-    const contenders = role === 'lease' ? sortAll(children) : sortContenders(children);
+    const contenders = listing.contenders(role);
     const ours = nameOf(token.path);
     const position = contenders.findIndex(({ name }) => name === ours);
     const before = contenders.slice(0, Math.max(0, position));
@@ -332,6 +332,8 @@ class Place {
   }
 }
 
+const PLACES = new SharedPlaces<Hold>();
+
 /** Waits in the queue until it is our turn, the signal aborts or the timeout expires. */
 export function acquire(
   client: Client,
@@ -340,7 +342,11 @@ export function acquire(
 ): Promise<Hold> {
   // A signal costs more CPU time than the requests for a free lock.
   if (options === NO_OPTIONS) return new Place(client, queue).wait();
-  return waitFor(client, options, (signal) => new Place(client, queue).wait(signal), {
+  const { path, layout, role, whenSuspended, data } = queue;
+  const key = [path, layout, role, whenSuspended, data].join('\0');
+  const wait = (signal: AbortSignal): Promise<Hold> =>
+    PLACES.wait(client, key, signal, (own) => new Place(client, queue).wait(own));
+  return waitFor(client, options, wait, {
     ...blockedByHolder(client, queue.path),
     discard: (hold) => hold.lose('acquired after the deadline'),
   });
