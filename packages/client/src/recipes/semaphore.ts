@@ -2,16 +2,12 @@ import { NO_OPTIONS } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
-import { Lock, LOCK_OPTIONS, type LockOptions } from './lock.ts';
+import { LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import {
-  acquire,
-  createParentIn,
-  tryAcquire,
-  type WaitQueueOptions,
-} from './support/wait-queue.ts';
+import { createParentIn, nearest, tryAcquire } from './support/wait-queue.ts';
 import { waitFor, type WaitOptions } from './support/wait.ts';
 import { nameOwner, readContenders, readIfExists, timeOf } from './support/contenders.ts';
+import { acquireLease, type LeaseQueues } from './support/lease-line.ts';
 import { workWith } from './support/work.ts';
 
 /** The options of a semaphore. Unlike for locks, `layout` defaults to `curator`. */
@@ -22,7 +18,7 @@ export type SemaphoreOptions = LockOptions;
  *
  * Guarantees:
  * - At most `leases` leases are held at once, provided that all clients use the same number.
- * - Leases are granted in request order. A lease ends when it is released or its session ends.
+ * - Leases are granted in request order, and together if there are enough. A lease ends when it is released or its session ends.
  * - Fencing tokens increase from lease to lease.
  * - Only the first waiter watches the leases; the others watch their predecessor.
  *
@@ -41,10 +37,8 @@ export type SemaphoreOptions = LockOptions;
  */
 export class Semaphore {
   readonly #client: Client;
-  readonly #lock: Lock;
-  readonly #waitQueue: WaitQueueOptions;
+  readonly #queues: LeaseQueues;
   readonly #path: string;
-  readonly #leases: number;
 
   /**
    * @param path the semaphore's znode, created if missing
@@ -61,18 +55,18 @@ export class Semaphore {
     const isCurators = layout === 'curator';
     this.#client = client;
     this.#path = path;
-    this.#leases = leases;
     const lockPath = isCurators ? joinPath(path, 'locks') : `${path}-__lock__`;
-    this.#lock = new Lock(client, lockPath, { ...options, layout });
-    this.#waitQueue = {
-      path: isCurators ? joinPath(path, 'leases') : path,
-      layout,
-      role: 'lease',
-      data: id,
-      whenSuspended,
-      blocker: (before) => (before.length < leases ? undefined : before[0]),
-      wokenBy: 'anyone',
-      createParent: createParentIn(options),
+    const common = { layout, data: id, whenSuspended, createParent: createParentIn(options) };
+    this.#queues = {
+      size: leases,
+      lock: { ...common, path: lockPath, role: 'exclusive', blocker: nearest },
+      leases: {
+        ...common,
+        path: isCurators ? joinPath(path, 'leases') : path,
+        role: 'lease',
+        blocker: (before) => (before.length < leases ? undefined : before[0]),
+        wokenBy: 'anyone',
+      },
     };
   }
 
@@ -81,14 +75,7 @@ export class Semaphore {
     return waitFor(
       this.#client,
       options,
-      async (signal) => {
-        const turn = await this.#lock.acquire({ signal });
-        try {
-          return await acquire(this.#client, this.#waitQueue, { signal });
-        } finally {
-          await turn.release();
-        }
-      },
+      (signal) => acquireLease(this.#client, this.#queues, signal),
       {
         path: this.#path,
         findReason: () => this.#findReason(),
@@ -103,10 +90,10 @@ export class Semaphore {
       this.#client,
       options,
       async (signal) => {
-        const turn = await this.#lock.tryAcquire({ signal });
+        const turn = await tryAcquire(this.#client, this.#queues.lock, { signal });
         if (turn === undefined) return undefined;
         try {
-          return await tryAcquire(this.#client, this.#waitQueue, { signal });
+          return await tryAcquire(this.#client, this.#queues.leases, { signal });
         } finally {
           await turn.release();
         }
@@ -124,11 +111,13 @@ export class Semaphore {
   }
 
   async #findReason(): Promise<string> {
-    const held = await readContenders(this.#client, this.#waitQueue.path, 'lease');
+    const held = await readContenders(this.#client, this.#queues.leases.path, 'lease');
     const [first] = held;
-    const holder = first && (await readIfExists(this.#client, this.#waitQueue.path, first.name));
-    if (holder === undefined || held.length < this.#leases) return 'one has just been released';
+    const holder =
+      first && (await readIfExists(this.#client, this.#queues.leases.path, first.name));
+    if (holder === undefined || held.length < this.#queues.size)
+      return 'one has just been released';
     const since = `${nameOwner(holder)} since ${timeOf(holder)}`;
-    return `all ${this.#leases} leases are held, the first by ${since}`;
+    return `all ${this.#queues.size} leases are held, the first by ${since}`;
   }
 }

@@ -141,6 +141,21 @@ it('only the first waiter reads when a lease is released', async () => {
   await leaveAll(waiting);
 });
 
+it('waiters of one client take the free leases under one turn of the lock', async () => {
+  const semaphore = new Semaphore(client, '/line', 40);
+  const holds: Hold[] = [];
+  const waiting = await standInLine(async (signal) => {
+    const hold = await semaphore.acquire({ signal });
+    holds.push(hold);
+    return hold;
+  });
+  const tokens = holds.map(({ fencingToken }) => Number(fencingToken));
+  // No deletion of a place at the lock lies between the leases.
+  expect([tokens.length, Math.max(...tokens) - Math.min(...tokens)]).toEqual([40, 39]);
+  await leaveAll(waiting);
+  expect([tree.childrenOf('/line/locks'), tree.childrenOf('/line/leases')]).toEqual([[], []]);
+});
+
 it('only the first consumer reads when an item is added', async () => {
   const queue = new Queue(client, '/queue');
   const controllers = Array.from({ length: WAITING }, () => new AbortController());

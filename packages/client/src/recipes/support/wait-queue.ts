@@ -67,10 +67,11 @@ const FIRST: Seen = { isThere: true, blocker: undefined };
  * contender watches one other, which avoids a thundering herd. The znode's name has a unique
  * prefix, so it can be found if the create reply is lost, and is neither duplicated nor leaked.
  */
-class Place {
+export class Place {
+  /** Of its znode, without the sequence number. */
+  readonly name: string;
   readonly #client: Client;
   readonly #options: WaitQueueOptions;
-  readonly #name: string;
   /** Rings when our position should be checked again. */
   readonly #turn = new Alarm();
   /** Rings when our own znode may be gone. The hold takes it over. */
@@ -86,7 +87,7 @@ class Place {
     const id = (options.layout === 'kazoo' ? runtime.shortId?.() : undefined) ?? runtime.uuid();
     this.#client = client;
     this.#options = options;
-    this.#name = contenderName(options.layout, options.role, id);
+    this.name = contenderName(options.layout, options.role, id);
   }
 
   /** Waits for our turn. On abort, removes our znode and rejects with the signal's reason. */
@@ -143,7 +144,7 @@ class Place {
       const { sessionNumber, runtime } = this.#client;
       try {
         const kind = { kind: 'ephemeral', sequential: true, signal } as const;
-        const creating = this.#client.create(joinPath(path, this.#name), data, kind);
+        const creating = this.#client.create(joinPath(path, this.name), data, kind);
         // Replies arrive in order, so pipelining this acquires a free lock in one round trip.
         const listing = runtime.hasOnlyChild ? undefined : this.#tryList();
         const created = await creating;
@@ -194,7 +195,7 @@ class Place {
   }
 
   #isOurs(name: string): boolean {
-    return name.startsWith(this.#name);
+    return name.startsWith(this.name);
   }
 
   /** Returns undefined if our znode is gone, because it expired or was deleted. */
@@ -334,6 +335,10 @@ class Place {
 
 const PLACES = new SharedPlaces<Hold>();
 
+/** Equal for callers that may share their places. */
+export const keyOf = ({ path, layout, role, whenSuspended, data }: WaitQueueOptions): string =>
+  [path, layout, role, whenSuspended, data].join('\0');
+
 /** Waits in the queue until it is our turn, the signal aborts or the timeout expires. */
 export function acquire(
   client: Client,
@@ -342,10 +347,8 @@ export function acquire(
 ): Promise<Hold> {
   // A signal costs more CPU time than the requests for a free lock.
   if (options === NO_OPTIONS) return new Place(client, queue).wait();
-  const { path, layout, role, whenSuspended, data } = queue;
-  const key = [path, layout, role, whenSuspended, data].join('\0');
   const wait = (signal: AbortSignal): Promise<Hold> =>
-    PLACES.wait(client, key, signal, (own) => new Place(client, queue).wait(own));
+    PLACES.wait(client, keyOf(queue), signal, (own) => new Place(client, queue).wait(own));
   return waitFor(client, options, wait, {
     ...blockedByHolder(client, queue.path),
     discard: (hold) => hold.lose('acquired after the deadline'),

@@ -1,0 +1,91 @@
+/*
+ * A semaphore's waiters pass a lock one at a time, which takes two writes for each. So the one that
+ * has the lock brings along its client's other waiters, as far as there are free leases for them and
+ * for all that are ahead of them.
+ */
+import { whenAborted } from '../../abort-listeners.ts';
+import type { Client } from '../../client.ts';
+import { readContenders } from './contenders.ts';
+import type { Hold } from './hold.ts';
+import { SharedPlaces } from './shared-places.ts';
+import { keyOf, Place, type WaitQueueOptions } from './wait-queue.ts';
+
+export interface LeaseQueues {
+  readonly lock: WaitQueueOptions;
+  readonly leases: WaitQueueOptions;
+  readonly size: number;
+}
+
+interface Waiter {
+  readonly key: string;
+  /** Tries to take a lease under another waiter's lock. Never rejects. */
+  bringAlong(): Promise<unknown>;
+}
+
+/** The server appends this many digits to the name of a place. */
+const SEQUENCE_LENGTH = 10;
+const PLACES = new SharedPlaces<Hold>();
+/** By the name of their place at the lock. */
+const waitersOf = new WeakMap<Client, Map<string, Waiter>>();
+
+const keyFor = ({ leases, size }: LeaseQueues): string => `${size}\0${keyOf(leases)}`;
+
+export function acquireLease(
+  client: Client,
+  queues: LeaseQueues,
+  signal: AbortSignal,
+): Promise<Hold> {
+  return PLACES.wait(client, keyFor(queues), signal, (own) => standInLine(client, queues, own));
+}
+
+async function standInLine(
+  client: Client,
+  queues: LeaseQueues,
+  signal: AbortSignal,
+): Promise<Hold> {
+  const waiters = waitersOf.get(client) ?? new Map<string, Waiter>();
+  waitersOf.set(client, waiters);
+  const place = new Place(client, queues.lock);
+  const leaving = new AbortController();
+  const stopListening = whenAborted(signal, () => leaving.abort(signal.reason));
+  let brought: Promise<Hold | undefined> | undefined;
+  const take = async (): Promise<Hold | undefined> => {
+    if (!waiters.has(place.name)) return undefined;
+    const lease = await new Place(client, queues.leases).tryTake(signal).catch(() => undefined);
+    if (lease !== undefined) leaving.abort();
+    return lease;
+  };
+  waiters.set(place.name, { key: keyFor(queues), bringAlong: () => (brought ??= take()) });
+  const [turn] = await Promise.allSettled([place.wait(leaving.signal)]);
+  waiters.delete(place.name);
+  stopListening();
+  try {
+    const lease = await brought;
+    if (lease !== undefined) return lease;
+    if (turn.status === 'rejected') throw turn.reason;
+    const others = await thoseWhoFit(client, queues, waiters);
+    const own = new Place(client, queues.leases).wait(signal);
+    await Promise.allSettled([own, ...others.map((waiter) => waiter.bringAlong())]);
+    return await own;
+  } finally {
+    if (turn.status === 'fulfilled') await turn.value.release();
+  }
+}
+
+async function thoseWhoFit(
+  client: Client,
+  queues: LeaseQueues,
+  waiters: ReadonlyMap<string, Waiter>,
+): Promise<Waiter[]> {
+  const key = keyFor(queues);
+  if (![...waiters.values()].some((waiter) => waiter.key === key)) return [];
+  const listings = Promise.all([
+    readContenders(client, queues.lock.path),
+    readContenders(client, queues.leases.path, 'lease'),
+  ]);
+  const [line = [], held = []] = await listings.catch(() => []);
+  return line
+    .slice(0, Math.max(0, queues.size - held.length))
+    .flatMap(({ name }) => waiters.get(name.slice(0, -SEQUENCE_LENGTH)) ?? [])
+    .filter((waiter) => waiter.key === key);
+}
