@@ -50,3 +50,6 @@ export function isSqlError(error: unknown, ...codes: readonly SqlErrorCode[]): e
   const actual = (error as unknown as SqlError).code;
   return codes.length === 0 || codes.some((code) => `${actual}_`.startsWith(`${code}_`));
 }
+
+/** The parameters of a statement or a batch do not fit a log entry. */
+export class ParametersTooLarge extends SqlError {}

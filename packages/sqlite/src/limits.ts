@@ -92,9 +92,11 @@ export const TIME_LIMITS = {
 } as const;
 
 export const TRANSACTION_LIMITS = {
-  /** Without `transactionTimeoutMs`, a transaction may be idle, or hold up others, this long. */
+  /** Without `transactionTimeoutMs`, a transaction may hold up others, or be unable to run, this long. */
   timeoutMs: 5000,
-  /** Both are sampled this often. A blocked event loop or a frozen process counts for this much. */
+  /** It may be idle this long, as a pause harms nobody while nothing waits. */
+  idleMsMax: 300_000,
+  /** These are sampled this often. A blocked event loop or a frozen process counts for this much. */
   sampleMs: 100,
   sampleMsMax: 1000,
   /** A replica's own writes leave the queue when one transaction has held them up this long. */

@@ -2,6 +2,7 @@ import { CALL_OPTIONS, NO_OPTIONS, rethrowLater, type KnownOptions } from '@bell
 import { ClusterError, type ReadOptions } from '@bellwether/cluster';
 import { checkCall, isClusterError } from '@bellwether/cluster/internal';
 import type { Callers } from './callers.ts';
+import { ParametersTooLarge } from './errors.ts';
 import type { OpenState } from './machine/open-state.ts';
 import type { OpenReplica, Placement } from './open-replica.ts';
 import { refusePut, sessionWithPuts } from './outbox/puts.ts';
@@ -15,7 +16,7 @@ import type { ReadMethod } from './sql/reader.ts';
 import { toRunResult } from './sql/rows.ts';
 import type { Outcome } from './sql/writer.ts';
 import { Handle } from './transactions/handle.ts';
-import type { Callback } from './transactions/level.ts';
+import { batchSteps, type Callback } from './transactions/level.ts';
 import { LocalSession } from './transactions/local-session.ts';
 import { runNamed } from './transactions/named.ts';
 import { Scope } from './transactions/scope.ts';
@@ -122,8 +123,22 @@ export function createQueries(
     result.catch(async () => (await beginning).finish('rollback')).catch(() => undefined);
     return result.then((session) => new Handle(session, scope));
   };
+  /** Parameters that exceed a log entry need a transaction, which may have many entries. */
+  const writeAll = (all: readonly Statement[], toCommand = () => batchCommand(all)) => {
+    try {
+      return write(toCommand());
+    } catch (error) {
+      if (!(error instanceof ParametersTooLarge)) throw error;
+    }
+    const steps = batchSteps(all);
+    return begin().then(async (it): Promise<Outcome> => ({
+      ok: true,
+      value: await it.runOnly(steps),
+    }));
+  };
+  const writeStatement = (it: Statement) => writeAll([it], () => statementCommand(it));
   const writeOne = (sql: string, args: SqlArguments) =>
-    write(statementCommand({ sql, params: parametersOf(args) }));
+    writeStatement({ sql, params: parametersOf(args) });
   const calls = {
     run: rejecting((sql: string, ...args: SqlArguments) => writeOne(sql, args).then(runResultOf)),
     all: rejecting((sql: string, ...args: SqlArguments) => {
@@ -136,11 +151,11 @@ export function createQueries(
     }),
     execute: rejecting((statement: Statement) => {
       refusePut(statement?.sql);
-      if (!classify(statement?.sql).isQuery) return write(statementCommand(statement)).then(setOf);
+      if (!classify(statement?.sql).isQuery) return writeStatement(statement).then(setOf);
       return read('execute', statement.sql, statement.params);
     }),
-    batch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(runResultsOf)),
-    executeBatch: rejecting((all: readonly Statement[]) => write(batchCommand(all)).then(setsOf)),
+    batch: rejecting((all: readonly Statement[]) => writeAll(all).then(runResultsOf)),
+    executeBatch: rejecting((all: readonly Statement[]) => writeAll(all).then(setsOf)),
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
     transaction: rejecting((what: string | Callback, ...args: unknown[]) => {
       if (typeof what !== 'function')

@@ -78,7 +78,7 @@ export interface TimeLimits {
   readonly statementTimeoutMs?: number | undefined;
   /**
    * Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. By default, that happens only
-   * when it has been idle for 5 s, or has held up other writes for 5 s.
+   * when it has held up other writes for 5 s, or has been idle for 5 minutes.
    */
   readonly transactionTimeoutMs?: number | undefined;
 }

@@ -3,12 +3,14 @@ import { realTime } from '@bellwether/basics';
 import { ClusterError, CommandRejected } from '@bellwether/cluster';
 import { MAGIC } from '../files/file-set.ts';
 import { UPKEEP_LIMITS } from '../files/limits.ts';
+import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { ImportStep } from '../machine/commands.ts';
-import { ignore, type Log, type Replica, untimed, valueOf } from '../replica.ts';
+import { awaitControl, ignore, type Log, type Replica, untimed, valueOf } from '../replica.ts';
 import { isLoading } from './staging.ts';
 
 /** Builds a script's step again, so that only a well-formed one enters the log. */
-export async function proposeLoadStep({ cluster }: Replica, given: ImportStep): Promise<unknown> {
+export async function proposeLoadStep(replica: Replica, given: ImportStep): Promise<unknown> {
+  const { cluster } = replica;
   const { step, attempt = 0, at = 0, bytes } = given as Partial<Record<string, unknown>>;
   const isChunk =
     bytes instanceof Uint8Array &&
@@ -25,7 +27,27 @@ export async function proposeLoadStep({ cluster }: Replica, given: ImportStep): 
     );
   }
   const command = { kind: 'import', step, attempt, at, ...(isChunk && { bytes }) } as ImportStep;
-  return valueOf(await cluster.propose(command, untimed()));
+  const propose = async () => valueOf(await cluster.propose(command, untimed()));
+  return step === 'load' && !isRunning(replica) ? underLock(replica, propose) : propose();
+}
+
+const isRunning = ({ machine }: Replica): boolean => isLoading(machine.state?.control.import);
+
+/** A write in the log is rejected during a load. The lock makes the writes wait outside of it. */
+async function underLock(replica: Replica, begin: () => Promise<unknown>): Promise<unknown> {
+  const { cluster, machine, writes } = replica;
+  const turn = writes.newTurn();
+  const release = async (): Promise<void> => {
+    while (isRunning(replica) && cluster.failure === undefined)
+      await awaitControl(replica, machine.state?.control, TRANSACTION_LIMITS.leaseMs, undefined);
+    writes.end(turn);
+  };
+  try {
+    await writes.hold(turn, { options: untimed(), beganMs: 0 });
+    return await begin();
+  } finally {
+    void release();
+  }
 }
 
 /** Cancels a load whose script has gone, because the database takes no writes during one. */

@@ -2,7 +2,7 @@
 import { randomFillSync } from 'node:crypto';
 import { kindOf } from '@bellwether/basics';
 import { valueCodec } from '@bellwether/cluster';
-import { SqlError } from '../errors.ts';
+import { ParametersTooLarge, SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { Statement } from '../types.ts';
 import { checkedText, checkInWrite, type Classified, classify } from './classify.ts';
@@ -124,6 +124,8 @@ function withinLimit<C extends Command>(command: C): C {
   const bytes = encodedBytes(command);
   if (bytes <= SQL_LIMITS.commandBytesMax) return command;
   const error = tooLarge(`a write has ${bytes} bytes`, SQL_LIMITS.commandBytesMax);
+  if (command.kind === 'statements' && command.statements.some(({ values }) => values.length > 0))
+    throw new ParametersTooLarge(error.code, error.message);
   if ('sql' in command)
     error.message +=
       ', use tx.exec() in a transaction, or load a dump with importFrom or "bellwether sql"';

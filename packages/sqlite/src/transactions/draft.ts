@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { SqlError } from '../errors.ts';
+import { ParametersTooLarge, SqlError } from '../errors.ts';
 import { SQL_LIMITS, TIME_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { memoryBytesMax } from '../memory.ts';
 import { type CommandOf, type LoggedStep, stepMeter } from '../sql/command-codec.ts';
@@ -76,8 +76,11 @@ class Filed implements Recorded {
   }
 }
 
-/** A statement with its parameters does not fit a log entry. */
-export class ParametersTooLarge extends SqlError {}
+/** A query is not in the log at all. A character has at most 3 bytes. */
+export const fitsEntry = (step: Step): boolean =>
+  step.mode !== 'write' ||
+  3 * (step.sql.length + memoryOf(step.values)) < SQL_LIMITS.commandBytesMax ||
+  stepMeter()(step) <= SQL_LIMITS.commandBytesMax;
 
 /** A transaction that has not been committed: its statements, and the results that they had. */
 export class Draft {
@@ -133,7 +136,7 @@ export class Draft {
     const { bytesMax } = TRANSACTION_LIMITS;
     const { commandBytesMax } = SQL_LIMITS;
     const bytes = this.#measure(step);
-    if (bytes > PART_BYTES && stepMeter()(step) > commandBytesMax) {
+    if (!fitsEntry(step)) {
       const fault = `a statement with its parameters has more than ${commandBytesMax} bytes`;
       throw new ParametersTooLarge('SQL_TOO_LARGE', `${fault}: split it`);
     }

@@ -3,6 +3,7 @@ import { rethrowLater } from '@bellwether/basics';
 import { badArgument } from '../sql/parameters.ts';
 import { misused } from '../sql/transaction.ts';
 import type { OpenTransaction, ResultSet } from '../types.ts';
+import { runWithLargeValues } from './large-values.ts';
 import { type Callback, Level, type Steps } from './level.ts';
 import type { Scope } from './scope.ts';
 import type { Session } from './session.ts';
@@ -41,6 +42,11 @@ export class Handle {
     return value;
   }
 
+  /** Runs the steps as the whole transaction. */
+  runOnly(steps: Steps): Promise<ResultSet[]> {
+    return this.runCallback(() => this.#run(steps)) as Promise<ResultSet[]>;
+  }
+
   open(): OpenTransaction {
     const level = this.#level;
     const { signal } = this.#session;
@@ -66,7 +72,7 @@ export class Handle {
     const { signal } = this.#session;
     // A callback that retries in a loop must not block the event loop.
     if (signal.aborted) return rethrowLater(signal.reason);
-    return this.#inOrder(() => this.#session.run(steps));
+    return this.#inOrder(() => runWithLargeValues(steps, (some) => this.#session.run(some)));
   }
 
   async #commit(): Promise<void> {

@@ -1,15 +1,17 @@
 /*
- * A named transaction computes its parameters itself, so one statement may have more than fits a log
- * entry. Its largest values then travel in pieces, as TEMP tables from which it selects them.
+ * A statement of a transaction may have more parameters than fit a log entry. Its largest values
+ * then travel in pieces, as TEMP tables from which it selects them.
  * Creating and dropping a table leaves `changes()` and `last_insert_rowid()` as they are.
  */
+import { ParametersTooLarge } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import { type Classified, classify } from '../sql/classify.ts';
 import { parametersOf, valuesFor } from '../sql/parameters.ts';
+import type { Step } from '../sql/rehearsal.ts';
 import { tokensOf } from '../sql/tokens.ts';
 import type { RunStatement } from '../sql/transaction.ts';
-import type { SqlValue } from '../types.ts';
-import { ParametersTooLarge } from './draft.ts';
+import type { ResultSet, SqlValue } from '../types.ts';
+import { fitsEntry } from './draft.ts';
 
 /** The parameters of one statement may have this much, beside the longest text and their tags. */
 const ROOM_BYTES = SQL_LIMITS.commandBytesMax - 1.5 * SQL_LIMITS.statementBytesMax;
@@ -17,6 +19,30 @@ const COLUMNS_MAX = 500;
 
 type Piece = string | Uint8Array;
 
+/** For an interactive transaction. Each table is a call of its own, as a script's calls are limited. */
+export function runWithLargeValues(
+  steps: readonly Step[],
+  run: (steps: readonly Step[]) => Promise<ResultSet[]>,
+): Promise<ResultSet[]> {
+  return steps.every(fitsEntry) ? run(steps) : runInPieces(steps, run);
+}
+
+async function runInPieces(
+  ...[steps, run]: Parameters<typeof runWithLargeValues>
+): Promise<ResultSet[]> {
+  const tables = new PieceTables();
+  const shortened = steps.map((step) =>
+    fitsEntry(step) ? step : { ...step, ...shorten(classify(step.sql), step.values, tables) },
+  );
+  try {
+    for (const creation of tables.creations) await run([{ ...creation, mode: 'write' }]);
+    return await run(shortened);
+  } finally {
+    for (const sql of tables.drops) await run([{ sql, values: [], mode: 'write' }]);
+  }
+}
+
+/** For a function of the `transactions` option. */
 export function statementsWithLargeValues(run: RunStatement): RunStatement {
   return (mode, sql, args) => {
     try {
@@ -32,15 +58,10 @@ export function statementsWithLargeValues(run: RunStatement): RunStatement {
       tables,
     );
     try {
-      for (const [at, pieces] of tables.rows.entries()) {
-        const columns = pieces.map((_, column) => `? AS c${column}`).join();
-        run('execute', `CREATE TEMP TABLE ${nameOf(at)} AS SELECT ${columns}`, [pieces]);
-      }
+      for (const creation of tables.creations) run('execute', creation.sql, [creation.values]);
       return run(mode, shortened.sql, [shortened.values]);
     } finally {
-      for (const at of tables.rows.keys()) {
-        run('execute', `DROP TABLE IF EXISTS temp.${nameOf(at)}`, []);
-      }
+      for (const drop of tables.drops) run('execute', drop, []);
     }
   };
 }
@@ -70,8 +91,19 @@ function shorten({ sql, placeholders }: Classified, all: readonly SqlValue[], ta
 
 /** Each table has one row, which fits a log entry. */
 class PieceTables {
-  readonly rows: Piece[][] = [];
+  readonly #rows: Piece[][] = [];
   #roomBytes = 0;
+
+  get creations(): { sql: string; values: Piece[] }[] {
+    return this.#rows.map((values, at) => {
+      const columns = values.map((_, column) => `? AS c${column}`).join();
+      return { sql: `CREATE TEMP TABLE ${nameOf(at)} AS SELECT ${columns}`, values };
+    });
+  }
+
+  get drops(): string[] {
+    return this.#rows.map((_, at) => `DROP TABLE IF EXISTS temp.${nameOf(at)}`);
+  }
 
   /** Returns an expression with this value, which like a parameter has no affinity. */
   add(value: Piece): string {
@@ -84,12 +116,12 @@ class PieceTables {
 
   #select(piece: Piece): string {
     const bytes = bytesOf(piece);
-    if (bytes > this.#roomBytes || this.rows.at(-1)!.length === COLUMNS_MAX) {
-      this.rows.push([]);
+    if (bytes > this.#roomBytes || this.#rows.at(-1)!.length === COLUMNS_MAX) {
+      this.#rows.push([]);
       this.#roomBytes = ROOM_BYTES;
     }
     this.#roomBytes -= bytes;
-    return `(SELECT c${this.rows.at(-1)!.push(piece) - 1} FROM ${nameOf(this.rows.length - 1)})`;
+    return `(SELECT c${this.#rows.at(-1)!.push(piece) - 1} FROM ${nameOf(this.#rows.length - 1)})`;
   }
 }
 

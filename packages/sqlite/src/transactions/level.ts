@@ -175,7 +175,7 @@ const scriptSteps = (script: string): Step[] =>
     mode: isQuery ? 'execute' : 'write',
   }));
 
-function batchSteps(batch: readonly (string | Statement)[]): Step[] {
+export function batchSteps(batch: readonly (string | Statement)[]): Step[] {
   if (!Array.isArray(batch)) throw badArgument(`the batch is ${kindOf(batch)}: pass an array`);
   return Array.from(batch, (statement: string | Statement, at) => {
     try {

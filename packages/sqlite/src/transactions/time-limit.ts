@@ -3,7 +3,7 @@ import { clearTimer, realTime, setTimer, type Timer } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 
-const { timeoutMs, sampleMs, sampleMsMax } = TRANSACTION_LIMITS;
+const { timeoutMs, idleMsMax, sampleMs, sampleMsMax } = TRANSACTION_LIMITS;
 
 const MORE_TIME = 'set transactionTimeoutMs';
 
@@ -45,6 +45,7 @@ export class TimeLimit {
   /** The transaction is not idle until `statements` has settled. Calls must not overlap. */
   async during<T>(statements: Promise<T>): Promise<T> {
     this.#isRunning = true;
+    this.#idleMs = 0;
     try {
       return await statements;
     } finally {
@@ -75,16 +76,17 @@ export class TimeLimit {
     this.#sampledMs = nowMs;
     this.#wasHoldingUp = isHoldingUp;
     this.#hasRun = false;
-    if (Math.max(this.#idleMs, this.#heldUpMs) < timeoutMs) {
+    const pauseMsMax = obstacle === undefined ? idleMsMax : timeoutMs;
+    if (this.#idleMs < pauseMsMax && this.#heldUpMs < timeoutMs) {
       return this.#after(sampleMs, () => this.#sample());
     }
     this.#expire(obstacle === undefined ? this.#cause : `after ${timeoutMs} ms, as ${obstacle}`);
   }
 
   get #cause(): string {
-    if (!this.#wasHoldingUp) {
+    if (this.#heldUpMs < timeoutMs) {
       return (
-        `because it ran no statement for ${timeoutMs} ms. End it with a commit or a rollback, ` +
+        `because it ran no statement for ${idleMsMax} ms. End it with a commit or a rollback, ` +
         `await nothing slow inside it, or ${MORE_TIME}`
       );
     }

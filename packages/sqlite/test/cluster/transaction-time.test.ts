@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { realTime } from '@bellwether/basics';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { InteractiveTransaction } from '../../src/index.ts';
 import { TRANSACTION_LIMITS } from '../../src/limits.ts';
+import { TimeLimit } from '../../src/transactions/time-limit.ts';
 import { countOf, NOTES, useHosts } from '../node/support.ts';
 
 const newDatabase = useHosts(3, { compareReplicas: 'results' });
@@ -36,17 +38,40 @@ describe('the time limit of a transaction', { timeout: 60_000 }, () => {
     expect(await Promise.all(seeds)).toEqual([3, 3]);
   });
 
-  it('ends one that is idle, holds up others or exceeds a chosen limit, and says which', async () => {
+  it('spares one that pauses while nothing waits, and ends one that is forgotten', () => {
+    vi.useFakeTimers();
+    const spies = [
+      vi.spyOn(realTime, 'clearTimeout').mockImplementation((timer) => clearTimeout(timer)),
+      vi.spyOn(realTime, 'nowMs').mockImplementation(Date.now),
+      vi.spyOn(realTime, 'setTimeout').mockImplementation((action, ms) => setTimeout(action, ms)),
+    ];
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore();
+      vi.useRealTimers();
+    });
+    const errors: Error[] = [];
+    new TimeLimit({ holdsUpOthers: () => false, onTimedOut: (it) => errors.push(it) }, undefined);
+    vi.advanceTimersByTime(TRANSACTION_LIMITS.idleMsMax - 1000);
+    expect(errors).toEqual([]);
+    vi.advanceTimersByTime(2000);
+    expect(errors).toMatchObject([timedOut('ran no statement for 300000 ms').reason]);
+  });
+
+  it('ends one that holds up others or exceeds a chosen limit, and says which', async () => {
     const start = () => newDatabase().startAll({ migrations });
-    const [[idle], [bypassed, bypass], [local], [remote, waiter], [counted], [chosen]] =
-      await Promise.all([start(), start(), start(), start(), start(), start()]);
-    const busy = async (db: typeof idle, write: () => Promise<unknown>) => {
+    const [[bypassed, bypass], [local], [remote, waiter], [counted], [chosen]] = await Promise.all([
+      start(),
+      start(),
+      start(),
+      start(),
+      start(),
+    ]);
+    const busy = async (db: typeof local, write: () => Promise<unknown>) => {
       const tx = await db.begin();
       const [work] = await Promise.allSettled([workUntil(tx, () => false), write()]);
       if (work.status === 'rejected') throw work.reason;
     };
     const outcomes = await Promise.allSettled([
-      idle.transaction(() => new Promise(() => undefined)),
       bypassed.transaction(() => bypass.run(ADD).then(() => new Promise(() => undefined))),
       busy(local, () => local.run(ADD)),
       busy(remote, () => waiter.transaction((tx) => tx.run(ADD))),
@@ -54,7 +79,6 @@ describe('the time limit of a transaction', { timeout: 60_000 }, () => {
       chosen.with({ transactionTimeoutMs: 200 }).transaction((tx) => workUntil(tx, () => false)),
     ]);
     expect(outcomes).toMatchObject([
-      timedOut('ran no statement for 5000 ms'),
       timedOut('a write that bypasses tx'),
       timedOut('held up other writes for 5000 ms. Split it'),
       timedOut('held up other writes for 5000 ms. Split it'),

@@ -231,10 +231,37 @@ describe('an interactive transaction', () => {
     const [db, other] = await newDatabase().startAll({ migrations });
     await db.with({ transactionTimeoutMs: Infinity }).transaction(async (tx) => {
       for (let row = 0; row < 12; row++) await tx.run(ADD, Buffer.alloc(400_000, row));
-      await expect(tx.run(ADD, Buffer.alloc(5e6))).rejects.toMatchObject(code('SQL_TOO_LARGE'));
     });
     expect(await other.get('SELECT sum(length(body)) AS n FROM notes')).toEqual({ n: 4_800_000 });
     expect(await countOf(other, "_bellwether_meta WHERE key GLOB 'part*'")).toBe(0);
+  });
+
+  it('carries values that are larger than a log entry, also for a lone write or a batch', async () => {
+    const [db, other] = await newDatabase().startAll({ migrations });
+    const blob = Buffer.alloc(5e6, 'blob');
+    const text = 'é'.repeat(3e6);
+    const rows = Array.from({ length: 1000 }, (_, at) => String(at).padEnd(5000));
+    const patient = db.with({ transactionTimeoutMs: Infinity });
+    await patient.transaction((tx) => tx.run(ADD, blob));
+    expect(await patient.get(`${ADD} RETURNING id`, text)).toEqual({ id: 2 });
+    const many = `INSERT INTO notes (body) VALUES ${rows.map(() => '(?)').join()}`;
+    expect(await patient.run(many, rows)).toMatchObject({ changes: 1000, lastInsertRowid: 1002 });
+    const again = {
+      sql: 'INSERT INTO notes (id, body) VALUES (:id, :blob)',
+      params: { id: 1, blob },
+    };
+    await expect(patient.batch([{ sql: ADD, params: [blob] }, again])).rejects.toMatchObject({
+      code: 'SQLITE_CONSTRAINT_PRIMARYKEY',
+      statementIndex: 1,
+    });
+    const stored = await other.all<{ body: string | Buffer }>('SELECT body FROM notes ORDER BY id');
+    expect(blob.equals(stored[0]!.body as Buffer)).toBe(true);
+    expect(
+      stored
+        .slice(1)
+        .map(({ body }) => body)
+        .join() === [text, ...rows].join(),
+    ).toBe(true);
   });
 
   it('works before every member has run, and outlives its leader and a dead holder', async () => {

@@ -58,5 +58,8 @@ export function affectedText({ count, paths }: Affected): string {
 
 export function startReplicasText(groups: readonly SavedGroup[]): string {
   const setting = groups.some(({ kind }) => kind === 'folder') ? '--state-dir' : 'dataDir';
-  return `Stop all old replicas. Start one replica with this ${setting}, and then the others with empty ones.`;
+  return (
+    `Stop all old replicas. Give every replica a copy of this as its ${setting} before you start ` +
+    'any: two with empty ones would start an empty application.'
+  );
 }

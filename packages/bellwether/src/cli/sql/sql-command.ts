@@ -17,7 +17,7 @@ Without SQL, it reads a script from standard input, or starts a shell on a termi
 at its first error. Put " -- " before SQL that begins with a comment.
 
 The output of sqlite3's .dump loads atomically, at any size. While a dump of over 4 MiB loads, the
-database answers queries but rejects writes.
+database answers queries, and writes wait.
 
 ${SHELL_HELP}
 

@@ -114,3 +114,8 @@ function checkLength({ length }: string): void {
   if (length <= INPUT_CHARACTERS_MAX) return;
   throw new UserError(`a line or statement has over ${INPUT_CHARACTERS_MAX} characters: split it`);
 }
+
+/** Whether it is a query, or has RETURNING. */
+export const hasRows = (step: Step): boolean =>
+  classified(step)?.isQuery === true ||
+  (/returning/i.test(step.text) && [...tokensOf(step.text)].some(({ key }) => key === 'returning'));

@@ -139,8 +139,9 @@ export class SqlSession {
       const results = await this.#counters.around(steps, (sent) =>
         send(database, { steps: sent, areKeysOff, timeoutMs }),
       );
-      if (areKeysOff && send === commit) return;
-      for (const [at, result] of results.entries()) await this.#printResult(result, steps[at]!);
+      const hasCounts = !areKeysOff || send !== commit;
+      for (const [at, result] of results.entries())
+        if (hasCounts || result.columns.length > 0) await this.#printResult(result, steps[at]!);
     } catch (error) {
       if (isSqlError(error)) this.line = steps[error.statementIndex ?? -1]?.line ?? this.line;
       throw error;

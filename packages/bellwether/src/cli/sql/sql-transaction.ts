@@ -5,7 +5,7 @@
 import { isClusterError } from '@bellwether/cluster';
 import { isSqlError, type Queries, type ResultSet, type Statement } from '@bellwether/sqlite';
 import { savepointSql } from '@bellwether/sqlite/internal';
-import type { Step } from './sql-input.ts';
+import { hasRows, type Step } from './sql-input.ts';
 
 const KEYS_OFF = 'PRAGMA foreign_keys=OFF;\n';
 const NOT_IN_BATCH = /^(savepoint|release|rollback) |^pragma foreign_keys [=(] (off|false|no|0)/;
@@ -22,11 +22,20 @@ interface Collected {
 /**
  * Uses one write where it can, and else an interactive transaction.
  *
- * @returns the result of each step; none for a script, which has foreign keys off
+ * @returns the result of each step; none if foreign keys are off, and no step has rows
  * @throws SqlError with the step's position as `statementIndex`
  */
 export async function commit(database: Queries, collected: Collected): Promise<ResultSet[]> {
   const { steps, areKeysOff } = collected;
+  if (areKeysOff && steps.some(hasRows)) {
+    try {
+      return await interactively(database, collected, 'commit');
+    } catch (error) {
+      // Only a script may have all that a dump has.
+      if (!isSqlError(error, 'SQL_REFUSED') && !isClusterError(error, 'VERSION_NOT_SUPPORTED'))
+        throw error;
+    }
+  }
   try {
     if (areKeysOff) return await asScript(database, steps).then(() => []);
     if (!steps.some(({ opening }) => NOT_IN_BATCH.test(opening))) {

@@ -66,6 +66,35 @@ describe('bellwether sql', SLOW, () => {
     expect(readdirSync(directory).join()).not.toContain('load');
   });
 
+  it('lets the writes and transactions of all replicas wait for a load', async () => {
+    await db.run('CREATE TABLE waited (n)');
+    const done = new AbortController();
+    const writers = shop.nodes.map(async ({ db }, at) => {
+      let count = 0;
+      const ADD = 'INSERT INTO waited VALUES (1)';
+      for (; !done.signal.aborted; count++)
+        await db
+          .transaction((tx) => tx.run(ADD))
+          .then(() => at === 0 && db.run('UPDATE waited SET n = 2 WHERE rowid = 1'));
+      return count;
+    });
+    expect(await sql('CREATE TABLE loaded (a)', '--as-dump')).toMatchObject({ code: 0 });
+    done.abort();
+    const total = (await Promise.all(writers)).reduce((sum, count) => sum + count);
+    expect(await db.get('SELECT count(*) AS n FROM waited')).toEqual({ n: total });
+  });
+
+  it('prints the rows of a script that has foreign keys off', async () => {
+    const script = `CREATE TABLE parent (id INTEGER PRIMARY KEY); INSERT INTO parent VALUES (1);
+      CREATE TABLE child (id REFERENCES parent); INSERT INTO child VALUES (1);
+      PRAGMA foreign_keys = OFF; INSERT INTO parent VALUES (2) RETURNING 'added';
+      DELETE FROM parent; INSERT INTO parent VALUES (1); PRAGMA foreign_keys = ON; SELECT 'done'`;
+    expect(await sql(script)).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/added.*done/s),
+    });
+  });
+
   it('runs a migration with a rebuild, a TEMP table and savepoints', async () => {
     const script = `CREATE TABLE p (id INTEGER PRIMARY KEY); CREATE TABLE c (p REFERENCES p);
       BEGIN; INSERT INTO p VALUES (1); SAVEPOINT s; INSERT INTO p VALUES (2); ROLLBACK TO s;
