@@ -79,7 +79,12 @@ export { allVoters, participants } from './shared/membership/members.ts';
 export { isZone, ZONE_RULE } from './shared/membership/zones.ts';
 export { DEFAULT_SCRUB, REPAIR_LIMITS } from './shared/repair/limits.ts';
 export { missingCopyOf, missingVoteOf } from './shared/repair/missing-copy.ts';
-export { diskOutageOf, hasStuckDisk, lacksWorkingDisks } from './shared/repair/stuck-disks.ts';
+export {
+  diskOutageOf,
+  hasStuckDisk,
+  lacksWorkingDisks,
+  ownDiskOutageOf,
+} from './shared/repair/stuck-disks.ts';
 export type { RepairCounts } from './shared/repair/repair-log.ts';
 export type * from './shared/service.ts';
 export { decodePreamble, encodePreamble } from './shared/snapshot-preamble.ts';

@@ -40,9 +40,9 @@ function cluster(
       if (message.type === 'LeaseRenewal') asked.push(message.to);
     };
     const transport = { send };
-    const upkeep: { fullDisk?: Error } = {};
+    const repairs: { outage?: 'diskFull' } = {};
     const leases = new Leases(
-      { id, core, transport, log: { upkeep } } as unknown as LocalNode,
+      { id, core, transport, repairs } as unknown as LocalNode,
       {
         post: (it) =>
           it.type === 'leaseExpired' &&
@@ -51,7 +51,7 @@ function cluster(
       },
       () => nowMs,
     );
-    return { core, leases, upkeep };
+    return { core, leases, repairs };
   });
   const node = (id: number) => nodes[id - 1]!;
   const run = (durationMs: number): void => {
@@ -104,7 +104,7 @@ describe('a lease', () => {
     [false, []],
   ])("ends with the room in its holder's log, if it is strict: %s", (isStrict, expected) => {
     const { node, run, expiries } = cluster(undefined, { isStrict });
-    node(HOLDER).upkeep.fullDisk = new Error('no space left on device');
+    node(HOLDER).repairs.outage = 'diskFull';
     run(1_300);
     expect(expiries).toEqual(expected);
   });

@@ -30,6 +30,7 @@ export class SlowDisk {
   readonly #home: string;
   readonly #device: string;
   readonly #setting: string;
+  #isHung = false;
 
   /** @param parent an existing directory, which gets a subdirectory until `remove` */
   constructor(parent: string, flushMs: number) {
@@ -53,8 +54,20 @@ export class SlowDisk {
     writeFileSync(this.#setting, String(flushMs).padEnd(SETTING_CHARACTERS), { flag: 'r+' });
   }
 
+  /** Makes every write wait, until `resume`. */
+  hang(): void {
+    run('fsfreeze', ['--freeze', this.directory]);
+    this.#isHung = true;
+  }
+
+  resume(): void {
+    if (this.#isHung) run('fsfreeze', ['--unfreeze', this.directory]);
+    this.#isHung = false;
+  }
+
   remove(): void {
     if (!mounted.delete(this)) return;
+    this.resume();
     unmount(this.directory);
     unmount(this.#device);
     rmSync(this.#home, { recursive: true, force: true });

@@ -7,9 +7,11 @@ import { text } from 'node:stream/consumers';
 import {
   CertificateAuthority,
   whyNoCertificates,
+  whyNoSlowDisks,
   findFreePortBlock,
   isAlive,
   nodeProcesses,
+  SlowDisk,
   SmallDisk,
   titled,
   whyNoMounts,
@@ -256,6 +258,28 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
       disks[group.all.indexOf(active)]!.fill();
       await active.said(/because the disk of . was full[^]*programElsewhere/);
       expect(await stopWriting()).toEqual([]);
+    },
+  );
+
+  it.skipIf(whyNoSlowDisks())(
+    titled('moves when its disk hangs, and the replica returns with the disk', whyNoSlowDisks()),
+    async () => {
+      const group = await Supervisors.create();
+      const disks = group.all.map(({ args }) => {
+        const disk = new SlowDisk(group.directory, 0);
+        args.push('--state-dir', join(disk.directory, 'state'));
+        return disk;
+      });
+      onTestFinished(() => {
+        disks.forEach((disk) => disk.resume());
+        return group.destroy(() => disks.forEach((disk) => disk.remove()));
+      });
+      const { active, standby } = await (await group.start()).roles();
+      const disk = disks[group.all.indexOf(active)]!;
+      disk.hang();
+      await expect.poll(async () => (await standby.instance()).replica, WAIT).not.toBe(active.name);
+      disk.resume();
+      await active.said(/programLostLease[^]*programElsewhere/);
     },
   );
 

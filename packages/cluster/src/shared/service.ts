@@ -109,7 +109,7 @@ export interface Recovered {
  * The reason why a running node cannot serve.
  *
  * - rebuild: its state is lost or wrong, and must not be read until a restore completes.
- * - diskFull: its state is valid, but does not advance.
+ * - diskFull: its state is valid, but does not advance, because its disk is full or hangs.
  */
 export type Outage = 'rebuild' | 'diskFull';
 

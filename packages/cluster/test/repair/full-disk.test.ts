@@ -2,7 +2,12 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { diskOutageOf, lacksWorkingDisks } from '../../src/shared/repair/stuck-disks.ts';
+import type { PeerVitals } from '../../src/shared/detection/vitals.ts';
+import {
+  diskOutageOf,
+  isLeftBehind,
+  lacksWorkingDisks,
+} from '../../src/shared/repair/stuck-disks.ts';
 import { bank, deposit } from '../embedding/accounts.ts';
 import { counter, counterOn, site } from '../groups/hosts.ts';
 
@@ -17,6 +22,16 @@ function smallDisk(directory: string): SmallDisk {
   onTestFinished(() => disk.remove());
   return disk;
 }
+
+it('a hung disk takes its node out of service only if the others commit without it', () => {
+  const peer = (flushPendingMs: number, ageMs = 50) => ({ vitals: { flushPendingMs }, ageMs });
+  const isOut = (ownMs: number, ...peers: object[]): boolean =>
+    isLeftBehind({ flushPendingMs: ownMs }, [0, 1, 2], (id) => peers[id] as PeerVitals | undefined);
+  expect(isOut(5000, peer(0), peer(3))).toBe(true);
+  expect(isOut(4000, peer(0), peer(3))).toBe(false);
+  expect(isOut(60_000, peer(0), peer(4000))).toBe(false);
+  expect(isOut(60_000, peer(0), peer(0, 30_000))).toBe(false);
+});
 
 describe.skipIf(obstacle)(titled('a full disk', obstacle), () => {
   it('makes a leader hand over and wait, also at its next start', async () => {

@@ -6,6 +6,7 @@ import {
   checkRenewal,
   replicaTlsOf,
   diskOutageOf,
+  ownDiskOutageOf,
   silenceOf,
   failuresTolerated,
   type GroupVoters,
@@ -302,11 +303,10 @@ export class EmbeddedBackend implements Backend {
     return this.#stopLastServer();
   }
 
-  /** A replica with a full disk falls behind, so scripts and commands should ask another. */
+  /** A replica with a full or hung disk falls behind, so scripts and commands should ask another. */
   get #whyOthersServeBetter(): string | undefined {
-    const { repair, peers = [] } = this.#server?.replica.status ?? {};
-    const hasOthers = peers.some(({ connected }) => connected);
-    return repair?.cause === 'diskFull' && hasOthers ? repair.message : undefined;
+    const status = this.#server?.replica.status;
+    return status?.peers.some(({ connected }) => connected) ? ownDiskOutageOf(status) : undefined;
   }
 
   /** Only a replica that every write needs is sure to have the mark of the first script. */

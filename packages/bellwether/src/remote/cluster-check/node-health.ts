@@ -113,7 +113,7 @@ function isCopying({ member, answer }: FoundNode, leader: ServerAnswer | undefin
 }
 
 function hasStuckDisk({ member, view }: ReportedNode, answers: readonly ServerAnswer[]): boolean {
-  if (view !== undefined) return view.repair?.cause === 'diskFull';
+  if (view !== undefined && view.repair?.cause === 'diskFull') return true;
   return (
     informantAmong(answers)?.view?.peers.find(({ node }) => node === member?.id)?.hasStuckDisk ===
     true

@@ -106,6 +106,12 @@ const RULES: readonly Rule[] = [
     explains: (cause, symptom) =>
       inSamePlace(cause, symptom) && 'leader' in symptom && nodesOf(cause).includes(symptom.leader),
   },
+  {
+    causes: ['nodeStalled'],
+    symptoms: ['nodeLeaderless'],
+    explains: (cause, symptom) =>
+      'stall' in cause && cause.stall === 'disk' && inSamePlace(cause, symptom),
+  },
   { causes: ['nodeStalled', 'nodeLags'], symptoms: LAGS, explains: inSamePlace },
   {
     causes: ['certificateExpired'],

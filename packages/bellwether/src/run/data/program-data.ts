@@ -160,6 +160,8 @@ export class ProgramData {
     if (this.obstacle === undefined && this.#isAnnounced)
       this.#log.event('dataReady', 'this replica can now run the program');
     if (before?.what === this.obstacle?.what) return;
+    // A failing disk has another error for each file.
+    if (before?.name === 'dataFailed' && this.obstacle?.name === 'dataFailed') return;
     this.#obstacleSinceMs = performance.now();
     this.#isAnnounced = false;
   }

@@ -4,6 +4,7 @@ import type { ServicePort } from '../driver/service-port.ts';
 import { SharedHold } from '../../shared/leader-hold.ts';
 import type { LeaseRequest } from '../../shared/messages.ts';
 import { allVoters, shareOf } from '../../shared/membership/members.ts';
+import type { Outage } from '../../shared/service.ts';
 import type { LeaseGrant, VitalsMessage } from '../../shared/wire/peer-message.ts';
 import { LEASE_LIMITS, votersText } from '../../shared/leases/lease-rules.ts';
 import type { NodeWitness } from '../witness/node-witness.ts';
@@ -13,7 +14,7 @@ const NEVER_MS = 2 ** 42;
 
 export interface LeasingNode extends LocalNode {
   readonly witness?: Pick<NodeWitness, 'isConfigured' | 'peers'>;
-  readonly log?: { readonly upkeep: { readonly fullDisk: Error | undefined } };
+  readonly repairs?: { readonly outage: Outage | undefined };
 }
 
 /** One renewal, and its answers so far. */
@@ -126,9 +127,9 @@ export class LeaseHolder {
   }
 
   #renew({ durationMs, expiresOnSilence }: LeaseRequest): void {
-    const { id, core, log } = this.#owner;
-    // Without room in its log, this member can neither use its locks nor release them.
-    if (expiresOnSilence === true && log?.upkeep.fullDisk !== undefined) return;
+    const { id, core, repairs } = this.#owner;
+    // While its log cannot grow, this member can neither use its locks nor release them.
+    if (expiresOnSilence === true && repairs?.outage === 'diskFull') return;
     const membership = this.#membership!;
     // It identifies the round.
     const sentMs = Math.max(this.#nowMs(), (this.#rounds.at(-1)?.sentMs ?? 0) + 0.001);

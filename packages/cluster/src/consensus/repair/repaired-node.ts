@@ -1,5 +1,6 @@
 import type { Log } from '@bellwether/storage';
 import type { Delivery } from '../driver/delivery.ts';
+import type { DriverFailureDetector } from '../driver/failure-detector.ts';
 import type { LocalNode } from '../driver/local-node.ts';
 import type { Restorer } from '../driver/restorer.ts';
 import type { SnapshotTaker } from '../driver/snapshot-taker.ts';
@@ -14,6 +15,7 @@ export interface RepairedNode extends LocalNode {
   readonly snapshots: SnapshotTaker;
   readonly work: WorkListener;
   readonly history: Pick<History, 'repair'>;
+  readonly health: Pick<DriverFailureDetector, 'disk' | 'vitalsOf'>;
   readonly isStopped: boolean;
   /** Restores the service from the log's newest snapshot, which came from a peer. */
   replaceState(): void;

@@ -2,6 +2,7 @@ import type { InstallSnapshot, Ready } from '@bellwether/raft';
 import { isFileDamage, type Damage, type LogUpkeep, type StorageError } from '@bellwether/storage';
 import type { DriverOptions } from '../driver/driver-options.ts';
 import type { SnapshotSender } from '../driver/snapshot-transfer.ts';
+import { STALL_LIMITS } from '../../shared/detection/limits.ts';
 import type { RepairStatus } from '../../shared/history/history-status.ts';
 import { participants } from '../../shared/membership/members.ts';
 import type { Outage } from '../../shared/service.ts';
@@ -12,6 +13,7 @@ import { fileRepairOf, FileWatch } from './file-watch.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
 import { Rebuild, type RebuildReason } from './rebuild.ts';
 import { faultOf, RepairLog, type RepairCounts } from '../../shared/repair/repair-log.ts';
+import { isLeftBehind } from '../../shared/repair/stuck-disks.ts';
 import type { RepairedNode } from './repaired-node.ts';
 import { SnapshotRoom } from './snapshot-room.ts';
 import { UnreadableEntries } from './unreadable-entries.ts';
@@ -34,6 +36,8 @@ export class Repairs {
   /** Takes the snapshot of a diverged state, once no other is in progress. */
   #keepState: ReturnType<RepairLog['stateKeeper']>;
   #reportedOutage: Outage | undefined;
+  /** Set until the hung flush ends. */
+  #isLeftBehind = false;
   #hasRejoined = false;
   #snapshotDueMs = 0;
   #uncommittedSinceMs: number | undefined;
@@ -66,7 +70,8 @@ export class Repairs {
   /** The reason why the node cannot serve, if any. */
   get outage(): Outage | undefined {
     if (this.#rebuild !== undefined) return 'rebuild';
-    return this.#node.log.upkeep.fullDisk === undefined ? undefined : 'diskFull';
+    const isStuck = this.#isLeftBehind || this.#node.log.upkeep.fullDisk !== undefined;
+    return isStuck ? 'diskFull' : undefined;
   }
 
   get needsTicks(): boolean {
@@ -81,6 +86,7 @@ export class Repairs {
     this.#listen();
     this.#countRejoin();
     this.#files.tick(nowMs);
+    this.#watchFlush();
     this.#reportOutage();
     if (this.#keepState !== undefined && !snapshots.isUnderWay) {
       snapshots.beginElsewhere(this.#keepState);
@@ -200,6 +206,15 @@ export class Repairs {
     this.#record.log('rebuilding', `rebuilding the state from a peer's snapshot: ${why.reason}`);
     this.#reportOutage();
     node.onPersisted();
+  }
+
+  /** Its clients would wait without end, and keep their sessions and locks by reconnecting. */
+  #watchFlush(): void {
+    const { health, core } = this.#node;
+    const own = { flushPendingMs: health.disk.pendingMs };
+    this.#isLeftBehind = this.#isLeftBehind
+      ? health.disk.pendingMs >= STALL_LIMITS.diskStallMs
+      : isLeftBehind(own, core.membership.voters, (peer) => health.vitalsOf(peer));
   }
 
   #reportOutage(): void {

@@ -1,4 +1,6 @@
+import type { NodeId } from '@bellwether/raft';
 import { stallOf } from '../detection/stall.ts';
+import type { PeerVitals, Vitals } from '../detection/vitals.ts';
 import { isQuorum } from '../membership/members.ts';
 import type { NodeStatus, PeerStatus } from '../service.ts';
 
@@ -23,10 +25,32 @@ export function lacksWorkingDisks({ raft, peers }: NodeStatus, forMs = 0): boole
   return working.length < connected.length && suffice(connected) && !suffice(working);
 }
 
+/** True if a node's disk has hung for long, and the other voters commit without it. */
+export function isLeftBehind(
+  own: Pick<Vitals, 'flushPendingMs'>,
+  voters: readonly NodeId[],
+  vitalsOf: (peer: NodeId) => PeerVitals | undefined,
+): boolean {
+  if (own.flushPendingMs < OUTAGE_MS) return false;
+  const works = (voter: NodeId): boolean => {
+    const peer = vitalsOf(voter);
+    return peer !== undefined && peer.ageMs < OUTAGE_MS / 2 && stallOf(peer.vitals) !== 'disk';
+  };
+  return isQuorum(voters.filter(works), voters);
+}
+
+/** Why this node falls behind, if that is because of its own disk. */
+export function ownDiskOutageOf({ repair, peers, vitals, raft }: NodeStatus): string | undefined {
+  if (repair?.cause === 'diskFull') return repair.message;
+  const vitalsOf = (id: NodeId) => peers.find(({ nodeId }) => nodeId === id)?.vitals;
+  if (!isLeftBehind(vitals, raft.membership.voters, vitalsOf)) return undefined;
+  return `the disk hangs: a write has been waiting for more than ${OUTAGE_MS / 1000} s`;
+}
+
 /** Why no write through this node can succeed, if that is because of a disk. */
 export function diskOutageOf(status: NodeStatus): string | undefined {
-  if (status.repair?.cause === 'diskFull') return status.repair.message;
-  if (!lacksWorkingDisks(status, OUTAGE_MS)) return undefined;
+  const own = ownDiskOutageOf(status);
+  if (own !== undefined || !lacksWorkingDisks(status, OUTAGE_MS)) return own;
   const stuck = status.peers.filter((peer) => peer.connected && hasStuckDisk(peer));
   const addresses = stuck.map(({ address }) => address).join(', ');
   return `no majority can write: the disk is full or stuck at ${addresses}`;
