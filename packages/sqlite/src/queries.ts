@@ -123,20 +123,10 @@ export function createQueries(
     result.catch(async () => (await beginning).finish('rollback')).catch(() => undefined);
     return result.then((session) => new Handle(session, scope));
   };
-  /** Parameters that exceed a log entry need a transaction, which may have many entries. */
-  const writeAll = (all: readonly Statement[], toCommand = () => batchCommand(all)) => {
-    try {
-      return write(toCommand());
-    } catch (error) {
-      if (!(error instanceof ParametersTooLarge)) throw error;
-    }
-    const steps = batchSteps(all);
-    return begin().then(async (it): Promise<Outcome> => ({
-      ok: true,
-      value: await it.runOnly(steps),
-    }));
-  };
-  const writeStatement = (it: Statement) => writeAll([it], () => statementCommand(it));
+  const writeAll = (all: readonly Statement[]) =>
+    inAnySize(all, () => write(batchCommand(all)), begin);
+  const writeStatement = (it: Statement) =>
+    inAnySize([it], () => write(statementCommand(it)), begin);
   const writeOne = (sql: string, args: SqlArguments) =>
     writeStatement({ sql, params: parametersOf(args) });
   const calls = {
@@ -165,12 +155,25 @@ export function createQueries(
       return begin().then((handle) => handle.runCallback(what));
     }),
     begin: rejecting(() => begin().then((handle) => handle.open())),
-    with(more: QueryOptions): Queries {
-      const all = merged(settings, more, outages !== undefined);
-      return createQueries(callers, all, placement, scope);
-    },
+    with: (more: QueryOptions): Queries =>
+      createQueries(callers, merged(settings, more, outages !== undefined), placement, scope),
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
+}
+
+/** Parameters that exceed a log entry need a transaction, which may have many entries. */
+function inAnySize(
+  all: readonly Statement[],
+  writeAtOnce: () => Promise<Outcome>,
+  begin: () => Promise<Handle>,
+): Promise<Outcome> {
+  try {
+    return writeAtOnce();
+  } catch (error) {
+    if (!(error instanceof ParametersTooLarge)) throw error;
+  }
+  const steps = batchSteps(all);
+  return begin().then(async (handle) => ({ ok: true, value: await handle.runOnly(steps) }));
 }
 
 function merged(settings: QueryOptions, more: QueryOptions, hasApp: boolean): QueryOptions {

@@ -107,9 +107,8 @@ export function watchResources(watched: Watched, file: string): () => readonly s
   return () => {
     clearInterval(timer);
     const { lines, problems } = judgeResources(samples);
-    console.log(
-      [`process ${pid}, medians of ${PERIODS} periods`, ...lines, ...peaksOf(samples)].join('\n  '),
-    );
+    const report = [`process ${pid}, medians of ${PERIODS} periods`, ...lines, ...peaksOf(samples)];
+    process.stdout.write(`${report.join('\n  ')}\n`);
     return isAlive(pid) ? problems : [`process ${pid} has ended`];
   };
 }

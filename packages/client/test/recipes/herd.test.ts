@@ -149,7 +149,7 @@ it('waiters of one client take the free leases under one turn of the lock', asyn
     holds.push(hold);
     return hold;
   });
-  const tokens = holds.map(({ fencingToken }) => Number(fencingToken));
+  const tokens = holds.map(({ fencingToken }) => fencingToken);
   // No deletion of a place at the lock lies between the leases.
   expect([tokens.length, Math.max(...tokens) - Math.min(...tokens)]).toEqual([40, 39]);
   await leaveAll(waiting);

@@ -50,7 +50,9 @@ describe('the time limit of a transaction', { timeout: 60_000 }, () => {
       vi.useRealTimers();
     });
     const errors: Error[] = [];
-    new TimeLimit({ holdsUpOthers: () => false, onTimedOut: (it) => errors.push(it) }, undefined);
+    const alone = { holdsUpOthers: () => false, onTimedOut: (it: Error) => errors.push(it) };
+    const limit = new TimeLimit(alone, undefined);
+    onTestFinished(() => limit.stop());
     vi.advanceTimersByTime(TRANSACTION_LIMITS.idleMsMax - 1000);
     expect(errors).toEqual([]);
     vi.advanceTimersByTime(2000);

@@ -12,6 +12,12 @@ const NOT_IN_BATCH = /^(savepoint|release|rollback) |^pragma foreign_keys [=(] (
 /** One call of an interactive transaction. It fits the replica's cache of statements several times. */
 const BATCH = { statements: 100, characters: 256 * 1024 };
 
+const BATCHES_PER_TIMEOUT = 200;
+
+const longText = (statements: number): string =>
+  `warning: other writes wait for this transaction of ${statements} statements. If you need none ` +
+  'of its results, --as-dump loads the file many times faster';
+
 interface Collected {
   readonly steps: readonly Step[];
   readonly areKeysOff: boolean;
@@ -71,7 +77,11 @@ async function interactively(
   const { steps, areKeysOff, timeoutMs } = collected;
   const results: ResultSet[] = [];
   const batches = batchesOf(steps);
-  const tx = await database.begin();
+  const isLong = batches.length > BATCHES_PER_TIMEOUT;
+  if (isLong && end === 'commit') process.stderr.write(`${longText(steps.length)}\n`);
+  // The replicas execute all statements in the commit's last entry.
+  const wholeMs = timeoutMs * Math.ceil(batches.length / BATCHES_PER_TIMEOUT);
+  const tx = await (isLong ? database.with({ timeoutMs: wholeMs }) : database).begin();
   try {
     if (areKeysOff) await tx.exec(KEYS_OFF);
     for (const batch of batches) {

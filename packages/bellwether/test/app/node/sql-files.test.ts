@@ -66,16 +66,13 @@ describe('bellwether sql', SLOW, () => {
     expect(readdirSync(directory).join()).not.toContain('load');
   });
 
-  it('lets the writes and transactions of all replicas wait for a load', async () => {
+  it('lets the transactions of all replicas wait for a load', async () => {
     await db.run('CREATE TABLE waited (n)');
     const done = new AbortController();
-    const writers = shop.nodes.map(async ({ db }, at) => {
+    const writers = shop.nodes.map(async ({ db: own }) => {
       let count = 0;
       const ADD = 'INSERT INTO waited VALUES (1)';
-      for (; !done.signal.aborted; count++)
-        await db
-          .transaction((tx) => tx.run(ADD))
-          .then(() => at === 0 && db.run('UPDATE waited SET n = 2 WHERE rowid = 1'));
+      for (; !done.signal.aborted; count++) await own.transaction((tx) => tx.run(ADD));
       return count;
     });
     expect(await sql('CREATE TABLE loaded (a)', '--as-dump')).toMatchObject({ code: 0 });

@@ -44,9 +44,9 @@ export class SharedPlaces<T> {
     return new Promise<T>((resolve) => {
       const cancel = new AbortController();
       const place = { cancel, result: wait(cancel.signal) };
-      let stopListening: (() => void) | undefined;
+      let stopListening = (): void => undefined;
       const caller = (result: Promise<T>): void => {
-        stopListening?.();
+        stopListening();
         if (places.length === 0) lines.delete(key);
         resolve(result);
       };
