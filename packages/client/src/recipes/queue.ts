@@ -1,10 +1,11 @@
 import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import { whenAborted } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
-import { ClientError } from '../errors.ts';
+import { ClientError, isClientError } from '../errors.ts';
 import { checkOptions } from '../arguments.ts';
 import { REQUEST_OPTIONS } from '../options.ts';
 import { joinPath } from '../paths.ts';
+import type { WatchOptions } from '../watching-client.ts';
 import { Lock } from './lock.ts';
 import type { QueueItem } from './queue-item.ts';
 import { Alarm } from './support/alarm.ts';
@@ -88,10 +89,10 @@ export class PriorityQueue {
       throw new ClientError('badArguments', { message: `invalid priority ${priority}` });
     }
     const name = `entry-${String(priority).padStart(3, '0')}-`;
-    await waitForChange(this.#client, { signal: ended, timeoutMs }, async (signal) => {
-      await this.#ensure(signal);
+    await waitForChange(this.#client, { signal: ended, timeoutMs }, (signal) => {
       const sequential = { sequential: true, signal };
-      await this.#client.create(joinPath(this.#entries, name), data, sequential);
+      const create = () => this.#client.create(joinPath(this.#entries, name), data, sequential);
+      return this.#withPaths(signal, create);
     });
   }
 
@@ -141,9 +142,9 @@ export class PriorityQueue {
     return items === 0 ? 'the queue is empty' : `all ${items} items are taken`;
   }
 
-  async #tryTake(signal: AbortSignal): Promise<QueueItem | undefined> {
-    await this.#ensure(signal);
-    return retry(this.#client, () => this.#items.takeFirst(), signal);
+  #tryTake(signal: AbortSignal, watch?: WatchOptions): Promise<QueueItem | undefined> {
+    const take = () => this.#items.takeFirst(watch);
+    return this.#withPaths(signal, () => retry(this.#client, take, signal));
   }
 
   async #take(signal: AbortSignal): Promise<QueueItem> {
@@ -166,8 +167,7 @@ export class PriorityQueue {
     whenAborted(turn.signal, alarm.ring);
     try {
       while (!turn.signal.aborted) {
-        const check = (): Promise<QueueItem | undefined> => this.#items.takeFirst(alarm.watch);
-        const item = await retry(this.#client, check, signal);
+        const item = await this.#tryTake(signal, alarm.watch);
         if (item !== undefined) return item;
         await alarm.wait(signal);
       }
@@ -175,6 +175,19 @@ export class PriorityQueue {
     } finally {
       alarm.close();
     }
+  }
+
+  /** The paths may have been deleted since they were created, or be missing from a restored tree. */
+  async #withPaths<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    await this.#ensure(signal);
+    try {
+      return await work();
+    } catch (error) {
+      if (!isClientError(error, 'noNode')) throw error;
+    }
+    this.#isEnsured = false;
+    await this.#ensure(signal);
+    return work();
   }
 
   async #ensure(signal: AbortSignal): Promise<void> {

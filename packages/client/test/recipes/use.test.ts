@@ -1,3 +1,4 @@
+import { OpCode } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import type { ClientError } from '../../src/errors.ts';
 import {
@@ -10,7 +11,7 @@ import {
   type WaitOptions,
 } from '../../src/recipes/index.ts';
 import { settle } from '../support/fake-world.ts';
-import { client, expireSession, tree, useTree, world } from '../support/one-tree.ts';
+import { client, expireSession, server, tree, useTree, world } from '../support/one-tree.ts';
 
 useTree();
 
@@ -59,6 +60,18 @@ describe.each(Object.entries(uses))('use() on a %s', (_name, makeUse) => {
       return 'as if nothing had been';
     });
     expect(await failureOf(working)).toEqual(['lost', undefined]);
+  });
+
+  it('rejects with `lost` if the work has stopped at the notice, while the hold still lasts', async () => {
+    const working = use(async (held) => {
+      tree.afterExecution = ({ opCode }) => (opCode === OpCode.multi ? 'ignore' : 'answer');
+      while (!held.signal.aborted) await world.advance(50);
+      expect(held.isHeld).toBe(true);
+      tree.afterExecution = () => 'answer';
+      server.disconnect();
+    });
+    expect(await failureOf(working)).toEqual(['lost', undefined]);
+    await world.advance(1_000);
   });
 
   it("passes on the work's error, as the cause if the hold was lost by then", async () => {
@@ -141,4 +154,29 @@ describe('LeaderElection.run', () => {
     }, controller.signal);
     expect(tree.childrenOf('/leader')).toEqual([]);
   });
+});
+
+it('use() resolves after a session timeout if its release gets no answer', async () => {
+  const working = new Lock(client, '/lock').use(() => {
+    tree.afterExecution = () => 'ignore';
+    return 'done';
+  });
+  await world.advance(client.sessionTimeoutMs + 100);
+  expect(await working).toBe('done');
+  tree.afterExecution = () => 'answer';
+  server.disconnect();
+  await world.advance(5_000);
+});
+
+it('a queue creates its paths again after they were deleted', async () => {
+  const queue = new Queue(client, '/queue');
+  const taking = queue.use(({ data }) => data.toString());
+  await world.advance(100);
+  await client.delete('/queue/entries');
+  await world.advance(100);
+  await queue.put('first');
+  expect(await taking).toBe('first');
+  await client.deleteTree('/queue');
+  await queue.put('second');
+  expect(await queue.size()).toBe(1);
 });

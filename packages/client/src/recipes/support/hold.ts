@@ -54,6 +54,7 @@ export class Hold {
   #timer: unknown;
   /** Set with the notice. The hold then ends at this time, even if it is renewed meanwhile. */
   #endMs = Infinity;
+  #notice: string | undefined;
   #stopConfirming: (() => void) | undefined;
   #stopWatchingLease: (() => void) | undefined;
   /** The znode's state when the hold ended. If ours is gone, another client's may have its path. */
@@ -96,6 +97,22 @@ export class Hold {
   static askToStop(hold: Hold, why: string): void {
     if (!hold.#isOver) hold.#whyLost = why;
     hold.#abortSignal(why);
+  }
+
+  /** @internal Work that has been told to stop may have returned early, so its hold counts as lost. */
+  static onWorkEnded(hold: Hold): void {
+    if (hold.#stopping.isNoticed && hold.#notice !== undefined)
+      hold.lose(hold.#whyLost ?? hold.#notice);
+  }
+
+  /** @internal Like `release`, but waits no longer than a session without a connection lasts. */
+  static releaseInTime(hold: Hold): Promise<void> {
+    const { runtime, sessionTimeoutMs } = hold.#client;
+    return new Promise((resolve, reject) => {
+      const timer = runtime.setTimer(resolve, sessionTimeoutMs);
+      const released = hold.release().finally(() => runtime.clearTimer(timer));
+      released.then(resolve, reject);
+    });
   }
 
   /** Returns true if the hold's signal has aborted, without creating the signal. */
@@ -252,9 +269,8 @@ export class Hold {
     this.#endMs = runtime.nowMs() + leftMs;
     this.#timer = runtime.setTimer(end, leftMs);
     const isLease = this.#lease.leftMs() <= LEASE_NOTICE_MS;
-    this.#abortSignal(
-      isLease ? 'its lease was not renewed (leaseMs)' : 'the session may expire soon',
-    );
+    this.#notice = isLease ? 'its lease was not renewed (leaseMs)' : 'the session may expire soon';
+    this.#abortSignal(this.#notice);
   }
 
   /** Loses the hold if another client deletes its znode. */

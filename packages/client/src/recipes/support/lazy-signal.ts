@@ -10,6 +10,11 @@ export class LazySignal {
     return this.#makeReason !== undefined;
   }
 
+  /** True if it has aborted, and somebody may have seen that. */
+  get isNoticed(): boolean {
+    return this.#controller?.signal.aborted === true;
+  }
+
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();

@@ -1,4 +1,5 @@
 import { ClientError, isClientError } from '../../errors.ts';
+import { Hold } from './hold.ts';
 
 /** A hold or a queue item. */
 interface Held {
@@ -22,8 +23,10 @@ export async function workWith<T, Thing extends Held>(
   } catch (reason) {
     outcome = { status: 'rejected', reason };
   }
+  if (held instanceof Hold) Hold.onWorkEnded(held);
   const { loss } = held;
-  const released = held.release();
+  const mayWait = held instanceof Hold && loss === undefined;
+  const released = mayWait ? Hold.releaseInTime(held) : held.release();
   if (loss !== undefined) {
     // Do not wait: the znode is removed on reconnect or when the session expires.
     released.catch(() => undefined);
