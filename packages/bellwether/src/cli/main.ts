@@ -22,11 +22,20 @@ function loadProgram() {
 }
 
 async function runCommand(): Promise<number> {
+  // A reader such as `head` may leave early, which must not end a command between its writes.
+  let lostOutput: Error | undefined;
+  process.stderr.on('error', () => undefined);
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') lostOutput ??= error;
+    if (args[0] === 'watch') process.exit(lostOutput ? 1 : 0);
+  });
   const { withLookupProcess } = await import('../remote/lookup-process.ts');
   return await withLookupProcess(async () => {
     const code = await run(args);
     await Promise.all([process.stdout, process.stderr].map(flushed));
-    return code;
+    if (lostOutput === undefined || code !== 0) return code;
+    process.stderr.write(`bellwether: its output could not be written: ${lostOutput.message}\n`);
+    return 1;
   });
 }
 

@@ -61,6 +61,9 @@ export async function runRestore(file: string, options: RestoreOptions): Promise
   return EXIT_DONE;
 }
 
+const ABOVE_ADVICE =
+  'If an earlier cluster was restored from this file, repeat this with --above and its highest ' +
+  'zxid or fencing token: otherwise they are used again.';
 const COPY_ADVICE =
   'Give a copy to every initial member, or run the same command on each, before you start any.';
 
@@ -109,6 +112,7 @@ async function restoreAllToDirectory(
   say(`${to} is ready; zxids continue from ${groups[0]?.zxid} in the default group.`);
   if (kind === 'app') say(startReplicasText(image.manifest.groups));
   else say(COPY_ADVICE);
+  if (options.above === undefined) say(ABOVE_ADVICE);
   return { backup, to, groups };
 }
 
@@ -131,5 +135,6 @@ async function restoreDirectory(
   );
   say(`${to} is ready; zxids continue from ${zxidText(zxid)}.`);
   say(COPY_ADVICE);
+  if (above === 0) say(ABOVE_ADVICE);
   return { ...planFields(summary), to, zxid: zxidText(zxid), stateDigest: coordinator.digest() };
 }

@@ -59,8 +59,6 @@ export class SqlSession {
   constructor(database: Queries, options: SessionOptions) {
     this.#database = database;
     this.#options = options;
-    // A reader such as `head` may leave early, which must not end a script between its writes.
-    process.stdout.on('error', () => undefined);
   }
 
   get isInTransaction(): boolean {

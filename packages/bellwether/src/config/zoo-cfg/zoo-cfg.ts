@@ -167,7 +167,7 @@ function readDataDir(settings: ZooSettings, findings: Findings): Placed<string> 
   if (hasZooKeeperData(value)) {
     const own = join(value, DATA_SUBDIRECTORY);
     const advice = existsSync(own)
-      ? `this node keeps its own data in ${own}; after an import, this needs no action`
+      ? `this node keeps its own data in ${own}; after an import, this needs no action, unless ZooKeeper has run since`
       : `this node keeps its own data in ${own}, and starts empty unless "bellwether import" creates that directory`;
     findings.warn(place, `ZooKeeper data in ${value} is not read`, advice, 'unreadZooKeeperData');
   }

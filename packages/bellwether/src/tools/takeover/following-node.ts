@@ -76,6 +76,7 @@ export class FollowingNode implements Commands {
     const { link, log } = this.#options;
     this.#plan = this.#staging.recover();
     if (this.#plan === undefined) this.#staging.checkIsUnused();
+    else this.#staging.checkIsCurrent(this.#plan);
     await listenForCommands(link, this, this.#staging, log);
     if (this.#plan === undefined) {
       void this.#follower.run();

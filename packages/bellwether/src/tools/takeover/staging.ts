@@ -25,6 +25,7 @@ import type { ImportedState } from '@bellwether/coordination';
 import { findDirectoryOwner, PRIVATE_FILE, RealFileSystem } from '@bellwether/storage';
 import { DataError } from '../../common/data-error.ts';
 import type { Progress } from '../../common/progress.ts';
+import { unimportedData } from '../../zookeeper/reports/unimported-data.ts';
 import type { ServerConfig } from '../../zookeeper/server-config.ts';
 import { writeInitialDirectory } from '../migrate/initial-directory.ts';
 import { coordinatorOf } from './last-state.ts';
@@ -69,6 +70,16 @@ export class Staging implements StagedFiles {
         `${directory} already has Bellwether data: a takeover needs an empty node`,
       );
     }
+  }
+
+  /** @throws DataError if the cluster has moved back to ZooKeeper since this takeover */
+  checkIsCurrent({ index }: Plan): void {
+    const newer = unimportedData(this.#config, index);
+    if (newer === undefined) return;
+    throw new DataError(
+      `${this.#config.dataDir} is from an earlier takeover, and ZooKeeper has written to ${newer} ` +
+        'since: move the first away to take over again, or the second to serve the older data',
+    );
   }
 
   has(plan: Plan): boolean {

@@ -8,8 +8,8 @@ import type { ServerConfig } from '../server-config.ts';
 const IMPORTED_ZXID_MIN = 2 ** 32;
 
 /**
- * Finds a directory with ZooKeeper's files beside this node's own, if the state was not imported.
- * The operator probably expects those znodes to be served.
+ * Finds a directory with ZooKeeper's files beside this node's own, if the state was not imported,
+ * or ZooKeeper has written since. The operator probably expects those znodes to be served.
  */
 export function unimportedData(
   {
@@ -19,11 +19,23 @@ export function unimportedData(
   }: Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'groupName'>,
   zxid: number,
 ): string | undefined {
-  if (zxid >= IMPORTED_ZXID_MIN || groupName !== undefined) return undefined;
-  return [dataDir, dataLogDir]
+  if (groupName !== undefined) return undefined;
+  const directories = [dataDir, dataLogDir]
     .flatMap(withZooCfgDirectory)
-    .map((directory) => join(directory, 'version-2'))
-    .find(hasZooKeeperFiles);
+    .map((directory) => join(directory, 'version-2'));
+  return directories.find((it) =>
+    zxid < IMPORTED_ZXID_MIN ? hasZooKeeperFiles(it) : hasLogAfter(it, zxid),
+  );
+}
+
+/** ZooKeeper names a log after its first zxid. */
+function hasLogAfter(directory: string, zxid: number): boolean {
+  try {
+    const names = readdirSync(directory).filter((name) => /^log\.[\da-f]+$/.test(name));
+    return names.some((name) => Number.parseInt(name.slice('log.'.length), 16) > zxid);
+  } catch {
+    return false;
+  }
 }
 
 /** With a zoo.cfg, a node has a subdirectory of the directory that the file names. */
