@@ -4,10 +4,10 @@ import { checkOptions } from '../arguments.ts';
 import { joinPath } from '../paths.ts';
 import { LOCK_OPTIONS, type LockOptions } from './lock.ts';
 import { WHEN_SUSPENDED_DEFAULT, type Hold } from './support/hold.ts';
-import { createParentIn, nearest, tryAcquire } from './support/wait-queue.ts';
+import { createParentIn, nearest } from './support/wait-queue.ts';
 import { waitFor, type WaitOptions } from './support/wait.ts';
 import { nameOwner, readContenders, readIfExists, timeOf } from './support/contenders.ts';
-import { acquireLease, type LeaseQueues } from './support/lease-line.ts';
+import { acquireLease, tryAcquireLease, type LeaseQueues } from './support/lease-line.ts';
 import { workWith } from './support/work.ts';
 
 /** The options of a semaphore. Unlike for locks, `layout` defaults to `curator`. */
@@ -84,20 +84,12 @@ export class Semaphore {
     );
   }
 
-  /** Takes a lease if one is free and has no waiter; otherwise resolves with undefined. */
+  /** Takes a lease if one is left for it after all earlier callers; otherwise resolves with undefined. */
   tryAcquire(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
     return waitFor(
       this.#client,
       options,
-      async (signal) => {
-        const turn = await tryAcquire(this.#client, this.#queues.lock, { signal });
-        if (turn === undefined) return undefined;
-        try {
-          return await tryAcquire(this.#client, this.#queues.leases, { signal });
-        } finally {
-          await turn.release();
-        }
-      },
+      (signal) => tryAcquireLease(this.#client, this.#queues, signal),
       { path: this.#path, discard: (lease) => lease?.lose('acquired after the deadline') },
     );
   }

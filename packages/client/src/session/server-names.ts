@@ -11,6 +11,8 @@ interface Name {
   found: readonly FoundServer[];
   /** True while a lookup is in progress; there is at most one per name. */
   isAsked: boolean;
+  /** True once it has had an address. */
+  isKnown: boolean;
 }
 
 export interface ServerNamesHandlers {
@@ -38,7 +40,7 @@ export class ServerNames {
     this.#handlers = handlers;
     this.#names = hosts.map((written) => {
       const found = isServiceName(written.host) ? [] : [{ target: written, priority: 0 }];
-      return { written, found, isAsked: false };
+      return { written, found, isAsked: false, isKnown: isIP(written.host) !== 0 };
     });
   }
 
@@ -64,6 +66,7 @@ export class ServerNames {
     name.isAsked = true;
     try {
       name.found = await answer;
+      name.isKnown = true;
     } catch (error) {
       const isMissed = name.found.length === 0 && this.#onDone !== undefined;
       if (isMissed) this.#handlers.onUnknown(error as Error);
@@ -75,7 +78,10 @@ export class ServerNames {
   #check(): void {
     const onDone = this.#onDone;
     if (onDone === undefined) return;
-    const servers = this.#names.flatMap(({ found }) => found);
+    // An attempt at a name whose lookup hangs may outlast the session.
+    const hasKnown = this.#names.some(({ isKnown }) => isKnown);
+    const usable = this.#names.filter(({ isKnown, isAsked }) => isKnown || !isAsked || !hasKnown);
+    const servers = usable.flatMap(({ found }) => found);
     const mayWait = this.#timer.isSet || servers.length === 0;
     if (mayWait && this.#names.some(({ isAsked }) => isAsked)) return;
     this.stop();

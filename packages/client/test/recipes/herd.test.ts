@@ -156,6 +156,16 @@ it('waiters of one client take the free leases under one turn of the lock', asyn
   expect([tree.childrenOf('/line/locks'), tree.childrenOf('/line/leases')]).toEqual([[], []]);
 });
 
+it('simultaneous tries get as many leases as are free', async () => {
+  const semaphore = new Semaphore(client, '/line', 5);
+  const tries = Promise.all(Array.from({ length: 8 }, () => semaphore.tryAcquire()));
+  await world.advance(1_000);
+  const holds = await tries;
+  expect(holds.map(Boolean)).toEqual([true, true, true, true, true, false, false, false]);
+  for (const hold of holds) await hold?.release();
+  expect([tree.childrenOf('/line/locks'), tree.childrenOf('/line/leases')]).toEqual([[], []]);
+});
+
 it('only the first consumer reads when an item is added', async () => {
   const queue = new Queue(client, '/queue');
   const controllers = Array.from({ length: WAITING }, () => new AbortController());

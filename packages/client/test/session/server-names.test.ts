@@ -49,6 +49,25 @@ describe('a name that resolves to several servers', () => {
     expect(client.state).toBe('connected');
   });
 
+  it('is not dialled while its first lookup hangs, if another name has an address', async () => {
+    let answer: ((found: FoundServer[]) => void) | undefined;
+    const discover = async ({ host }: { host: string }) =>
+      host === 'one'
+        ? [record('one')]
+        : new Promise<FoundServer[]>((resolve) => (answer = resolve));
+    Object.assign(world, { discover });
+    const client = make('one,two');
+    await world.advance(5_000);
+    one.disconnect();
+    await world.advance(5_000);
+    expect(world.dialled).toEqual(['one:2181', 'one:2181']);
+    answer!([record('two')]);
+    await world.advance(10);
+    one.disconnect();
+    await world.advance(5_000);
+    expect(client.server?.host).toBe('two');
+  });
+
   it('is not dialled by a client that was closed meanwhile', async () => {
     answerWith(() => new Promise((resolve) => world.setTimer(() => resolve([record('one')]), 50)));
     await make(SERVICE).close();

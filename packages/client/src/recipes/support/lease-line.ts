@@ -7,6 +7,7 @@ import { whenAborted } from '../../abort-listeners.ts';
 import type { Client } from '../../client.ts';
 import { readContenders } from './contenders.ts';
 import type { Hold } from './hold.ts';
+import { pause } from './retry.ts';
 import { SharedPlaces } from './shared-places.ts';
 import { keyOf, Place, type WaitQueueOptions } from './wait-queue.ts';
 
@@ -24,6 +25,7 @@ interface Waiter {
 
 /** The server appends this many digits to the name of a place. */
 const SEQUENCE_LENGTH = 10;
+const FULL = new Error('all leases are taken');
 const PLACES = new SharedPlaces<Hold>();
 /** By the name of their place at the lock. */
 const waitersOf = new WeakMap<Client, Map<string, Waiter>>();
@@ -35,14 +37,20 @@ export function acquireLease(
   queues: LeaseQueues,
   signal: AbortSignal,
 ): Promise<Hold> {
-  return PLACES.wait(client, keyFor(queues), signal, (own) => standInLine(client, queues, own));
+  const wait = (own: AbortSignal) => standInLine(client, queues, own, 'wait') as Promise<Hold>;
+  return PLACES.wait(client, keyFor(queues), signal, wait);
 }
+
+/** Waits for the lock, which others hold only briefly until all leases are taken. */
+export const tryAcquireLease = (client: Client, queues: LeaseQueues, signal: AbortSignal) =>
+  standInLine(client, queues, signal, 'tryTake');
 
 async function standInLine(
   client: Client,
   queues: LeaseQueues,
   signal: AbortSignal,
-): Promise<Hold> {
+  how: 'wait' | 'tryTake',
+): Promise<Hold | undefined> {
   const waiters = waitersOf.get(client) ?? new Map<string, Waiter>();
   waitersOf.set(client, waiters);
   const place = new Place(client, queues.lock);
@@ -56,19 +64,38 @@ async function standInLine(
     return lease;
   };
   waiters.set(place.name, { key: keyFor(queues), bringAlong: () => (brought ??= take()) });
-  const [turn] = await Promise.allSettled([place.wait(leaving.signal)]);
+  const waiting = place.wait(leaving.signal);
+  if (how === 'tryTake') void leaveWhenFull(client, queues, leaving);
+  const [turn] = await Promise.allSettled([waiting]);
   waiters.delete(place.name);
   stopListening();
+  if (how === 'tryTake') leaving.abort();
   try {
     const lease = await brought;
     if (lease !== undefined) return lease;
-    if (turn.status === 'rejected') throw turn.reason;
+    if (turn.status === 'rejected') {
+      if (leaving.signal.reason === FULL) return undefined;
+      throw turn.reason;
+    }
     const others = await thoseWhoFit(client, queues, waiters);
-    const own = new Place(client, queues.leases).wait(signal);
+    const own = new Place(client, queues.leases)[how](signal);
     await Promise.allSettled([own, ...others.map((waiter) => waiter.bringAlong())]);
     return await own;
   } finally {
     if (turn.status === 'fulfilled') await turn.value.release();
+  }
+}
+
+/** The callers of a burst share these listings, which they could not do with a watch for each. */
+async function leaveWhenFull(
+  client: Client,
+  { leases, size }: LeaseQueues,
+  leaving: AbortController,
+): Promise<void> {
+  while (!leaving.signal.aborted) {
+    const held = await readContenders(client, leases.path, 'lease').catch(() => []);
+    if (held.length >= size) leaving.abort(FULL);
+    else await pause(client, leaving.signal);
   }
 }
 

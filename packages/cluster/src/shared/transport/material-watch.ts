@@ -6,7 +6,8 @@ import {
 } from '@bellwether/basics';
 import { datesIn } from './key-material.ts';
 
-const ADVICE = 'pass a renewed one to renewCertificates';
+const ADVICE =
+  "pass a renewed one to renewCertificates, or replace the file of a command's --cert or --ca";
 
 /**
  * Logs upcoming expiries in an embedded node's key material. A server watches its files instead.
