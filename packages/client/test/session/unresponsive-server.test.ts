@@ -130,6 +130,17 @@ describe('a server that is only slow', () => {
     expect(world.dialled.length).toBeLessThan(12);
   });
 
+  it("keeps its client if that client's upload delays every new connection", async () => {
+    const { client, here, states } = await served();
+    here.react = () => 'ignore';
+    world.lookupMs = 400;
+    const write = client.setData('/a', 'x');
+    await world.advance(5_000);
+    answerLastWrite(here);
+    await write;
+    expect(states).toEqual([]);
+  });
+
   it('keeps its client while a large reply trickles in', async () => {
     const { client, here, states } = await served();
     here.freeze();
