@@ -7,8 +7,9 @@ import type { TimestampFormat } from './prisma-values.ts';
 /** A sample has the first dates from each end of a table, among a limited number of rows. */
 const SAMPLE = { dates: 32, rows: 1000, columnsPerQuery: 100, columnsToConfirm: 16 } as const;
 
-/** The parameter is a JSON array of names, or NULL for all tables. */
-const IS_CHOSEN = `owner.type = 'table' AND owner.rootpage > 0 AND owner.name <> '_prisma_migrations'
+/** The parameter is a JSON array of names, or NULL for all tables. A migrator has its own format. */
+const IS_CHOSEN = `owner.type = 'table' AND owner.rootpage > 0
+  AND owner.name NOT IN ('_prisma_migrations', 'knex_migrations')
   AND (?1 IS NULL OR instr(?1, json_quote(lower(owner.name))))`;
 const DEFINITIONS = `SELECT group_concat(sql) FROM sqlite_schema AS owner WHERE ${IS_CHOSEN}`;
 const DATE_COLUMNS = `SELECT owner.name, field.name, owner.sql NOT LIKE '%without%rowid%'
@@ -97,7 +98,8 @@ async function sampleColumns(executor: Executor, columns: readonly Column[]): Pr
   });
 }
 
-const IS_NUMBER = "typeof(v) = 'integer'";
+/** Seconds since 1970 are not Prisma's, and say nothing about its format. */
+const IS_NUMBER = "typeof(v) = 'integer' AND v NOT BETWEEN 1e9 AND 1e10";
 /** CURRENT_TIMESTAMP writes text without the T, whatever Prisma's format is. */
 const IS_TEXT = "v GLOB '*-??T*'";
 const FORMAT_BITS = { 'unixepoch-ms': 1, iso8601: 2 } as const;

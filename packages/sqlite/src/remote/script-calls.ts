@@ -21,8 +21,8 @@ import { unbound } from '../sql/reader.ts';
 import type { Outcome } from '../sql/writer.ts';
 import { describeThrown } from '../thrown.ts';
 import { runNamed } from '../transactions/named.ts';
-import type { TimeLimits } from '../types.ts';
 import { writeWithCounters } from '../writes/own-counters.ts';
+import type { WriteOptions } from '../writes/write-queue.ts';
 import { ChangeLog } from './change-log.ts';
 import type { ReadRequest, Reply, Request } from './messages.ts';
 import { ScriptSessions } from './script-sessions.ts';
@@ -69,7 +69,7 @@ export class ScriptCalls {
         const command = commandCodec.decode(request.command);
         return this.#replyToWrite(
           call,
-          await this.#write(command, request.limits ?? {}, request.counters),
+          await this.#write(command, { ...request.limits, withdrawn: signal }, request.counters),
         );
       }
       case 'begin':
@@ -121,12 +121,12 @@ export class ScriptCalls {
   }
 
   /**
-   * Builds the command again, so that only what this release accepts enters the log. It has no
-   * signal, because a write counts against the limits until it ends, even if its script has gone.
+   * Builds the command again, so that only what this release accepts enters the log. Once it
+   * is there, it counts against the limits until it ends, even if its script has gone.
    */
   async #write(
     command: Command,
-    limits: TimeLimits,
+    limits: WriteOptions,
     counters: Counters | undefined,
   ): Promise<Outcome> {
     const replica = this.#replica;

@@ -16,7 +16,15 @@ import { LockClient } from './lock-client.ts';
 import { FULL_LOAD, type Review } from './review.ts';
 import { type Tried, Vetter } from './vetter.ts';
 
-export type WriteOptions = CallOptions & TimeLimits;
+export interface WriteOptions extends CallOptions, TimeLimits {
+  /** In place of `signal`: it ends a plain write only while that waits or is tried. */
+  readonly withdrawn?: AbortSignal;
+}
+
+const beforeProposal = ({ options, beganMs }: Call): Call => ({
+  options: options.withdrawn ? { ...options, signal: options.withdrawn } : options,
+  beganMs,
+});
 
 /** A call whose timeout covers several steps. */
 export interface Call {
@@ -260,10 +268,14 @@ export class WriteQueue {
   }
 
   async #sendLater(write: Write): Promise<Outcome> {
-    return await withTimeout<Promise<Outcome>>(WRITE, this.optionsOf(write.call), (waiter) => {
-      write.waiter = waiter;
-      return this.#enter(write);
-    }).catch((error: unknown) => this.#rethrow(error, write.call));
+    return await withTimeout<Promise<Outcome>>(
+      WRITE,
+      this.optionsOf(beforeProposal(write.call)),
+      (waiter) => {
+        write.waiter = waiter;
+        return this.#enter(write);
+      },
+    ).catch((error: unknown) => this.#rethrow(error, write.call));
   }
 
   /** @returns the function that gives up */
@@ -324,7 +336,7 @@ export class WriteQueue {
   /** Returns false if the write must wait, or is being tried. */
   #vet(write: Write): boolean {
     const command = write.command as WriteCommand;
-    const { options } = write.call;
+    const { options } = beforeProposal(write.call);
     const review = this.#vetter.review(command);
     write.isLong ||= review.needs === 'wholeTry';
     if (write.isLong || !this.#hasRoomFor(review)) {

@@ -36,6 +36,16 @@ it.each([
   expect(await db.all('SELECT at FROM visits')).toEqual([{ at: 2000 }]);
 });
 
+it.each([
+  'INSERT INTO sessions VALUES (1800000000)',
+  'CREATE TABLE knex_migrations (at DATETIME); INSERT INTO knex_migrations VALUES (1800000000000)',
+])('takes no format from the dates of another program: %s', async (other) => {
+  const db = await withContents(TABLES + other);
+  const run = await connect(db);
+  await run('INSERT INTO visits VALUES (?)');
+  expect(await db.get('SELECT typeof(at) AS type FROM visits')).toEqual({ type: 'text' });
+});
+
 it('repeats a statement with one more read, and notices a load with that', async () => {
   const db = await withContents(`${TABLES} INSERT INTO sessions VALUES (${TEXT})`);
   const execute = vi.fn<Queries['execute']>(db.execute);

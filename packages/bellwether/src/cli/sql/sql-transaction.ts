@@ -16,7 +16,7 @@ const BATCHES_PER_TIMEOUT = 200;
 
 const longText = (statements: number): string =>
   `warning: other writes wait for this transaction of ${statements} statements. If you need none ` +
-  'of its results, --as-dump loads the file many times faster';
+  'of its results, and the database is small, --as-dump loads the file faster';
 
 interface Collected {
   readonly steps: readonly Step[];

@@ -59,6 +59,6 @@ export function votersText(health: Voting): string {
 }
 
 export function toleranceText(tolerance: number): string {
-  if (tolerance === 0) return 'no further failure tolerated';
+  if (tolerance <= 0) return 'no further failure tolerated';
   return `${tolerance} more ${tolerance === 1 ? 'failure' : 'failures'} tolerated`;
 }

@@ -203,6 +203,24 @@ describe('bellwether sql', SLOW, () => {
     });
   });
 
+  it('withdraws a waiting write whose script has gone', async () => {
+    await db.run('CREATE TABLE withdrawn (n)');
+    const script = await connectToCluster(shop.connectOptions);
+    const remote = await openDatabase({ app: script, name: 'shop' });
+    const blocking = await db.with({ transactionTimeoutMs: Infinity }).begin();
+    await remote.get('SELECT 1');
+    const stop = new AbortController();
+    const write = remote.with({ signal: stop.signal }).run('INSERT INTO withdrawn VALUES (1)');
+    await remote.stale.get('SELECT 1');
+    stop.abort();
+    await expect(write).rejects.toMatchObject({ code: 'ABORTED' });
+    await script.close();
+    expect(await sql('SELECT 1')).toMatchObject({ code: 0 });
+    await blocking.commit();
+    for (const node of shop.nodes) await node.db.run('INSERT INTO withdrawn VALUES (2)');
+    expect(await db.all('SELECT DISTINCT n FROM withdrawn')).toEqual([{ n: 2 }]);
+  });
+
   it('ends a statement after --statement-timeout', async () => {
     const endless = `WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 9999)
       SELECT count(*) FROM n a, n b, n c`;
