@@ -147,6 +147,8 @@ export const SEARCH_SHARE = 0.5;
 export const RETRY_SHARE = 0.08;
 /** For the silent server's reply on a second connection. */
 export const PROBE_SHARE = 0.25;
+/** That reply also gets the time which the unanswered requests take at 1 Mbit/s. */
+export const SLOW_LINK_BYTES_PER_MS = 125;
 /** For a server to learn of the leader that another server already has. */
 export const LEADER_SHARE = 0.2;
 

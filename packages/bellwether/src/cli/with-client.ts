@@ -71,7 +71,12 @@ function adviceOn(
   }
   if (isClientError(error, 'operationTimeout', 'requestTimeout', 'connectionLoss')) {
     const servers = server.map(nameOf).join(', ');
-    return `no answer from ${servers} in ${timeout} ms: check them with "bellwether health"`;
+    const isBroken = error.code === 'connectionLoss' && error.indeterminate;
+    const what = isBroken
+      ? `the connection to ${servers} broke`
+      : `no answer from ${servers} in ${timeout} ms`;
+    const outcome = error.indeterminate ? '. The write may have happened' : '';
+    return `${what}: check them with "bellwether health"${outcome}`;
   }
   return undefined;
 }

@@ -61,6 +61,12 @@ export class RequestQueue {
     return this.#inFlight.length + this.#waiting.length;
   }
 
+  get inFlightBytes(): number {
+    let bytes = 0;
+    for (const request of this.#inFlight) bytes += request.bytes;
+    return bytes;
+  }
+
   get inFlightCount(): number {
     return this.#inFlight.length;
   }

@@ -130,12 +130,11 @@ describe('a server that is only slow', () => {
     expect(world.dialled.length).toBeLessThan(12);
   });
 
-  it("keeps its client if that client's upload delays every new connection", async () => {
+  it('keeps its client while a large request may be filling a slow link', async () => {
     const { client, here, states } = await served();
-    here.react = () => 'ignore';
-    world.lookupMs = 400;
-    const write = client.setData('/a', 'x');
-    await world.advance(5_000);
+    here.freeze();
+    const write = client.setData('/a', 'x'.repeat(300_000));
+    await world.advance(2_500);
     answerLastWrite(here);
     await write;
     expect(states).toEqual([]);
