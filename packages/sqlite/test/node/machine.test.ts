@@ -184,12 +184,14 @@ describe('the files of a database', () => {
     const { machine, write } = await openMachine();
     await write(`${NOTES}; ${fill('notes', 2000)}`);
     const stages = new Set<string>();
-    for (let round = 2; !stages.has('paused'); round += 1) {
+    // The checkpoint has its own thread, so one may pass a stage between two writes.
+    const wanted = ['growing', 'copying', 'paused'];
+    for (let round = 2; !wanted.every((it) => stages.has(it)); round += 1) {
       const paused = write(rewrite(round));
       const { frames, backfilled } = machine.state!.store.files.position();
       const isDue = frames * 4096 >= FILE_LIMITS.checkpointAfterBytes;
       const stage = paused ? 'paused' : backfilled > 0 ? 'copied' : isDue ? 'copying' : 'growing';
-      await (stages.has(stage) ? new Promise(setImmediate) : undefined);
+      await (stages.has(stage) ? (paused ?? new Promise(setImmediate)) : undefined);
       if (stages.has(stage)) continue;
       stages.add(stage);
       const [chunks, pinnedRound] = [beginSnapshot(machine), round];
@@ -199,7 +201,6 @@ describe('the files of a database', () => {
       expect(openedAt).toBe(pinnedRound);
       expect(value(`${COUNT} WHERE body LIKE '${pinnedRound} %'`)).toBe(2000);
     }
-    expect([...stages]).toEqual(expect.arrayContaining(['growing', 'copying', 'paused']));
   });
 
   it('keeps several snapshots apart while another program checkpoints', async () => {
