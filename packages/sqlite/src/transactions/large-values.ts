@@ -3,6 +3,7 @@
  * then travel in pieces, as TEMP tables from which it selects them.
  * Creating and dropping a table leaves `changes()` and `last_insert_rowid()` as they are.
  */
+import { PUT_STATEMENT } from '@bellwether/cluster/internal';
 import { ParametersTooLarge } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import { type Classified, classify } from '../sql/classify.ts';
@@ -24,7 +25,9 @@ export function runWithLargeValues(
   steps: readonly Step[],
   run: (steps: readonly Step[]) => Promise<ResultSet[]>,
 ): Promise<ResultSet[]> {
-  return steps.every(fitsEntry) ? run(steps) : runInPieces(steps, run);
+  // A put is no real statement: the outbox writes its items one by one.
+  const isWhole = steps[0]?.sql === PUT_STATEMENT || steps.every(fitsEntry);
+  return isWhole ? run(steps) : runInPieces(steps, run);
 }
 
 async function runInPieces(
