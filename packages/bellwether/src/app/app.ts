@@ -530,6 +530,7 @@ export async function openApp<Metadata = unknown>(
       clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
       await maps.load();
       hasJoined = true;
+      backend.onJoined?.();
     };
     const joining = join();
     await startup.run('cluster', joining, backend.whenAlone);

@@ -57,6 +57,8 @@ export interface Backend extends CrashBackend {
   readonly streams?: Streams | undefined;
   /** Receives background failures. The application sets it once. */
   onError: ((error: Error, source?: string) => void) | undefined;
+  /** Called when the application has joined, and so can open its databases. */
+  onJoined?(): void;
   /** Absent with external servers. @throws ClusterError BAD_OPTIONS */
   renewCertificates?(material: Given<KeyMaterial>): void;
   /** Opens the session for jobs, unless `client` has to serve for them too. See `Patience`. */

@@ -33,7 +33,10 @@ import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
 
 /** Backs up an embedded server in the formats of `bellwether backup`, and restores its tree. */
-export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
+export function backupFilesOf(
+  parts: ServerParts,
+  hasJoined: () => boolean,
+): BackupFiles & BackupSource {
   const {
     node,
     settings: { dataDir, name },
@@ -68,7 +71,8 @@ export function backupFilesOf(parts: ServerParts): BackupFiles & BackupSource {
     // An application's first backup may precede its first database.
     isOutdated: () =>
       wasSavedWithoutGroups && parts.groups?.all.some(({ state }) => state === 'open') === true,
-    isPremature: () => parts.groups?.all.some(awaitsData) === true,
+    // The first replica serves before it has joined, and so before it can open any group.
+    isPremature: () => !hasJoined() || parts.groups?.all.some(awaitsData) === true,
     save: (file, downGroups) => {
       wasSavedWithoutGroups = catalogue.groups.size === 0 && !parts.groups?.all.length;
       return take('schedule', async (backup) => {

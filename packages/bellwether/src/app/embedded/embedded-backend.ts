@@ -70,6 +70,7 @@ export class EmbeddedBackend implements Backend {
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
   #removeExitHook: (() => void) | undefined;
+  #hasJoined = false;
   #isAccepting = false;
   #isClosing = false;
   /** The latest server that has been ready. Until then, a write may get too few copies. */
@@ -243,6 +244,10 @@ export class EmbeddedBackend implements Backend {
     return this.#platform.process;
   }
 
+  onJoined(): void {
+    this.#hasJoined = true;
+  }
+
   createAtExit({ sessionId }: Client, path: string, data: string): void {
     this.#server?.createAtExit(Number(sessionId), path, data);
   }
@@ -390,6 +395,7 @@ export class EmbeddedBackend implements Backend {
       platform: this.#platform,
       voters,
       groups: this.groups,
+      hasJoined: () => this.#hasJoined,
       onFatal,
     });
     this.#server = server;

@@ -81,6 +81,7 @@ export interface EmbeddedServerOptions {
   readonly platform: Platform;
   readonly groups: AppGroups | undefined;
   readonly voters: GroupVoters | undefined;
+  readonly hasJoined: () => boolean;
   readonly onFatal: (error: Error) => void;
 }
 
@@ -109,7 +110,7 @@ export class EmbeddedServer {
     this.replica = this.node.defaultGroup;
     const parts = { node: this.node, groups, settings, votersDeclared: options.voters?.declared };
     this.routes = new ServerRoutes(parts);
-    this.backups = backupFilesOf(parts);
+    this.backups = backupFilesOf(parts, options.hasJoined);
     this.tokens = new TokenFloor(this.replica);
     this.consensus.onLeaseExpired = (sessionId, term) => this.#expire(sessionId, term);
   }

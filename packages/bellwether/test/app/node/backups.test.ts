@@ -14,10 +14,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inspectBackup, restoreBackup, type StateMachine } from '@bellwether/cluster';
+import type { BackupSource } from '@bellwether/cluster/internal';
 import { recoverDatabase } from '@bellwether/sqlite';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { saveReceived } from '../../../src/app/backups/save-received.ts';
+import { openApp } from '../../../src/app/app.ts';
+import { EmbeddedBackend } from '../../../src/app/embedded/embedded-backend.ts';
 import { type App, joinCluster } from '../../../src/app/index.ts';
+import { loggerFor } from '../../../src/app/log.ts';
+import { settingsOf } from '../../../src/app/options.ts';
 import { findFreePortPairs } from '../../../src/testing/ports.ts';
 import { openClusterBackup } from '../../../src/zookeeper/backup-format/cluster-file.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
@@ -259,4 +264,15 @@ describe('one surviving directory', { timeout: 60_000 }, () => {
     expect(await contentsOf(app)).toEqual({ ...SAVED, items: ['tea', 'cake'] });
     expect(await tokenOf(app)).toBeGreaterThan(lost.token);
   });
+});
+
+it('schedules no backup before the application has joined', async () => {
+  const log = loggerFor(false);
+  const settings = settingsOf({ name: 'shop', dataDir: scratchDirectory() });
+  const backend = await EmbeddedBackend.start(settings, { id: 'r0', name: 'first' }, log);
+  const source = backend.backups as unknown as BackupSource;
+  const whileJoining = source.isPremature?.();
+  const app = await openApp(backend, { name: 'shop', log });
+  onTestFinished(() => app.close());
+  expect([whileJoining, source.isPremature?.()]).toEqual([true, false]);
 });
