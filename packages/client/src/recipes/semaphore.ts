@@ -18,7 +18,8 @@ export type SemaphoreOptions = LockOptions;
  *
  * Guarantees:
  * - At most `leases` leases are held at once, provided that all clients use the same number.
- * - Leases are granted in request order, and together if there are enough. A lease ends when it is released or its session ends.
+ * - Leases are granted in request order, and together if there are enough.
+ * - A lease ends when it is released or its session ends.
  * - Fencing tokens increase from lease to lease.
  * - Only the first waiter watches the leases; the others watch their predecessor.
  *
@@ -84,7 +85,10 @@ export class Semaphore {
     );
   }
 
-  /** Takes a lease if one is left for it after all earlier callers; otherwise resolves with undefined. */
+  /**
+   * Takes a lease if one is left for it after all earlier callers. Otherwise, or if an earlier
+   * caller does not move on within about half a second, it resolves with undefined.
+   */
   tryAcquire(options: WaitOptions = NO_OPTIONS): Promise<Hold | undefined> {
     return waitFor(
       this.#client,

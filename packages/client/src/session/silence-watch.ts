@@ -1,6 +1,7 @@
 import type { HostPort } from '../connect-string.ts';
 import {
   FAILOVER_ROUND_TRIPS_MIN,
+  FREE_LINK_SEARCH_MS,
   IDLE_SHARE,
   PATIENCE_MAX,
   PING_SHARE,
@@ -121,23 +122,25 @@ export class SilenceWatch {
 
   /** Repeats with a growing interval, because the others may be electing a leader. */
   #searchOthers(connection: Connection, backoff: number): void {
-    const { hosts, queue, zxids } = this.#parts;
+    const { hosts, queue, zxids, runtime } = this.#parts;
     queue.pause('silence');
     const next = Math.min(backoff * SEARCH_GROWTH, PATIENCE_MAX);
     const again = (): void => this.#searchOthers(connection, next);
     this.#stepIn(this.#timeMs(SEARCH_SHARE) * backoff, again);
+    const beganMs = runtime.nowMs();
     this.#prober.search(hosts.replacementsFor(connection.target), (found) => {
       if (found === undefined) return this.#stepIn(this.#timeMs(RETRY_SHARE) * backoff, again);
       // Nothing can have delayed a lone ping, and leaving fails no request.
       const isPingAlone = this.#isOpen && queue.inFlightCount === 0 && !zxids.isRestoring;
       if (isPingAlone && backoff === 1) this.#leaveFor(found);
-      else this.#probeServer(connection, found);
+      else this.#probeServer(connection, found, runtime.nowMs() - beganMs);
     });
   }
 
-  #probeServer({ target }: Connection, successor: HostPort): void {
+  #probeServer({ target }: Connection, successor: HostPort, searchMs: number): void {
     // On a slow link, the client's own requests delay the probe, or make a router drop it.
-    const uploadMs = this.#parts.queue.inFlightBytes / SLOW_LINK_BYTES_PER_MS;
+    const isLinkFree = searchMs < FREE_LINK_SEARCH_MS;
+    const uploadMs = isLinkFree ? 0 : this.#parts.queue.inFlightBytes / SLOW_LINK_BYTES_PER_MS;
     this.#stepIn(Math.max(this.#timeMs(PROBE_SHARE), uploadMs), () => this.#leaveFor(successor));
     this.#prober.ask(target, 'srvr', (answer) => {
       if (answer === undefined) return;

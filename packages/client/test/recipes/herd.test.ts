@@ -166,6 +166,16 @@ it('simultaneous tries get as many leases as are free', async () => {
   expect([tree.childrenOf('/line/locks'), tree.childrenOf('/line/leases')]).toEqual([[], []]);
 });
 
+it('a try does not wait behind a frozen caller, although leases are free', async () => {
+  const frozen = new Lock(client, '/line/locks', { layout: 'curator' }).acquire();
+  await world.advance(100);
+  const outcomes: unknown[] = [];
+  void new Semaphore(client, '/line', 5).tryAcquire().then((hold) => outcomes.push(hold));
+  await world.advance(1_000);
+  expect([outcomes, tree.childrenOf('/line/locks').length]).toEqual([[undefined], 1]);
+  await (await frozen).release();
+});
+
 it('only the first consumer reads when an item is added', async () => {
   const queue = new Queue(client, '/queue');
   const controllers = Array.from({ length: WAITING }, () => new AbortController());

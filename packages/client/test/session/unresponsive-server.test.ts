@@ -74,6 +74,14 @@ describe('a frozen server', () => {
     await read;
   });
 
+  it('is replaced within a second under large requests, if the link is free', async () => {
+    const { client, here, states } = await served();
+    here.freeze();
+    client.setData('/a', 'x'.repeat(900_000)).catch(() => undefined);
+    await world.advance(900);
+    expect(states).toEqual(['suspended', 'reconnected']);
+  });
+
   it('is replaced as soon as the others have elected a leader', async () => {
     const { client, here, there } = await served();
     here.freeze();
@@ -133,6 +141,7 @@ describe('a server that is only slow', () => {
   it('keeps its client while a large request may be filling a slow link', async () => {
     const { client, here, states } = await served();
     here.freeze();
+    world.lookupMs = 50;
     const write = client.setData('/a', 'x'.repeat(300_000));
     await world.advance(2_500);
     answerLastWrite(here);

@@ -25,7 +25,9 @@ interface Waiter {
 
 /** The server appends this many digits to the name of a place. */
 const SEQUENCE_LENGTH = 10;
-const FULL = new Error('all leases are taken');
+/** A try gives up when one client has had the lock for this many listings: about half a second. */
+const STALLED_LISTINGS = 10;
+const REFUSED = new Error('no lease can be had without waiting');
 const PLACES = new SharedPlaces<Hold>();
 /** By the name of their place at the lock. */
 const waitersOf = new WeakMap<Client, Map<string, Waiter>>();
@@ -41,7 +43,7 @@ export function acquireLease(
   return PLACES.wait(client, keyFor(queues), signal, wait);
 }
 
-/** Waits for the lock, which others hold only briefly until all leases are taken. */
+/** Waits for the lock only while it passes from one caller to the next, and leases are free. */
 export const tryAcquireLease = (client: Client, queues: LeaseQueues, signal: AbortSignal) =>
   standInLine(client, queues, signal, 'tryTake');
 
@@ -65,7 +67,7 @@ async function standInLine(
   };
   waiters.set(place.name, { key: keyFor(queues), bringAlong: () => (brought ??= take()) });
   const waiting = place.wait(leaving.signal);
-  if (how === 'tryTake') void leaveWhenFull(client, queues, leaving);
+  if (how === 'tryTake') void leaveWhenBlocked(client, queues, leaving);
   const [turn] = await Promise.allSettled([waiting]);
   waiters.delete(place.name);
   stopListening();
@@ -74,7 +76,7 @@ async function standInLine(
     const lease = await brought;
     if (lease !== undefined) return lease;
     if (turn.status === 'rejected') {
-      if (leaving.signal.reason === FULL) return undefined;
+      if (leaving.signal.reason === REFUSED) return undefined;
       throw turn.reason;
     }
     const others = await thoseWhoFit(client, queues, waiters);
@@ -87,17 +89,28 @@ async function standInLine(
 }
 
 /** The callers of a burst share these listings, which they could not do with a watch for each. */
-async function leaveWhenFull(
+async function leaveWhenBlocked(
   client: Client,
-  { leases, size }: LeaseQueues,
+  queues: LeaseQueues,
   leaving: AbortController,
 ): Promise<void> {
+  let first: string | undefined;
+  let listings = 0;
   while (!leaving.signal.aborted) {
-    const held = await readContenders(client, leases.path, 'lease').catch(() => []);
-    if (held.length >= size) leaving.abort(FULL);
+    const [line, held] = await readQueues(client, queues);
+    listings = line[0] !== undefined && line[0].name === first ? listings + 1 : 0;
+    first = line[0]?.name;
+    if (held.length >= queues.size || listings >= STALLED_LISTINGS) leaving.abort(REFUSED);
     else await pause(client, leaving.signal);
   }
 }
+
+/** The contenders for the lock, and the leases. A listing that fails counts as empty. */
+const readQueues = (client: Client, { lock, leases }: LeaseQueues) =>
+  Promise.all([
+    readContenders(client, lock.path).catch(() => []),
+    readContenders(client, leases.path, 'lease').catch(() => []),
+  ]);
 
 async function thoseWhoFit(
   client: Client,
@@ -106,11 +119,7 @@ async function thoseWhoFit(
 ): Promise<Waiter[]> {
   const key = keyFor(queues);
   if (![...waiters.values()].some((waiter) => waiter.key === key)) return [];
-  const listings = Promise.all([
-    readContenders(client, queues.lock.path),
-    readContenders(client, queues.leases.path, 'lease'),
-  ]);
-  const [line = [], held = []] = await listings.catch(() => []);
+  const [line, held] = await readQueues(client, queues);
   return line
     .slice(0, Math.max(0, queues.size - held.length))
     .flatMap(({ name }) => waiters.get(name.slice(0, -SEQUENCE_LENGTH)) ?? [])
