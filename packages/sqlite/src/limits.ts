@@ -96,6 +96,8 @@ export const TRANSACTION_LIMITS = {
   timeoutMs: 5000,
   /** It may be idle this long, as a pause harms nobody while nothing waits. */
   idleMsMax: 300_000,
+  /** After a pause of `timeoutMs`, a write waits only this long. More than `upkeepWaitMs`. */
+  idleWaitMs: 1000,
   /** These are sampled this often. A blocked event loop or a frozen process counts for this much. */
   sampleMs: 100,
   sampleMsMax: 1000,

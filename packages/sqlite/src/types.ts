@@ -78,7 +78,8 @@ export interface TimeLimits {
   readonly statementTimeoutMs?: number | undefined;
   /**
    * Rolls an interactive transaction back with TRANSACTION_TIMED_OUT. By default, that happens only
-   * when it has held up other writes for 5 s, or has been idle for 5 minutes.
+   * when it has held up other writes for 5 s, or has been idle for 5 minutes. One that has been
+   * idle for 5 s may hold them up for only 1 s.
    */
   readonly transactionTimeoutMs?: number | undefined;
 }

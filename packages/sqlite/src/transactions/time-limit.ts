@@ -3,7 +3,7 @@ import { clearTimer, realTime, setTimer, type Timer } from '@bellwether/basics';
 import { SqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 
-const { timeoutMs, idleMsMax, sampleMs, sampleMsMax } = TRANSACTION_LIMITS;
+const { timeoutMs, idleMsMax, idleWaitMs, sampleMs, sampleMsMax } = TRANSACTION_LIMITS;
 
 const MORE_TIME = 'set transactionTimeoutMs';
 
@@ -24,10 +24,11 @@ export class TimeLimit {
   #timer: Timer;
   #isRunning = false;
   #hasRun = false;
-  #wasHoldingUp = false;
   #sampledMs = realTime.nowMs();
   #idleMs = 0;
   #heldUpMs = 0;
+  /** The part of it since the last sample at which nothing waited. */
+  #waitMs = 0;
 
   /** @param chosenMs undefined for the default */
   constructor(transaction: Limited, chosenMs: number | undefined) {
@@ -72,11 +73,12 @@ export class TimeLimit {
     const isHoldingUp = this.#transaction.holdsUpOthers();
     const isActive = this.#hasRun || (this.#isRunning && obstacle === undefined);
     this.#idleMs = isActive ? 0 : this.#idleMs + elapsedMs;
-    if (isHoldingUp) this.#heldUpMs += this.#wasHoldingUp ? elapsedMs : sampleMs;
+    const waitedMs = this.#waitMs > 0 ? elapsedMs : sampleMs;
+    this.#waitMs = isHoldingUp ? this.#waitMs + waitedMs : 0;
+    if (isHoldingUp) this.#heldUpMs += waitedMs;
     this.#sampledMs = nowMs;
-    this.#wasHoldingUp = isHoldingUp;
     this.#hasRun = false;
-    const pauseMsMax = obstacle === undefined ? idleMsMax : timeoutMs;
+    const pauseMsMax = obstacle === undefined && this.#waitMs < idleWaitMs ? idleMsMax : timeoutMs;
     if (this.#idleMs < pauseMsMax && this.#heldUpMs < timeoutMs) {
       return this.#after(sampleMs, () => this.#sample());
     }
@@ -84,13 +86,13 @@ export class TimeLimit {
   }
 
   get #cause(): string {
-    if (this.#heldUpMs < timeoutMs) {
+    if (this.#heldUpMs < timeoutMs && this.#waitMs < idleWaitMs) {
       return (
         `because it ran no statement for ${idleMsMax} ms. End it with a commit or a rollback, ` +
         `await nothing slow inside it, or ${MORE_TIME}`
       );
     }
-    const heldUp = `because it held up other writes for ${timeoutMs} ms`;
+    const heldUp = `because it held up other writes for ${Math.min(timeoutMs, Math.round(this.#heldUpMs))} ms`;
     if (this.#idleMs < timeoutMs / 2) return `${heldUp}. Split it, or ${MORE_TIME}`;
     return (
       `${heldUp}, and ran no statement for the last ${Math.round(this.#idleMs)} ms. It must not ` +

@@ -17,6 +17,25 @@ async function workUntil(tx: InteractiveTransaction, isDone: () => boolean): Pro
   while (!isDone()) await tx.get('SELECT 1');
 }
 
+/** Starts the default limit of a transaction that runs nothing, on fake timers. */
+function errorsOfIdle(holdsUpOthers: () => boolean): Error[] {
+  vi.useFakeTimers();
+  const spies = [
+    vi.spyOn(realTime, 'clearTimeout').mockImplementation((timer) => clearTimeout(timer)),
+    vi.spyOn(realTime, 'nowMs').mockImplementation(Date.now),
+    vi.spyOn(realTime, 'setTimeout').mockImplementation((action, ms) => setTimeout(action, ms)),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+    vi.useRealTimers();
+  });
+  const errors: Error[] = [];
+  const idle = { holdsUpOthers, onTimedOut: (it: Error) => errors.push(it) };
+  const limit = new TimeLimit(idle, undefined);
+  onTestFinished(() => limit.stop());
+  return errors;
+}
+
 describe('the time limit of a transaction', { timeout: 60_000 }, () => {
   it('spares one that works alone, also from the comparison of replicas', async () => {
     const start = () => newDatabase().startAll({ migrations });
@@ -39,24 +58,26 @@ describe('the time limit of a transaction', { timeout: 60_000 }, () => {
   });
 
   it('spares one that pauses while nothing waits, and ends one that is forgotten', () => {
-    vi.useFakeTimers();
-    const spies = [
-      vi.spyOn(realTime, 'clearTimeout').mockImplementation((timer) => clearTimeout(timer)),
-      vi.spyOn(realTime, 'nowMs').mockImplementation(Date.now),
-      vi.spyOn(realTime, 'setTimeout').mockImplementation((action, ms) => setTimeout(action, ms)),
-    ];
-    onTestFinished(() => {
-      for (const spy of spies) spy.mockRestore();
-      vi.useRealTimers();
-    });
-    const errors: Error[] = [];
-    const alone = { holdsUpOthers: () => false, onTimedOut: (it: Error) => errors.push(it) };
-    const limit = new TimeLimit(alone, undefined);
-    onTestFinished(() => limit.stop());
+    const errors = errorsOfIdle(() => false);
     vi.advanceTimersByTime(TRANSACTION_LIMITS.idleMsMax - 1000);
     expect(errors).toEqual([]);
     vi.advanceTimersByTime(2000);
     expect(errors).toMatchObject([timedOut('ran no statement for 300000 ms').reason]);
+  });
+
+  it('lets a write wait only a second for one that has long been idle', () => {
+    let isWaiting = false;
+    const errors = errorsOfIdle(() => isWaiting);
+    const wait = (ms: number): void => {
+      isWaiting = false;
+      vi.advanceTimersByTime(30_000);
+      isWaiting = true;
+      vi.advanceTimersByTime(ms);
+    };
+    for (let upkeep = 0; upkeep < 5; upkeep++) wait(TRANSACTION_LIMITS.upkeepWaitMs);
+    expect(errors).toEqual([]);
+    wait(1100);
+    expect(errors).toMatchObject([timedOut('and ran no statement for the last').reason]);
   });
 
   it('ends one that holds up others or exceeds a chosen limit, and says which', async () => {
