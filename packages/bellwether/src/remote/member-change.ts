@@ -157,3 +157,11 @@ export function explainReconfigError(error: Error): string | undefined {
   }
   return undefined;
 }
+
+/** The client port that all members have; undefined if they differ, or if one is unknown. */
+export function commonClientPort(
+  members: readonly Pick<ReportedMember, 'clientPort'>[],
+): number | undefined {
+  const [port, ...others] = new Set(members.map(({ clientPort }) => clientPort));
+  return others.length === 0 ? port : undefined;
+}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ReportedMember } from '../../src/remote/cluster-check/members-report.ts';
-import { planJoin } from '../../src/remote/member-change.ts';
+import { commonClientPort, planJoin } from '../../src/remote/member-change.ts';
 
 test.each([
   ['voter', 'stays a voter', undefined],
@@ -10,4 +10,12 @@ test.each([
   const member = { id: 2, host: 'old', port: 2888, role, isJoining } as ReportedMember;
   const { notes } = planJoin(2, 'new:2888', { client: '2181', learner: false }, [member]);
   expect(notes).toEqual([`node 2 is a member: it ${text}`]);
+});
+
+test.each([
+  [[2281, 2281], 2281],
+  [[2281, 2282], undefined],
+  [[2281, undefined], undefined],
+])('members with the client ports %j have %s in common', (ports, common) => {
+  expect(commonClientPort(ports.map((clientPort) => ({ clientPort })))).toBe(common);
 });

@@ -101,6 +101,15 @@ describe('observing a cluster', () => {
     expect(answers.map(({ state }) => state).sort()).toEqual(['serving', 'serving', 'silent']);
   });
 
+  test('does not miss the configured peers of a node that serves alone', async () => {
+    const alone = await serverThat((word) =>
+      word === 'srvr' ? summaryOf('standalone', 1) : JSON.stringify(ALONE),
+    );
+    const removed = await serverThat(() => undefined);
+    const health = await clusterHealth([alone], 2_000, [removed]);
+    expect(health).toMatchObject({ status: 'well', nodes: [{ state: 'serving' }] });
+  });
+
   test('is not delayed by a name that gets no answer, which is no problem of the cluster', async () => {
     const servers = await handingOver([0, 0, 0]);
     using _ = lookingUp('mute.test', () => new Promise(() => undefined));

@@ -13,6 +13,7 @@ import { spareOption, waitArgument } from '../status/upgrade-check-command.ts';
 import type { ScaleOptions, SyncOptions } from './resize.ts';
 
 const COUNT_MAX = 15;
+const CLIENT_HELP = 'client port of new members';
 
 const RESIZE_HELP = `
 New members need not run yet: each votes once it has caught up. Voters are removed only while all nodes
@@ -28,6 +29,11 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
     .description('add or remove numbered nodes until the cluster has this many')
     .argument('<count>', `1 to ${COUNT_MAX}`, (text) => wholeArgument(text, 1, COUNT_MAX))
     .requiredOption('--address <host:port>', 'peer address of node {id}', patternArgument)
+    .option(
+      '--client <port>',
+      `${CLIENT_HELP} (default: that of all others, or ${CLIENT_PORT_DEFAULT})`,
+      portArgument,
+    )
     .option('--first-id <id>', 'the lowest id', memberIdArgument, 1)
     .option('--upgrade-check', 'also refuse if the voter with the highest id cannot be stopped')
     .addOption(spareOption())
@@ -40,6 +46,7 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
     .command('sync')
     .description('set the members to the nodes that a DNS name resolves to')
     .argument('<name>', 'an SRV name, or a name with several addresses')
+    .option('--client <port>', CLIENT_HELP, portArgument, CLIENT_PORT_DEFAULT)
     .option('--peer-port <port>', 'peer port of new members', portArgument, PEER_PORT_DEFAULT);
   withResizeOptions(sync).action(async (name: string, options: SyncOptions) => {
     const { syncMembers } = await import('./resize.ts');
@@ -49,7 +56,6 @@ export function addResize(members: Command, onExitCode: (code: number) => void):
 
 function withResizeOptions(command: Command): Command {
   return withLogin(command, 'superUser')
-    .option('--client <port>', 'client port of new members', portArgument, CLIENT_PORT_DEFAULT)
     .option('--dry-run', 'only show what would change', false)
     .option('--wait <ms>', 'how long to wait for a cluster that is not ready', waitArgument, 10_000)
     .option('--password-file <file>', 'log in as "super", with the password in this file')

@@ -1,3 +1,4 @@
+import { CLIENT_PORT_DEFAULT } from '../../common/addresses.ts';
 import { EXIT_DONE, EXIT_USAGE } from '../../common/exit-codes.ts';
 import { UserError } from '../../common/user-error.ts';
 import { readSuperLogin } from '../../config/yaml/yaml-super-password.ts';
@@ -7,14 +8,19 @@ import type { ClusterHealth } from '../../remote/cluster-check/cluster-health.ts
 import { stillInGroups } from '../../remote/cluster-check/member-verdict.ts';
 import { resizeObstacle, restartObstacle } from '../../remote/cluster-check/resize-verdict.ts';
 import type { Obstacle } from '../../remote/cluster-check/stop-verdict.ts';
-import { planJoin, explainReconfigError, stillLeaving } from '../../remote/member-change.ts';
+import {
+  commonClientPort,
+  planJoin,
+  explainReconfigError,
+  stillLeaving,
+} from '../../remote/member-change.ts';
 import { withClient } from '../with-client.ts';
 import { awaitMembers, INCOMPLETE } from './await-members.ts';
 import type { MembersOptions } from './members.ts';
 
 interface ResizeOptions extends MembersOptions {
   /** Client port of the new members. */
-  readonly client: number;
+  readonly client?: number;
   /** Milliseconds to wait until the change is safe, and again until the removals are complete. */
   readonly wait: number;
   readonly passwordFile?: string;
@@ -30,13 +36,14 @@ export interface ScaleOptions extends ResizeOptions {
 }
 
 export interface SyncOptions extends ResizeOptions {
+  readonly client: number;
   readonly peerPort: number;
 }
 
 interface Wanted {
   readonly id: number;
   readonly address: string;
-  readonly client: number;
+  readonly client: number | undefined;
 }
 
 interface Resized {
@@ -65,7 +72,7 @@ export async function syncMembers(name: string, options: SyncOptions): Promise<n
 async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promise<Resized> {
   const login = loginOf(options);
   const members = wanted.map(({ id }) => id);
-  const { health, report } = await awaitMembers(options, 'refused', (now) => {
+  const { health, report, alone } = await awaitMembers(options, 'refused', (now) => {
     const restart = options.upgradeCheck ? restartObstacle(now, members, options.spare) : undefined;
     return resizeObstacle(now, members) ?? restart;
   });
@@ -74,8 +81,9 @@ async function resize(wanted: readonly Wanted[], options: ResizeOptions): Promis
   const joining = wanted.filter(({ id }) => !present.includes(id));
   const removed = present.filter((id) => !members.includes(id));
   const resized = { members, added: joining.map(({ id }) => id), removed };
+  const usual = commonClientPort((report ?? alone)?.members ?? []) ?? CLIENT_PORT_DEFAULT;
   const lines = joining.map(({ id, address, client }) => {
-    const how = { client: String(client), learner: false };
+    const how = { client: String(client ?? usual), learner: false };
     return planJoin(id, address, how, report?.members ?? []).change.joining;
   });
   if (options.dryRun) return resized;

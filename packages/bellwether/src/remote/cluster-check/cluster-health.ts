@@ -90,6 +90,10 @@ export async function clusterHealth(
   const first = await observe(servers, timeoutMs, coversMembers);
   if (first.list !== undefined || fallbacks.length === 0) return await healthIn(first);
   const second = await observe(fallbacks, leftMs(untilMs), coversMembers);
+  // A cluster that has shrunk to one node lists no members, and its configuration may be outdated.
+  const isAlone = second.answers.every(({ state }) => state === 'silent');
+  if (isAlone && first.answers.some(({ state }) => state === 'serving'))
+    return await healthIn(first);
   const asked = new Set(second.answers.map(({ server }) => nameOf(server)));
   const others = first.answers.filter(({ server }) => !asked.has(nameOf(server)));
   return await healthIn({ ...second, answers: [...others, ...second.answers] });
