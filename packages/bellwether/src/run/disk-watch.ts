@@ -4,7 +4,8 @@
  * The program also moves away from a folder in which it cannot write.
  */
 import { randomFillSync } from 'node:crypto';
-import { access, constants, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { rmdirSync } from 'node:fs';
+import { rm, rmdir, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -15,6 +16,13 @@ const CHUNK_BYTES = 64 * 1024;
 const FULL_BYTES = MIB;
 const ROOMY_BYTES = 2 * RESERVE_BYTES;
 const POLL_MS = 500;
+/** Longer than a file system is frozen for a snapshot. */
+const HANG_MS = 10_000;
+
+export const HANGING = 'not responding';
+
+/** Removing a name that does not exist changes nothing, but waits and fails as any write does. */
+const absentIn = (folder: string): string => join(folder, '.bellwether-probe');
 
 export interface Disks {
   readonly stateDirectory: string;
@@ -28,6 +36,9 @@ export async function watchDisks(disks: Disks, onChange: (fault: string | undefi
   const reserve = join(disks.stateDirectory, 'reserve');
   let isReserved = (await stat(reserve).catch(() => undefined))?.size === RESERVE_BYTES;
   let fault: string | undefined;
+  const report = (found: string | undefined): void => {
+    if (found !== fault) onChange((fault = found));
+  };
   for (let isFull = false; ;) {
     const freeBytes = await freeBytesIn(disks.stateDirectory);
     const wasFull: boolean = isFull;
@@ -38,9 +49,9 @@ export async function watchDisks(disks: Disks, onChange: (fault: string | undefi
       isReserved = true;
       await writeFile(reserve, incompressible()).catch(() => undefined);
     }
-    const before = fault;
-    fault = isFull ? 'full' : await faultOfFolders(disks, before === 'full');
-    if (fault !== before) onChange(fault);
+    const timer = setTimeout(report, HANG_MS, HANGING).unref();
+    report(isFull ? 'full' : await faultOfFolders(disks, fault === 'full'));
+    clearTimeout(timer);
     await delay(POLL_MS, undefined, { ref: false });
   }
 }
@@ -48,12 +59,23 @@ export async function watchDisks(disks: Disks, onChange: (fault: string | undefi
 export async function faultOfFolders(disks: Disks, wasFull: boolean): Promise<string | undefined> {
   if (disks.hasLostVolume()) return 'no longer mounted';
   for (const folder of disks.folders) {
-    const error = await access(folder, constants.W_OK).catch((it: NodeJS.ErrnoException) => it);
+    const error = await rmdir(absentIn(folder)).catch((it: NodeJS.ErrnoException) => it);
     if (error?.code === 'EROFS') return 'read-only';
     if (error?.code === 'EIO') return 'failing';
     if ((await freeBytesIn(folder)) < (wasFull ? ROOMY_BYTES : FULL_BYTES)) return 'full';
   }
   return undefined;
+}
+
+/** Blocks the thread until each folder's disk accepts writes. */
+export function blockUntilWritable(folders: readonly string[]): void {
+  for (const folder of folders) {
+    try {
+      rmdirSync(absentIn(folder));
+    } catch {
+      // Any answer will do.
+    }
+  }
 }
 
 /** Infinity if the file system does not say. */

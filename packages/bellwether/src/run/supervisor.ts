@@ -7,7 +7,7 @@ import type { ProgramData } from './data/program-data.ts';
 import { Decider } from './decisions/decider.ts';
 import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import { isSound, type Obstacle } from './decisions/standing.ts';
-import { watchDisks } from './disk-watch.ts';
+import { blockUntilWritable, HANGING, watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
 import type { RunSettings } from './settings.ts';
 import {
@@ -59,6 +59,7 @@ export class Supervisor {
   #isConnected = true;
   /** The latest one, which may have ended. */
   #diskFault = '';
+  #isDiskHanging = false;
   #published: Metadata | undefined;
   /** Why the previous start of this tenure has ended. */
   #restartReason: string | undefined;
@@ -80,10 +81,10 @@ export class Supervisor {
     const { settings, data } = this.#parts;
     const { dataDir: stateDirectory } = settings.cluster;
     if (!stateDirectory) return;
-    const folders = data?.settings.folders.map(({ path }) => path) ?? [];
     const hasLostVolume = (): boolean => data?.replica.lostVolume !== undefined;
-    void watchDisks({ stateDirectory, folders, hasLostVolume }, (fault) => {
+    void watchDisks({ stateDirectory, folders: this.#folders, hasLostVolume }, (fault) => {
       this.#diskFault = fault ?? this.#diskFault;
+      this.#isDiskHanging = fault === HANGING;
       this.#onEvent({ type: 'disk', hasFault: fault !== undefined });
     });
   }
@@ -143,6 +144,10 @@ export class Supervisor {
     return data && { ...data.standing, problems: [...faults, ...data.warnings.problems] };
   }
 
+  get #folders(): readonly string[] {
+    return this.#parts.data?.settings.folders.map(({ path }) => path) ?? [];
+  }
+
   #look(): void {
     const { record, own } = this;
     const candidates = replicasOf(this.#parts.app);
@@ -199,6 +204,7 @@ export class Supervisor {
         if (effect.delayMs === 0) return;
         return log.event('programWaits', `next start in ${formatDuration(effect.delayMs)}`);
       case 'drain':
+        this.#pauseIfHanging(effect.cause);
         log.event(
           'programDraining',
           `the program is finishing its requests, because ${this.#reasonOf(effect.cause)}`,
@@ -211,6 +217,7 @@ export class Supervisor {
         );
         return void this.#tenure!.wait('settle');
       case 'terminate':
+        this.#pauseIfHanging(effect.cause);
         return this.#terminate(effect.cause);
       case 'kill':
         log.event(
@@ -258,6 +265,19 @@ export class Supervisor {
     }
     this.#tenure!.start(timeoutMs);
     void this.#write((record) => afterStart(record, start));
+  }
+
+  /**
+   * A process that waits for a disk cannot end, so the lock could never be released. This replica
+   * waits for the disk too, as it would at its next write as a standby. As in any pause, its guard
+   * then kills the program, and another replica takes over.
+   */
+  #pauseIfHanging(cause: Cause): void {
+    if (cause.type !== 'diskFault' || !this.#isDiskHanging) return;
+    const text = 'the disk of --data is not responding: this replica pauses until it does';
+    this.#parts.log.event('dataObstacle', text);
+    blockUntilWritable(this.#folders);
+    this.#isDiskHanging = false;
   }
 
   #terminate(cause: Cause): void {

@@ -6,8 +6,25 @@ import * as fs from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isFrozen, poll, SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed } from 'vitest';
+import {
+  isFrozen,
+  poll,
+  SlowDisk,
+  SmallDisk,
+  titled,
+  whyNoMounts,
+  whyNoSlowDisks,
+} from '@bellwether/testbed';
+import {
+  afterAll,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFailed,
+  onTestFinished,
+} from 'vitest';
 import { bellwether, call, type Supervisor, Supervisors, WAIT, WHY_NO_RUN } from './supervisors.ts';
 
 const PROGRAM = [
@@ -353,3 +370,35 @@ describe.skipIf(WHY_NO_DISKS)(titled('a folder on small disks', WHY_NO_DISKS), S
     await expectAllOn(c);
   });
 });
+
+const WHY_NO_HANG = WHY_NO_RUN ?? whyNoSlowDisks();
+
+it.skipIf(WHY_NO_HANG)(
+  titled('moves a program whose folder hangs while the state directory works', WHY_NO_HANG),
+  SLOW,
+  async () => {
+    await createGroup();
+    const disk = new SlowDisk(group.directory, 0);
+    onTestFinished(() => {
+      disk.resume();
+      return group.destroy(() => disk.remove());
+    });
+    fs.mkdirSync(at('files'));
+    fs.symlinkSync(disk.directory, homeOf(b));
+    place(b, 'notes', 'from before');
+    for (const it of group.all) it.args.push(...dataOf(it));
+    await group.start();
+    await untilReady(a, c);
+
+    disk.hang();
+    // A write would leave the program unkillable, with the port that all three share.
+    await b.said(/this replica pauses/);
+    await expect.poll(() => startsOn(a) + startsOn(c), { timeout: 60_000 }).toBeGreaterThan(0);
+    await put('notes', 'from after');
+
+    disk.resume();
+    await b.said(/this replica pauses[^]*programElsewhere/);
+    await switchTo(b);
+    expect(await get('notes')).toBe('from after');
+  },
+);

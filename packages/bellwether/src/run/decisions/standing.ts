@@ -19,7 +19,7 @@ export interface Standing {
   readonly token?: number | undefined;
   /** The program serves until its long requests have ended, and then moves. */
   readonly isSettling: boolean;
-  /** A disk is full or read-only, or is no longer mounted. */
+  /** A disk is full, read-only, not responding or no longer mounted. */
   readonly hasDiskFault: boolean;
   /** Why its folders do not allow it to take the program. */
   readonly obstacle?: Obstacle | undefined;
