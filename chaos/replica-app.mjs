@@ -195,7 +195,7 @@ server.post('/items', async ({ body: item }) => {
   return {};
 });
 server.post('/uploads', async () => {
-  const [slot, text] = [randomInt(8), randomBytes(32_768).toString('hex')];
+  const [slot, text] = [randomInt(8), randomBytes(125_000).toString('hex')];
   await app.map('uploads').set(String(slot), text);
   await db?.run('REPLACE INTO uploads VALUES (?, ?)', slot, text);
   return {};

@@ -70,7 +70,8 @@ function* endure(deployment: Deployment, minutes: number): Generator<Step> {
   const { pid, service } = deployment.routed[0]!;
   deployment.lasting = service;
   const file = join(deployment.site.directory, 'logs', 'resources.jsonl');
-  const judge = watchResources({ pid, directory: service.volume?.directory }, file);
+  const directory = service.volume && join(service.volume.directory, 'data');
+  const judge = watchResources({ pid, directory }, file);
   const endMs = nowMs() + minutes * 60_000;
   for (const step of drawSteps(deployment)) {
     if (nowMs() > endMs) break;
