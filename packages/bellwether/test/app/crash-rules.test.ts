@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CrashGate, type CrashGateParts } from '../../src/objects/crashes/crash-gate.ts';
 import {
+  type Death,
   isTrustedAgain,
   judge,
   notAfter,
@@ -122,6 +123,20 @@ describe('blamed work', () => {
     expect(whyWait({ ...stored, count }, { ...calm, ...change })).toEqual(
       because && { because, untilMs },
     );
+  });
+
+  it.each<[string, Partial<Death>, Partial<Situation>, string?]>([
+    ['is given up', {}, {}],
+    ['is given up, and leaves no spare', {}, { hasSpare: false }, 'replacement'],
+    ['is given up, and leaves a weak cluster', {}, { weakness: 'voterJoining' }, 'majority'],
+    ['still has its newest process', {}, { lastJoinMs: 90_000 }, 'replacement'],
+    ['is long over', { lastJoinMs: 20_000 }, {}, 'replacement'],
+    ['is not the cause', { cause: 'own' }, {}, 'replacement'],
+  ])('after a second crash in a rollout that %s', (_, death, situation, because) => {
+    const times = { startedMs: 94_000, aliveMs: 95_000, noticedMs: 95_000, lastJoinMs: 90_000 };
+    const { suspicion } = judge(stored, { cause: 'outside', ...times, ...death }, 60_000);
+    const wait = whyWait(suspicion!, { ...calm, nowMs: 99_000, hasSpare: true, ...situation });
+    expect([suspicion!.count, wait?.because]).toEqual([2, because]);
   });
 
   it('says why it waits', () => {

@@ -33,6 +33,8 @@ export interface Death {
   /** The latest time at which the process is known to have been alive. */
   readonly aliveMs: number;
   readonly noticedMs: number;
+  /** When the newest process that it knew had joined, if it has told that. */
+  readonly lastJoinMs?: number | undefined;
 }
 
 /** The latest death that work has not yet lived down. */
@@ -44,6 +46,8 @@ export interface Suspicion {
   readonly noticedMs: number;
   /** The work is trusted again when it has run for this long. */
   readonly trialMs: number;
+  /** Set if it died of an error outside any work while a process was new: that one's join. */
+  readonly rolloutMs?: number | undefined;
 }
 
 export interface Verdict {
@@ -57,7 +61,7 @@ export interface Verdict {
 /** Blame needs the work's own error, or two unexplained deaths in a row. */
 export function judge(
   earlier: Suspicion | undefined,
-  { cause, startedMs, aliveMs, noticedMs }: Death,
+  { cause, startedMs, aliveMs, noticedMs, lastJoinMs = -Infinity }: Death,
   restartTimeoutMs: number,
 ): Verdict {
   if (cause === 'other') return { suspicion: earlier, isBlamed: false, isProven: false };
@@ -67,7 +71,15 @@ export function judge(
   const trialMs = Math.min(neededMs, restartTimeoutMs);
   // Work that shared two deaths is blamed together, and told apart by starting one at a time.
   const isProven = cause === 'own' || (cause === 'unknown' && count > 1);
-  return { suspicion: { count, startedMs: aliveMs, noticedMs, trialMs }, isBlamed, isProven };
+  const isRollout = cause === 'outside' && aliveMs - lastJoinMs < restartTimeoutMs;
+  const suspicion = {
+    count,
+    startedMs: aliveMs,
+    noticedMs,
+    trialMs,
+    ...(isRollout && { rolloutMs: lastJoinMs }),
+  };
+  return { suspicion, isBlamed, isProven };
 }
 
 /** Work that outlives the replacement of its last process kills no faster than processes return. */
@@ -103,13 +115,15 @@ export interface Wait {
 
 /** Returns undefined if blamed work may start. */
 export function whyWait(
-  { count, startedMs, noticedMs }: Suspicion,
+  { count, startedMs, noticedMs, rolloutMs = -Infinity }: Suspicion,
   { nowMs, restartTimeoutMs, lastJoinMs, hasSpare, weakness }: Situation,
 ): Wait | undefined {
   if (count > 1 && weakness === 'voterMissing') return { untilMs: Infinity, because: 'majority' };
   const untilMs = noticedMs + restartTimeoutMs * TIMEOUT_FACTOR ** Math.min(count - 1, 2);
   if (nowMs >= untilMs) return undefined;
-  const isReplaced = lastJoinMs > startedMs || (count === 1 && hasSpare);
+  // Nothing replaces the processes of a rollout that was given up. An older one's crash is a loss.
+  const isRolledBack = lastJoinMs < rolloutMs;
+  const isReplaced = lastJoinMs > startedMs || (hasSpare && (count === 1 || isRolledBack));
   if (!isReplaced) return { untilMs, because: 'replacement' };
   if (weakness !== undefined) return { untilMs, because: 'majority' };
   const backoffMs = Math.min(BACKOFF_MS * 2 ** (count - 1), BACKOFF_MS_MAX);

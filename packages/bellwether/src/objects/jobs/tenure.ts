@@ -119,7 +119,7 @@ export class Tenure implements Work {
     const { holder, suspicion: earlier, crashes } = this.#store.record;
     const { replica, startedMs } = holder!;
     const noticedMs = context.wallMs();
-    const death = { cause, startedMs, aliveMs, noticedMs };
+    const death = { cause, startedMs, aliveMs, noticedMs, lastJoinMs: note?.lastJoinMs };
     const { suspicion, isBlamed } = judge(earlier, death, context.crashGate.restartTimeoutMs);
     const message = evidenceOf(replica.name, cause, note, isBlamed);
     void this.#store.update({
