@@ -540,9 +540,8 @@ export async function openApp<Metadata = unknown>(
   } catch (error) {
     await local.close();
     if (signal?.aborted !== true) throw error;
-    throw new ClusterError('ABORTED', 'joining the application was aborted', {
-      cause: signal.reason,
-    });
+    const cause: unknown = signal.reason;
+    throw new ClusterError('ABORTED', 'joining the application was aborted', { cause });
   } finally {
     stopListening?.();
   }
