@@ -92,7 +92,7 @@ export async function clusterHealth(
   const second = await observe(fallbacks, leftMs(untilMs), coversMembers);
   // A cluster that has shrunk to one node lists no members, and its configuration may be outdated.
   const isAlone = second.answers.every(({ state }) => state === 'silent');
-  if (isAlone && first.answers.some(({ state }) => state === 'serving'))
+  if (isAlone && first.answers.some(({ mode }) => mode === 'standalone'))
     return await healthIn(first);
   const asked = new Set(second.answers.map(({ server }) => nameOf(server)));
   const others = first.answers.filter(({ server }) => !asked.has(nameOf(server)));
