@@ -7,8 +7,11 @@ export class CompleteRepairs {
   readonly #held = new Map<NodeId, LogIndex>();
   readonly #inRepair = new Set<NodeId>();
 
-  onState(nodeId: NodeId, { state, membership, commitIndex, lastIndex }: RaftNode): void {
+  /** @param mayBootstrap it has heard of no data yet, and so deals only with other empty nodes */
+  onState(nodeId: NodeId, core: RaftNode, mayBootstrap: boolean): void {
+    const { state, membership, commitIndex, lastIndex } = core;
     if (state.amnesia !== undefined) return void this.#inRepair.add(nodeId);
+    if (mayBootstrap && this.#inRepair.has(nodeId)) return;
     const held = this.#held.get(nodeId) ?? 0;
     if (this.#inRepair.delete(nodeId) && lastIndex < held) {
       const what = `node ${nodeId} ends its repair at ${lastIndex}, but had committed ${held}`;

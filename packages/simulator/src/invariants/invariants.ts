@@ -139,7 +139,7 @@ export class Invariants implements Observer {
     if (core.state.amnesia !== undefined && core.lastIndex === 0) this.#promises.onDiskLost(nodeId);
     watched.ownState = checkNodeInvariants(core, watched.ownState);
     watched.monotonic.observe(core.term, core.commitIndex);
-    this.#repairs.onState(nodeId, core);
+    this.#repairs.onState(nodeId, core, driver.history.mayBootstrap);
     this.#leases.onState(nodeId, core);
     this.#watchTenure(watched, core);
     // Until the pending Ready is processed, the log may lag behind the core.
