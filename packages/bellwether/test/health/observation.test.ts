@@ -103,7 +103,9 @@ describe('observing a cluster', () => {
 
   test('does not miss the configured peers of a node that serves alone', async () => {
     const alone = await serverThat((word) =>
-      word === 'srvr' ? summaryOf('standalone', 1) : JSON.stringify(ALONE),
+      word === 'srvr'
+        ? summaryOf('standalone', 1)
+        : JSON.stringify({ ...ALONE, mode: 'standalone' }),
     );
     const removed = await serverThat(() => undefined);
     const health = await clusterHealth([alone], 2_000, [removed]);
