@@ -101,7 +101,7 @@ describe('observing a cluster', () => {
     expect(answers.map(({ state }) => state).sort()).toEqual(['serving', 'serving', 'silent']);
   });
 
-  test('does not miss the configured peers of a node that serves alone', async () => {
+  test('ignores the silent configured peers of a node that serves alone', async () => {
     const alone = await serverThat((word) =>
       word === 'srvr'
         ? summaryOf('standalone', 1)

@@ -25,7 +25,7 @@ interface Waiter {
 
 /** The server appends this many digits to the name of a place. */
 const SEQUENCE_LENGTH = 10;
-/** A try gives up when one client has had the lock for this many listings: about half a second. */
+/** A try gives up when one caller has had the lock for this many listings: about half a second. */
 const STALLED_LISTINGS = 10;
 const REFUSED = new Error('no lease can be had without waiting');
 const PLACES = new SharedPlaces<Hold>();
