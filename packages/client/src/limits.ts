@@ -147,10 +147,8 @@ export const SEARCH_SHARE = 0.5;
 export const RETRY_SHARE = 0.08;
 /** For the silent server's reply on a second connection. */
 export const PROBE_SHARE = 0.25;
-/** That reply also gets the time which the unanswered requests take at 1 Mbit/s. */
+/** The slowest link, 1 Mbit/s, on which that reply may wait for the client's own requests. */
 export const SLOW_LINK_BYTES_PER_MS = 125;
-/** But not if the search took less than two packets take there, since the link is then not full. */
-export const FREE_LINK_SEARCH_MS = 24;
 /** For a server to learn of the leader that another server already has. */
 export const LEADER_SHARE = 0.2;
 

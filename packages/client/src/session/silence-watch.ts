@@ -1,7 +1,6 @@
 import type { HostPort } from '../connect-string.ts';
 import {
   FAILOVER_ROUND_TRIPS_MIN,
-  FREE_LINK_SEARCH_MS,
   IDLE_SHARE,
   PATIENCE_MAX,
   PING_SHARE,
@@ -139,9 +138,10 @@ export class SilenceWatch {
 
   #probeServer({ target }: Connection, successor: HostPort, searchMs: number): void {
     // On a slow link, the client's own requests delay the probe, or make a router drop it.
-    const isLinkFree = searchMs < FREE_LINK_SEARCH_MS;
-    const uploadMs = isLinkFree ? 0 : this.#parts.queue.inFlightBytes / SLOW_LINK_BYTES_PER_MS;
-    this.#stepIn(Math.max(this.#timeMs(PROBE_SHARE), uploadMs), () => this.#leaveFor(successor));
+    // The search has passed the same queue, so it is the measure of a round trip.
+    const uploadMs = this.#parts.queue.inFlightBytes / SLOW_LINK_BYTES_PER_MS;
+    const queuedMs = Math.min(uploadMs, searchMs * FAILOVER_ROUND_TRIPS_MIN);
+    this.#stepIn(Math.max(this.#timeMs(PROBE_SHARE), queuedMs), () => this.#leaveFor(successor));
     this.#prober.ask(target, 'srvr', (answer) => {
       if (answer === undefined) return;
       this.#probedMs = this.#parts.runtime.nowMs();

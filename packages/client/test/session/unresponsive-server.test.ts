@@ -82,6 +82,15 @@ describe('a frozen server', () => {
     expect(states).toEqual(['suspended', 'reconnected']);
   });
 
+  it('is replaced after twelve searches under large requests, if the others are distant', async () => {
+    const { client, here, states } = await served();
+    here.freeze();
+    world.lookupMs = 50;
+    client.setData('/a', 'x'.repeat(900_000)).catch(() => undefined);
+    await world.advance(1_250);
+    expect(states).toEqual(['suspended', 'reconnected']);
+  });
+
   it('is replaced as soon as the others have elected a leader', async () => {
     const { client, here, there } = await served();
     here.freeze();
@@ -141,7 +150,7 @@ describe('a server that is only slow', () => {
   it('keeps its client while a large request may be filling a slow link', async () => {
     const { client, here, states } = await served();
     here.freeze();
-    world.lookupMs = 50;
+    world.lookupMs = 200;
     const write = client.setData('/a', 'x'.repeat(300_000));
     await world.advance(2_500);
     answerLastWrite(here);
