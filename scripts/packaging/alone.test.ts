@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { output, ROOT } from './manifests.ts';
+import { manifestOf, output, ROOT } from './manifests.ts';
 import { PROGRAMS, withBellwetherAlone } from './programs.ts';
 import { tarballOf } from './prepared.ts';
 import { EmptyProject } from './project.ts';
@@ -32,7 +32,9 @@ describe('one tarball, installed with `npm i -g` where no registry can be reache
   });
 
   it('is a command, and a cluster that its client can use', async () => {
-    expect(await output(command, ['--version'], directory)).toMatch(/^0\.4\.0/);
+    expect(await output(command, ['--version'], directory)).toContain(
+      manifestOf('bellwether').version,
+    );
     const port = String(await freePort());
     const args = ['dev', '--nodes', '1', '--port', port, '--data', 'data'];
     const [, pages = ''] = await serve(command, args, directory, /^dashboard: (\S+) /m);

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkPageLinks } from '../links.ts';
 import { bundleWithRolldown } from './bundlers.ts';
 import { expectReplicasToSurvive, expectServersToSurvive, prepareFailovers } from './failover.ts';
-import { output, ROOT } from './manifests.ts';
+import { manifestOf, output, ROOT } from './manifests.ts';
 import { expectClientPagesToRun, expectImportsToResolve, USER_PAGES } from './pages.ts';
 import { CONSUMERS, PROGRAMS, TYPED_WITHOUT_SIMULATOR, withBellwetherAlone } from './programs.ts';
 import { EmptyProject } from './project.ts';
@@ -38,7 +38,9 @@ export function testContents(project: EmptyProject): void {
     const sizes = filesIn(home).map((file) => statSync(join(home, file)).size);
     expect(sizes.length).toBeLessThanOrEqual(FILES_MAX);
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(BYTES_MAX);
-    expect(await output(project.command, ['--version'], project.directory)).toMatch(/^0\.4\.0/);
+    expect(await output(project.command, ['--version'], project.directory)).toContain(
+      manifestOf('bellwether').version,
+    );
   });
 
   it('has every page and deployment file that it cites, and no broken link', () => {
@@ -85,7 +87,9 @@ export function testPrograms(project: EmptyProject): void {
     const program = "console.log(new URL('cli.js', import.meta.resolve('bellwether')).pathname)";
     project.write('resolves.mjs', program);
     const command = (await project.run('resolves.mjs')).trim();
-    expect(await output(process.execPath, [command, '--version'], ROOT)).toMatch(/^0\.4\.0/);
+    expect(await output(process.execPath, [command, '--version'], ROOT)).toContain(
+      manifestOf('bellwether').version,
+    );
   });
 
   it.each(CONSUMERS)('has types by the rules of $name', async (consumer) => {
