@@ -14,7 +14,7 @@ import { createTcpPort } from './tcp-port.ts';
 
 const BACKLOG = 4_096;
 const CLOSE_POLL_MS = 10;
-/** A busy client sends its next request within this time, and is then told to close. */
+/** A busy client sends its next request within this time, and is then told to close that connection. */
 const QUIET_MS = 250;
 /** Hardly any client connects during a turn of the event loop that is this short. */
 const SHORT_TURN_MS = 0.5;
@@ -61,11 +61,18 @@ export class PublicPorts {
     await this.#acceptBacklog(signal);
     this.#isClosing = true;
     const startMs = performance.now();
-    // That of an HTTP server would also close the idle connections, into which requests are running.
-    for (const { server } of this.#servers) Server.prototype.close.call(server);
+    let requestMs = startMs;
+    for (const { server } of this.#servers) {
+      // That of an HTTP server would also close the idle connections, into which requests are running.
+      Server.prototype.close.call(server);
+      server.on('request', () => (requestMs = performance.now()));
+    }
     while (this.#hasRequests() && performance.now() - startMs < timeoutMs && !signal.aborted) {
       await sleep(CLOSE_POLL_MS);
-      if (performance.now() - startMs < QUIET_MS) continue;
+      const nowMs = performance.now();
+      // A connection counts as idle until its request has been read.
+      await nextTurn();
+      if (nowMs - requestMs < QUIET_MS) continue;
       for (const { server } of this.#servers)
         if (server instanceof HttpServer) server.closeIdleConnections();
     }
