@@ -128,6 +128,16 @@ it('the timeout reports the connection state if there is no connection', async (
   server.mode = 'up';
 });
 
+it('a timeout of 0 names the calls that do not wait', async () => {
+  tree.afterExecution = () => 'ignore';
+  const waiting = new Lock(client, '/a').acquire({ timeoutMs: 0 });
+  waiting.catch(() => undefined);
+  await world.advance(10);
+  await expect(waiting).rejects.toThrow(/after 0 ms: no server answers .* use tryAcquire/);
+  tree.afterExecution = () => 'answer';
+  server.disconnect();
+});
+
 it('ends on time when the server does not respond', async () => {
   const hold = await new Lock(client, '/a').acquire();
   const waiting = new Lock(client, '/a').acquire({ timeoutMs: 700 });

@@ -8,6 +8,9 @@ export type { WaitOptions } from '../../deadline.ts';
 /** Time allowed for finding out why a call timed out. */
 const REASON_MS_MAX = 200;
 
+const noTime = (): Promise<string> =>
+  Promise.resolve('no server answers that fast; to avoid a wait, use tryAcquire or tryTake');
+
 /** Describes a wait, for cleanup and error messages. */
 export interface Waiting<T> {
   /** Receives a result that arrives too late. */
@@ -29,7 +32,8 @@ export async function waitFor<T>(
     return await withDeadline(client.runtime, options, work, waiting.discard);
   } catch (error) {
     if (!isClientError(error, 'operationTimeout') || waiting.path === undefined) throw error;
-    throw await explain(client, error, waiting.path, waiting.findReason);
+    const findReason = options.timeoutMs === 0 ? noTime : waiting.findReason;
+    throw await explain(client, error, waiting.path, findReason);
   }
 }
 
