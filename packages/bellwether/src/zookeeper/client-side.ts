@@ -103,6 +103,7 @@ export class ClientSide implements ConnectionEvents {
   ): void {
     const { settings, connections, nowMs, wallMs } = this.#parts;
     const connection = new Connection(socket, {
+      node: this.#parts.replica,
       events: this,
       buffers: this.#buffers,
       budget: this.#parts.replica.resources.buffers,

@@ -14,6 +14,7 @@ import {
 import type { BufferHolder, ClientBuffers } from '../../node/resources/client-buffers.ts';
 import type { ClaimSlot } from '../../node/resources/client-slots.ts';
 import { SERVER_LIMITS } from '../limits.ts';
+import type { ServingNode } from '../members/configuration-view.ts';
 import { ClientTraits } from './client-traits.ts';
 import type { ClientSocket } from './client-socket.ts';
 import type { ConnectionEvents } from './connection-events.ts';
@@ -41,6 +42,7 @@ const LENGTH_BYTES = 4;
 /** One client's socket: frames in, replies out, and the requests that wait in between. */
 export class Connection implements FrameSink, Watcher, BufferHolder {
   readonly socket: ClientSocket;
+  readonly node: ServingNode;
   /** `address:port` of the client. */
   readonly remote: string;
   readonly remoteAddress: string;
@@ -88,6 +90,7 @@ export class Connection implements FrameSink, Watcher, BufferHolder {
   constructor(
     socket: ClientSocket,
     options: {
+      readonly node: ServingNode;
       readonly events: ConnectionEvents;
       readonly buffers: OutputBuffers;
       readonly budget: ClientBuffers;
@@ -101,6 +104,7 @@ export class Connection implements FrameSink, Watcher, BufferHolder {
     },
   ) {
     this.socket = socket;
+    this.node = options.node;
     this.remoteAddress = socket.remoteAddress ?? 'unknown';
     this.remote = `${this.remoteAddress}:${socket.remotePort ?? 0}`;
     this.credentials = new Credentials(this.remoteAddress);

@@ -105,7 +105,7 @@ export class Dashboard implements AdminPages {
     const visit = new Visit(request, query, server.inspection.settings, embedding);
     if (isChange) return await this.#change(name, server, visit, response);
     if (name === 'data') {
-      return sendData(dataOf(server.coordinator, visit.person.identities, visit.path), response);
+      return sendData(dataOf(server, visit.person.identities, visit.path), response);
     }
     if (!Object.hasOwn(QUESTIONS, name)) throw noSuchCall(name);
     const answer = await QUESTIONS[name]!({ view, server }, visit);

@@ -46,8 +46,7 @@ export const QUESTIONS: Readonly<Record<string, Question>> = {
       text: visit.text('text'),
       count: Math.min(rowsMax, visit.whole('count', rowsMax)),
     }),
-  znode: ({ server: { coordinator } }, visit) =>
-    showZnode(coordinator, visit.person.identities, visit.path),
+  znode: ({ server }, visit) => showZnode(server, visit.person.identities, visit.path),
   search: ({ server: { coordinator } }, visit) =>
     searchZnodes(coordinator, visit.person.identities, visit.path, visit.text('text'), () => {
       return !visit.request.socket.destroyed;

@@ -2,9 +2,14 @@ import type { Coordinator, ZnodeView } from '@bellwether/coordination';
 import { type Acl, ErrorCode, type Identity } from '@bellwether/protocol';
 import { Refusal } from '../../common/refusal.ts';
 import { serverIdOf } from '../../common/server-id.ts';
-import { asClientsSee } from '../members/configuration-view.ts';
+import { asClientsSee, type ServingNode } from '../members/configuration-view.ts';
 import { DASHBOARD_LIMITS } from '../../node/dashboard/limits.ts';
 import { type NamesWanted, nextNames } from './names.ts';
+
+interface Server {
+  readonly coordinator: Coordinator;
+  readonly replica: ServingNode;
+}
 
 export interface ChildRow {
   readonly name: string;
@@ -69,12 +74,9 @@ interface ZnodeStat {
 }
 
 /** The details of a znode that the user may see. */
-export function showZnode(
-  coordinator: Coordinator,
-  who: readonly Identity[],
-  path: string,
-): ZnodeShown {
-  const znode = asClientsSee(path, found(coordinator.getData(path, who, undefined), path));
+export function showZnode(server: Server, who: readonly Identity[], path: string): ZnodeShown {
+  const { coordinator } = server;
+  const znode = read(server, who, path);
   const { data, ephemeralOwner: session } = znode;
   const owner = coordinator.sessions.get(session)?.owner;
   const acls = coordinator.getAcl(path, who);
@@ -105,9 +107,12 @@ function statOf(znode: ZnodeView): ZnodeStat {
 }
 
 /** A copy of all of a znode's data. */
-export function dataOf(coordinator: Coordinator, who: readonly Identity[], path: string): Buffer {
-  const znode = asClientsSee(path, found(coordinator.getData(path, who, undefined), path));
-  return Buffer.from(znode.data ?? []);
+export function dataOf(server: Server, who: readonly Identity[], path: string): Buffer {
+  return Buffer.from(read(server, who, path).data ?? []);
+}
+
+function read({ coordinator, replica }: Server, who: readonly Identity[], path: string): ZnodeView {
+  return asClientsSee(path, found(coordinator.getData(path, who, undefined), path), replica);
 }
 
 /** @throws Refusal for an error code */

@@ -114,7 +114,7 @@ export class Answers {
     const { output } = connection;
     const before = this.#coordinator.configuration();
     const configuration = last === undefined ? before : configurationAfter(before, last);
-    const znode = asClientsSee(before.path, configuration);
+    const znode = asClientsSee(before.path, configuration, connection.node);
     const frame = output.beginFrame();
     writeReplyHeader(output, xid, Math.max(zxid, znode.mzxid), ErrorCode.ok);
     writeGetDataResponse(output, znode.data, znode);

@@ -84,7 +84,7 @@ function* resultsOf(
       const znode = coordinator.getData(path, identities, undefined);
       if (typeof znode === 'number') yield { opCode: OpCode.error, error: znode };
       else {
-        const seen = asClientsSee(path, znode);
+        const seen = asClientsSee(path, znode, connection.node);
         yield { opCode, data: seen.data, stat: seen };
       }
     } else {

@@ -24,7 +24,7 @@ export const getData = operation<ZnodeView>({
     const path = reader.readPresentString();
     const watcher = reader.readBool() ? connection : undefined;
     const znode = coordinator.getData(path, connection.identities, watcher);
-    return typeof znode === 'number' ? znode : asClientsSee(path, znode);
+    return typeof znode === 'number' ? znode : asClientsSee(path, znode, connection.node);
   },
   write: (output, znode) => writeGetDataResponse(output, znode.data, znode),
 });
@@ -36,7 +36,7 @@ export const exists = operation<ZnodeView>({
     const path = reader.readPresentString();
     const watcher = reader.readBool() ? connection : undefined;
     const znode = coordinator.exists(path, connection.identities, watcher);
-    return typeof znode === 'number' ? znode : asClientsSee(path, znode);
+    return typeof znode === 'number' ? znode : asClientsSee(path, znode, connection.node);
   },
   write: writeExistsResponse,
 });
