@@ -230,6 +230,22 @@ describe('a server line', () => {
     const reading = membersAskedFor(joining, [{ ...before, priority: 7 }]);
     expect(reading).toMatchObject({ members: [{ id: 3, role: 'learner', priority: 7 }] });
   });
+
+  // The commands and the dashboard send such lines.
+  it.each([
+    ['a new member', ['1=a:28:38', '2=b:28:39'], '3=c:28:28', '3=c:28:38'],
+    ['a member that moves', ['1=a:28:38', '2=b:28:39'], '2=c:28:28', '2=c:28:39'],
+    ['a peer port that is an election port', ['1=a:28:38'], '2=c:38:38', '2=c:38:28'],
+    ['a cluster without election ports', ['1=a:28:28', '2=b:28:38'], '3=c:29:29', '3=c:29:29'],
+  ])('with equal ports does not change whether Curator can parse the list: %s', (...row) => {
+    const [, current, asked, listed] = row;
+    const whole = (line: string) => `server.${line}:participant;0.0.0.0:2181`;
+    for (const request of [{ joiningServers: whole(asked) }, { newMembers: whole(asked) }]) {
+      const reading = membersAskedFor(wish(request), membersOf(...current.map(whole)));
+      const members = 'members' in reading ? reading.members : [];
+      expect(members.map((it) => serverLine(memberConfigOf(it)))).toContain(whole(listed));
+    }
+  });
 });
 
 it('a request cannot name server 0 by its node id', () => {

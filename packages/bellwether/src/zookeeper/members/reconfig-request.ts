@@ -3,8 +3,8 @@ import { editedMembers, type MembersState } from '@bellwether/cluster/internal';
 import type { ReconfigRequest } from '@bellwether/protocol';
 import type { NodeId } from '@bellwether/raft';
 import { isReservedId, nodeIdOf, RESERVED_ID } from '../../common/server-id.ts';
-import { readZooServer } from '../../common/server-line.ts';
-import { consensusMemberOf } from '../../node/members/member-note.ts';
+import { readZooServer, type ZooServer } from '../../common/server-line.ts';
+import { consensusMemberOf, memberConfigOf } from '../../node/members/member-note.ts';
 
 export type ReconfigReading =
   | { readonly members: readonly Member[] }
@@ -76,9 +76,24 @@ function memberIn(line: string, current: readonly Member[]): Member {
   const server = readZooServer(value);
   if ('error' in server) throw new InvalidRequest(server.error);
   if (server.clientPort === undefined) throw new InvalidRequest(`"${line}" names no client port`);
-  const { host, port, electionPort, role, clientAddress, clientPort } = server;
+  const { host, port, role, clientAddress, clientPort } = server;
+  const electionPort = electionPortFor(id, server, current);
   const { priority = 1 } = current.find((member) => member.id === id) ?? {};
   const config = { id, host, port, electionPort, role, clientAddress, clientPort, priority };
   const { note = '' } = consensusMemberOf(config);
   return { id, host, port, role, priority, note };
+}
+
+/**
+ * ZooKeeper's parser rejects a list in which a member's two ports are equal, and Curator then stops
+ * following the members. Such a member therefore keeps its election port, or gets another member's.
+ * A list that Curator cannot parse stays so: its clients may be unable to reach the listed addresses.
+ */
+function electionPortFor(id: NodeId, server: ZooServer, current: readonly Member[]): number {
+  if (server.electionPort !== server.port) return server.electionPort;
+  const members = current.map(memberConfigOf);
+  const isFollowed = members.every(({ port, electionPort = port }) => electionPort !== port);
+  const model = members.find((member) => member.id === id) ?? members[0];
+  if (!isFollowed || model?.electionPort === undefined) return server.port;
+  return model.electionPort === server.port ? model.port : model.electionPort;
 }
