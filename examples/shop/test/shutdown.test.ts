@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findFreePorts, stopUnderTraffic } from '@bellwether/testbed';
+import { findFreePorts, killNode, stopUnderTraffic } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 
 const MAIN = fileURLToPath(new URL('../dist/main.js', import.meta.url));
@@ -15,7 +15,7 @@ it('answers all its requests at SIGTERM, and ends', { timeout: 60_000 }, async (
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const env = { PORT: `${port}`, BELLWETHER_DATA_DIR: dataDir };
   const shop = spawn(process.execPath, [MAIN], { env, stdio: 'ignore' });
-  onTestFinished(() => void shop.kill('SIGKILL'));
+  onTestFinished(() => killNode(shop));
   const url = `http://127.0.0.1:${port}`;
   await expect
     .poll(async () => (await fetch(`${url}/ops/ready`)).ok, { timeout: 40_000 })

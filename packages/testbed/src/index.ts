@@ -42,6 +42,7 @@ export {
   consensusProcess,
   isAlive,
   isFrozen,
+  killNode,
   nodeProcesses,
   signalNode,
   signalProcess,

@@ -1,8 +1,12 @@
+import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { poll } from './poll.ts';
 
 /** Fields of /proc/PID/stat after the name in brackets (proc(5)). */
 const STATE_FIELD = 0;
 const PARENT_FIELD = 1;
+
+const KILL_DEADLINE_MS = 10_000;
 
 /**
  * Lists a node's processes: the one that was started, then its descendants, which include the
@@ -55,6 +59,21 @@ export function signalNode(pid: number, signal: NodeJS.Signals): void {
   // Stop the others first, so that none sees another exit if we are preempted in between.
   if (signal === 'SIGKILL') for (const each of processes.slice(1)) signalProcess(each, 'SIGSTOP');
   for (const each of processes) signalProcess(each, signal);
+}
+
+/**
+ * Kills all processes of a node, and resolves once they have ended. Call it before removing the
+ * node's directory: a consensus process that is still alive writes removed files back.
+ */
+export async function killNode(node: ChildProcess | number): Promise<void> {
+  const hasEnded = typeof node !== 'number' && (node.exitCode ?? node.signalCode) !== null;
+  const pid = typeof node === 'number' ? node : node.pid;
+  if (hasEnded || pid === undefined) return;
+  const processes = nodeProcesses(pid);
+  signalNode(pid, 'SIGKILL');
+  await poll(`the end of process ${pid}`, KILL_DEADLINE_MS, () =>
+    Promise.resolve(processes.some(isAlive) ? undefined : true),
+  );
 }
 
 /** Signals one process, if it exists. */

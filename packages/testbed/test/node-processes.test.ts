@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { consensusProcess, nodeProcesses, signalNode } from '../src/node-processes.ts';
+import { consensusProcess, isAlive, killNode, nodeProcesses } from '../src/node-processes.ts';
 import { titled, whyNoLinux } from '../src/requirements.ts';
 
 /** Starts one idle child for each of its arguments, and reports when all run. */
@@ -16,7 +16,7 @@ const PARENT = `
 async function parentOf(...children: readonly string[]): Promise<number> {
   const parent = spawn(process.execPath, ['-e', PARENT, ...children]);
   const pid = parent.pid!;
-  onTestFinished(() => signalNode(pid, 'SIGKILL'));
+  onTestFinished(() => killNode(parent));
   await once(parent.stdout, 'data');
   return pid;
 }
@@ -33,5 +33,11 @@ describe.skipIf(missing !== undefined)(titled('the consensus process of a node',
   it('is found among them', async () => {
     const pid = await parentOf('mount', 'consensus-process.js');
     expect(nodeProcesses(pid).slice(1)).toContain(consensusProcess(pid));
+  });
+
+  it('has ended once the node is killed', async () => {
+    const processes = nodeProcesses(await parentOf('consensus-process.js'));
+    await killNode(processes[0]!);
+    expect(processes.map(isAlive)).toEqual([false, false]);
   });
 });

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import {
   CertificateAuthority,
   findFreePortBlock,
+  killNode,
   titled,
   whyNoCertificates,
   whyNoPosix,
@@ -33,7 +34,7 @@ function startChild(test: TestContext, options: JoinOptions, program: string): C
   const child = spawn(process.execPath, ['--input-type=module', '--eval', source], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  test.onTestFinished(() => void child.kill('SIGKILL'));
+  test.onTestFinished(() => killNode(child));
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   return { process: child, nextLine: async () => String((await lines.next()).value) };
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { cpSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePortBlock } from '@bellwether/testbed';
+import { findFreePortBlock, killNode } from '@bellwether/testbed';
 import { ClusterHost, joinCluster } from 'bellwether';
 import { openDatabase, recoverDatabase, type Database } from 'bellwether/sqlite';
 import { describe, expect, it, vi, type TestContext } from 'vitest';
@@ -105,7 +105,7 @@ describe.concurrent('a database keeps its rows', { timeout: 120_000 }, () => {
       await openDatabase(${JSON.stringify({ ...options, dataDir })});
       console.log('open');`;
     const old = spawn(process.execPath, ['--input-type=module', '--eval', program]);
-    test.onTestFinished(() => void old.kill('SIGKILL'));
+    test.onTestFinished(() => killNode(old));
     await once(old.stdout, 'data');
     const events: string[] = [];
     const onEvent = (text: string): void => {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts, titled, whyNoPosix } from '@bellwether/testbed';
+import { findFreePorts, killNode, titled, whyNoPosix } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
 import { blockOf, ROOT } from './blocks.ts';
@@ -31,7 +31,7 @@ describe(PAGE, () => {
     installBellwether(cwd);
     const env = { ...process.env, BELLWETHER_DATA_DIR: 'state' };
     const child = spawn(process.execPath, ['app.js'], { cwd, env, stdio: 'ignore' });
-    onTestFinished(() => void child.kill('SIGKILL'));
+    onTestFinished(() => killNode(child));
     const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
 
     for (const probe of ['live', 'serving', 'ready', 'metrics']) {

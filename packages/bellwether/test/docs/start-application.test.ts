@@ -1,6 +1,6 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { findFreePortBlock } from '@bellwether/testbed';
+import { findFreePortBlock, killNode } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
 import { blockOf } from './blocks.ts';
@@ -33,7 +33,7 @@ async function openFolder() {
     spawnSync('sh', inTerminal(command), { cwd, env, encoding: 'utf8' });
   const start = (): Replica => {
     const child = spawn('sh', inTerminal(`exec ${blockOf(PAGE, 'node app.js')}`), { cwd, env });
-    onTestFinished(() => void child.kill('SIGKILL'));
+    onTestFinished(() => killNode(child));
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => (output += text));

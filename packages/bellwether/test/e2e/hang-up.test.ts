@@ -2,7 +2,14 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUILT_COMMAND, findFreePorts, isAlive, titled, whyNoLinux } from '@bellwether/testbed';
+import {
+  BUILT_COMMAND,
+  findFreePorts,
+  isAlive,
+  killNode,
+  titled,
+  whyNoLinux,
+} from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ROOT } from '../docs/blocks.ts';
 import { scratchDirectory } from '../support/scratch.ts';
@@ -46,7 +53,7 @@ class OnTerminal {
     const shell = ['-qec', `bash '${script}'`, '/dev/null'];
     // nohup leaves a file where it runs.
     this.#terminal = spawn('script', shell, { stdio: 'pipe', cwd: this.#directory });
-    onTestFinished(() => void (isAlive(this.pid) && process.kill(this.pid, 'SIGKILL')));
+    onTestFinished(() => killNode(this.pid));
   }
 
   #file(name: string): string {
@@ -133,7 +140,7 @@ function startDaemon(
   });
   const pid = child.pid!;
   const exited = once(child, 'exit');
-  onTestFinished(() => void (isAlive(pid) && process.kill(-pid, 'SIGKILL')));
+  onTestFinished(() => killNode(child));
   const read = (name: string): string =>
     existsSync(path(name)) ? readFileSync(path(name), 'utf8') : '';
   return {

@@ -64,8 +64,14 @@ async function startAnew(makeState: (to: string) => Promise<unknown>): Promise<v
   await makeState(made);
   for (const name of ['state', 'files']) rmSync(at(name), { recursive: true });
   mkdirSync(at('state'));
-  renameSync(made, stateOf(group.all[0]!));
-  await group.start();
+  const [first, ...empty] = group.all as [Supervisor, ...Supervisor[]];
+  renameSync(made, stateOf(first));
+  // In the manual's order: without the first, the empty ones would form a cluster of their own.
+  first.start();
+  const health = async () => (await group.command('health')).output;
+  await expect.poll(health, WAIT).toContain('waiting for a cluster');
+  for (const it of empty) it.start();
+  await Promise.all(group.all.map((it) => it.instance()));
 }
 
 describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout: 90_000 }, () => {

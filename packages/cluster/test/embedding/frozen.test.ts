@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findFreePorts } from '@bellwether/testbed';
+import { findFreePorts, killNode } from '@bellwether/testbed';
 import { expect, it, onTestFinished } from 'vitest';
 import { Signal, temporaryDirectory } from '../support.ts';
 
@@ -27,7 +27,7 @@ class NodeProcess {
   constructor(options: object, onChange: () => void) {
     const program = fileURLToPath(new URL('./frozen-node.mjs', import.meta.url));
     this.child = fork(program, [JSON.stringify(options)]);
-    onTestFinished(() => void this.child.kill('SIGKILL'));
+    onTestFinished(() => killNode(this.child));
     this.child.on('message', (told: Report) => {
       if (told.kind === 'started') this.isStarted = true;
       if (told.kind === 'leads') this.ledTerm = told.term ?? 0;
