@@ -130,8 +130,9 @@ export class Run {
     } catch (error) {
       if (!isClusterError(error)) throw error;
       if (error.code === 'BAD_OPTIONS') throw new UserError(inRunTerms(error.message), EXIT_USAGE);
-      const isUnnamed = error.code === 'DATA_DIR_FAILED' && !error.message.includes('dataDir');
-      const hint = isUnnamed ? '. Choose another directory with --state-dir' : '';
+      // A message that names the option, or has a second sentence, gives its own advice.
+      const needsAdvice = error.code === 'DATA_DIR_FAILED' && !/dataDir|\. /.test(error.message);
+      const hint = needsAdvice ? '. Choose another directory with --state-dir' : '';
       if (error.code !== 'ABORTED') throw new UserError(inRunTerms(error.message) + hint);
     }
     return undefined;

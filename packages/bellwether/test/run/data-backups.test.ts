@@ -44,6 +44,8 @@ async function succeeds(...args: string[]): Promise<string> {
   return output;
 }
 
+const health = async () => (await group.command('health')).output;
+
 /** Runs `backup DIR --data`. */
 async function copy(...flags: string[]): Promise<Record<string, string>> {
   const directory = fresh();
@@ -58,17 +60,21 @@ async function unpack(file: string): Promise<Record<string, string>> {
 }
 
 /** Loses all state and files. `makeState` writes the new state directory of the first replica. */
-async function startAnew(makeState: (to: string) => Promise<unknown>): Promise<void> {
+async function loseAll(makeState: (to: string) => Promise<unknown>) {
   await Promise.all(group.all.map((it) => it.kill()));
   const made = fresh();
   await makeState(made);
   for (const name of ['state', 'files']) rmSync(at(name), { recursive: true });
   mkdirSync(at('state'));
-  const [first, ...empty] = group.all as [Supervisor, ...Supervisor[]];
-  renameSync(made, stateOf(first));
-  // In the manual's order: without the first, the empty ones would form a cluster of their own.
-  first.start();
-  const health = async () => (await group.command('health')).output;
+  const [restored, ...empty] = group.all as [Supervisor, ...Supervisor[]];
+  renameSync(made, stateOf(restored));
+  return { restored, empty };
+}
+
+/** Starts the replicas in the manual's order. */
+async function startAnew(makeState: (to: string) => Promise<unknown>): Promise<void> {
+  const { restored, empty } = await loseAll(makeState);
+  restored.start();
   await expect.poll(health, WAIT).toContain('waiting for a cluster');
   for (const it of empty) it.start();
   await Promise.all(group.all.map((it) => it.instance()));
@@ -198,5 +204,17 @@ describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout
     expect(await send('GET', 'data/notes.txt')).toBe('in the backup');
     await put('data/notes.txt', 'one');
     expect(await copy()).toEqual(first);
+  });
+
+  it('keeps a restored replica out of a cluster that the empty ones have formed', async () => {
+    const file = fresh();
+    await succeeds('backup', file);
+    const { restored, empty } = await loseAll((to) => succeeds('restore', file, '--to', to));
+    for (const it of empty) it.start();
+    await expect.poll(health, WAIT).toContain('2 of 2 voters up');
+    restored.start();
+    await restored.process!.waitForEnd();
+    expect(restored.process!.exitCode).toBe(1);
+    expect(restored.process!.output).toMatch(/holds restored data, .* start this replica first\n$/);
   });
 });
