@@ -246,6 +246,15 @@ describe('a server line', () => {
       expect(members.map((it) => serverLine(memberConfigOf(it)))).toContain(whole(listed));
     }
   });
+
+  it('with equal ports does not become the only server that Curator knows', () => {
+    // As from a zoo.cfg whose `clientPort` is a key of its own.
+    const line = 'server.2=b:28:28:participant;0.0.0.0:2181';
+    const current = membersOf('server.1=a:28:38;2181').map((it) => ({ ...it, note: '38;' }));
+    const reading = membersAskedFor(wish({ joiningServers: line }), current);
+    const members = 'members' in reading ? reading.members : [];
+    expect(members.map((it) => serverLine(memberConfigOf(it)))).toContain(line);
+  });
 });
 
 it('a request cannot name server 0 by its node id', () => {

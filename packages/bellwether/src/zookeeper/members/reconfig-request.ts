@@ -87,12 +87,16 @@ function memberIn(line: string, current: readonly Member[]): Member {
 /**
  * ZooKeeper's parser rejects a list in which a member's two ports are equal, and Curator then stops
  * following the members. Such a member therefore keeps its election port, or gets another member's.
- * A list that Curator cannot parse stays so: its clients may be unable to reach the listed addresses.
+ * That applies only if Curator follows all members already. Otherwise it would start to use addresses
+ * that it may be unable to reach, or only the new member's.
  */
 function electionPortFor(id: NodeId, server: ZooServer, current: readonly Member[]): number {
   if (server.electionPort !== server.port) return server.electionPort;
   const members = current.map(memberConfigOf);
-  const isFollowed = members.every(({ port, electionPort = port }) => electionPort !== port);
+  const isFollowed = members.every(
+    ({ port, electionPort = port, clientPort }) =>
+      electionPort !== port && clientPort !== undefined,
+  );
   const model = members.find((member) => member.id === id) ?? members[0];
   if (!isFollowed || model?.electionPort === undefined) return server.port;
   return model.electionPort === server.port ? model.port : model.electionPort;
