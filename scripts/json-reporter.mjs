@@ -2,19 +2,14 @@
 import { JsonReporter } from 'vitest/node';
 
 export default class JsonReporterWithHookErrors extends JsonReporter {
-  async onTestRunEnd(modules) {
-    this.hookErrors = new Map(modules.map((module) => [module.moduleId, hookErrorsOf(module)]));
-    await super.onTestRunEnd(modules);
-  }
-
-  async writeReport(text) {
-    const report = JSON.parse(text);
-    for (const file of report.testResults) file.message ||= this.hookErrors.get(file.name);
-    await super.writeReport(JSON.stringify(report));
+  onTestRunEnd(modules) {
+    return super.onTestRunEnd(modules.map((module) => ({ task: withHookErrors(module) })));
   }
 }
 
-function hookErrorsOf(module) {
-  const errors = [...module.children.allSuites()].flatMap((suite) => suite.errors());
-  return errors.map(({ message }) => message).join('\n');
+/** A copy, because the other reporters print these errors themselves. */
+function withHookErrors(module) {
+  const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
+  const message = errors.map((error) => error.message).join('\n');
+  return { ...module.task, result: { ...module.task.result, errors: [{ message }] } };
 }

@@ -7,15 +7,12 @@ import { updateBundle } from './build/index.mjs';
 import { install } from './install.mjs';
 import { buildPages } from './pages.mjs';
 
-const NODE_MIN = [20, 19];
+const NODE_MIN = 26;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])) return;
-  console.error(
-    `bellwether: Node.js ${NODE_MIN.join('.')} or newer is needed, this is ${process.version}`,
-  );
+  if (Number.parseInt(process.versions.node, 10) >= NODE_MIN) return;
+  console.error(`bellwether: Node.js ${NODE_MIN} or newer is needed, this is ${process.version}`);
   process.exit(1);
 }
 

@@ -113,13 +113,6 @@ export const APP_OBJECTS = tests(
    app/many-objects app/queues/failures app/queues/putting app/queues/work`,
 );
 
-/** The quick tests among these need an SQLite driver. */
-const SQLITE = [
-  ...tests('sqlite', '**/*'),
-  ...tests('folder', 'replica'),
-  'bench/test/workload.test.ts',
-];
-
 /** These have bounds on the time of a failover, which a third party's test suite would disturb. */
 const NOT_INTEROP = tests('bellwether', 'interop/crash-all interop/failover interop/graceful-stop');
 
@@ -158,7 +151,6 @@ export const PATTERNS = [
   INTEGRATION,
   LONG,
   APP_OBJECTS,
-  SQLITE,
   NOT_INTEROP,
   ISOLATED,
 ].flat();
@@ -181,14 +173,11 @@ export function findSuites(root: string): Suites {
   const integration = without(find(...INTEGRATION), find(...FAILOVERS, ...LONG));
   const long = find(...LONG);
   const quick = without(find(...TESTS), [...integration, ...long]);
-  const withoutSqlite = without(quick, find(...SQLITE));
   return new Map([
     ['quick', quick],
     ['integration', integration],
     ['long', long],
     ['unit', without(find(...UNIT), find(...ISOLATED, ...INTEGRATION))],
-    ['quick-sqlite', without(quick, withoutSqlite)],
-    ['quick-without-sqlite', withoutSqlite],
     ['interop', without(find(...tests('bellwether', 'interop/**/*')), find(...NOT_INTEROP))],
     ['packages', find('scripts/packaging/*.test.ts')],
     ['browser', find('packages/dashboard/test/**/*.browser.ts')],

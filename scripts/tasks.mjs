@@ -10,9 +10,8 @@
 
 const BUILD = ['scripts/prepare.mjs'];
 const BUNDLE = ['scripts/prepare.mjs', '--one-piece'];
-const SQLITE_DRIVER = ['scripts/sqlite-driver.mjs'];
 const INSTALL_PACKAGE = ['packages/testbed/dist/install-main.js'];
-const FOR_TESTS = [BUNDLE, SQLITE_DRIVER, INSTALL_PACKAGE];
+const FOR_TESTS = [BUNDLE, INSTALL_PACKAGE];
 
 const VITEST = ['node_modules/vitest/vitest.mjs', 'run'];
 const VITEST_WITH_IMAGE = ['scripts/proof-container.mjs'];
@@ -50,19 +49,15 @@ const GROUPS = {
     control: task('a website under faults, beside BullMQ', [BUNDLE], 'bench/dist/control/run.js'),
     sqlite: task(
       'replicated SQLite, compared with PostgreSQL',
-      [BUNDLE, [...SQLITE_DRIVER, '--optimized']],
+      [BUNDLE],
       'bench/dist/sqlite/run.js',
     ),
-    witness: task(
-      'two replicas and a witness',
-      [BUILD, [...SQLITE_DRIVER, '--optimized']],
-      'bench/dist/witness/run.js',
-    ),
+    witness: task('two replicas and a witness', [BUILD], 'bench/dist/witness/run.js'),
     groups: task('cost and failover of many groups', [BUILD], 'bench/dist/groups/run.js'),
     run: task('a program under "bellwether run"', [BUNDLE], 'bench/dist/supervisor/run.js'),
     'run-data': task(
       'a program and its folder under "bellwether run --data"',
-      [BUNDLE, [...SQLITE_DRIVER, '--optimized']],
+      [BUNDLE],
       'bench/dist/supervisor/data/run.js',
     ),
   },
@@ -82,13 +77,13 @@ const GROUPS = {
     ),
     packages: tests(
       'the installed package in empty projects, bundlers and frameworks',
-      [BUILD, SQLITE_DRIVER],
+      [BUILD],
       VITEST,
       'packages',
     ),
     browser: tests(
       'the dashboard, playground and examples in Chromium',
-      [BUNDLE, SQLITE_DRIVER],
+      [BUNDLE],
       VITEST,
       'browser',
     ),
@@ -112,12 +107,12 @@ const GROUPS = {
     chaos: task('real nodes under real faults (Linux, root)', [BUILD], 'chaos/dist/run.js'),
     replicas: task(
       'an application through rollouts, outages and faults (Linux, root)',
-      [BUILD, SQLITE_DRIVER],
+      [BUILD],
       'chaos/dist/replicas/run.js',
     ),
     bank: task(
       'transfers in replicated SQLite under real faults (Linux, root)',
-      [BUILD, SQLITE_DRIVER],
+      [BUILD],
       'chaos/dist/bank/run.js',
     ),
     runaway: task(

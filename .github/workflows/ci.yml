@@ -1,4 +1,4 @@
-# Every change runs .ci/run on each supported release of Node.js.
+# Every change runs .ci/run.
 name: CI
 
 on:
@@ -17,13 +17,9 @@ jobs:
   run:
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24]
     # The scripts need Debian and root, and the fault tests create network namespaces and mounts.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

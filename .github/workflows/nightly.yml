@@ -35,7 +35,7 @@ jobs:
         command: ${{ fromJSON(needs.list.outputs.commands) }}
     # The scripts need Debian and root, and the fault tests create network namespaces and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     env:
       CHAOS_SEED: ${{ github.run_number }}

@@ -80,7 +80,7 @@ export class LoadSession {
     this.#socket = this.#isSecure
       ? connectSecure({ ...to, rejectUnauthorized: false }).setNoDelay(true)
       : connect({ ...to, noDelay: true, onread: { buffer, callback } });
-    if (this.#isSecure) this.#socket.on('data', (chunk) => this.#onRead(chunk));
+    if (this.#isSecure) this.#socket.on('data', (chunk: Buffer) => this.#onRead(chunk));
     this.#socket.on('error', (error) => this.#onLost(error.message));
     this.#socket.on('close', () => this.#onLost('the server closed the connection'));
     const sessionIdLow = await this.#send(encodeConnect(SESSION_TIMEOUT_MS));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LatencyHistogram } from '../src/histogram.ts';
 
@@ -17,8 +17,8 @@ function histogramOf(values: readonly number[]): LatencyHistogram {
 }
 
 describe('LatencyHistogram', () => {
-  it('gives percentiles that are those of the sorted values to within 1 %', () => {
-    fc.assert(
+  it('gives percentiles that are those of the sorted values to within 1 %', async () => {
+    await fc.assert(
       fc.property(latencies, fractions, (values, fraction) => {
         const expected = naivePercentile(values, fraction);
         const actual = histogramOf(values).percentileUs(fraction);
@@ -28,8 +28,8 @@ describe('LatencyHistogram', () => {
     );
   });
 
-  it('is the same when its values were counted by two processes and added up', () => {
-    fc.assert(
+  it('is the same when its values were counted by two processes and added up', async () => {
+    await fc.assert(
       fc.property(latencies, latencies, (one, two) => {
         const sum = histogramOf(one);
         sum.add(histogramOf(two).toData());

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReplyReader } from '../src/reply-reader.ts';
 
@@ -33,9 +33,9 @@ function cut(bytes: Buffer, sizes: readonly number[]): Buffer[] {
 }
 
 describe('ReplyReader', () => {
-  it('sees the same replies however the stream is cut into chunks', () => {
+  it('sees the same replies however the stream is cut into chunks', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(replies, sizes, (sent, chunkSizes) => {
         const seen: Reply[] = [];
         const reader = new ReplyReader((error, bytes) =>

@@ -31,7 +31,9 @@ describe('a relay', () => {
 
   it('forwards data and close in both directions', async () => {
     const socket = await connected((client) => {
-      client.on('data', (bytes) => client.end(Buffer.concat([Buffer.from('heard '), bytes])));
+      client.on('data', (bytes: Buffer) =>
+        client.end(Buffer.concat([Buffer.from('heard '), bytes])),
+      );
     });
     // Not a complete frame: these bytes read as the length of a long frame that never arrives.
     socket.write('abcd');

@@ -1,5 +1,5 @@
 # An image with the program and Bellwether. Build it in the directory of the program's package.json.
-FROM docker.io/library/node:22-bookworm-slim
+FROM docker.io/library/node:26-bookworm-slim
 
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -r /var/lib/apt/lists \
  && install -d -o 1000 -g 1000 /var/lib/shop /backups

@@ -1,5 +1,5 @@
 # Build it from the root of the repository: see README.md.
-ARG BASE=docker.io/library/node:22-bookworm-slim
+ARG BASE=docker.io/library/node:26-bookworm-slim
 FROM ${BASE}
 
 WORKDIR /app

@@ -1,5 +1,4 @@
 // Runs the same calls through Prisma's better-sqlite3 adapter and ours, for packages/sqlite/test/orms.
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { openDatabase } from '@bellwether/sqlite';
@@ -149,10 +148,7 @@ serveTasks({
   async compare(directory, timestampFormat) {
     const [first, second] = readMigrations(MIGRATIONS);
     const url = join(directory, 'plain.db');
-    const nativeBinding = createRequire(new URL('..', import.meta.url)).resolve(
-      'better-sqlite3/build/Release/better_sqlite3.node',
-    );
-    const reference = new PrismaBetterSqlite3({ url, nativeBinding }, { timestampFormat });
+    const reference = new PrismaBetterSqlite3({ url }, { timestampFormat });
     const file = await reference.connect();
     await file.executeScript(`${first.sql}; CREATE TABLE _prisma_migrations (${first.history.columns});
       INSERT INTO _prisma_migrations (id, checksum, migration_name, finished_at) VALUES ('', '', '1_init', 1)`);

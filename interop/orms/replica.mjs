@@ -6,7 +6,8 @@ import { dialect } from '@bellwether/sqlite/kysely';
 import { betterAuth } from 'better-auth';
 import { getMigrations } from 'better-auth/db/migration';
 import knex from 'knex';
-import { Kysely, Migrator, sql } from 'kysely';
+import { Kysely, sql } from 'kysely';
+import { Migrator } from 'kysely/migration';
 
 const password = 'correct horse battery';
 const forever = () => new Promise(() => undefined);

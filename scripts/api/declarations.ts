@@ -1,6 +1,6 @@
 // Reads what a module exports from its declaration files, with the compiler's API.
-import { SyntaxKind, type Node } from 'typescript/unstable/ast';
-import { SymbolFlags, type Project, type Symbol as Named } from 'typescript/unstable/sync';
+import { SyntaxKind, type Node } from 'typescript/ast';
+import { SymbolFlags, type Project, type Symbol as Named } from 'typescript/sync';
 
 /** A declaration without its body, and its doc comment. */
 export interface Described {
@@ -89,7 +89,7 @@ export class Declarations {
     const module = source && checker.getSymbolAtLocation(source);
     if (module === undefined) throw new Error(`${file} is missing: run "npm run build"`);
     // `export type` hides a class's constructor.
-    const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(module)!);
+    const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(module));
     return checker.getExportsOfModule(module).flatMap((exported) => {
       const symbol = this.#resolve(exported);
       const entry = this.entryOf(symbol);

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { API } from 'typescript/unstable/sync';
+import { API } from 'typescript/sync';
 import { Declarations, type Entry } from './declarations.ts';
 import { renderPages, type Page } from './markdown.ts';
 
@@ -88,7 +88,7 @@ function withDeclarations<T>(files: readonly string[], use: (read: Declarations)
   writeFileSync(config, JSON.stringify({ compilerOptions: { module: 'nodenext' }, files }));
   const api = new API({ cwd: directory });
   try {
-    return use(new Declarations(api.updateSnapshot({ openProject: config }).getProjects()[0]!));
+    return use(new Declarations(api.createSnapshot({ openProjects: [config] }).getProjects()[0]!));
   } finally {
     api.close();
     rmSync(directory, { recursive: true });

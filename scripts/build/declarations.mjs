@@ -39,7 +39,7 @@ export async function buildDeclarations() {
     input: Object.fromEntries(Object.entries(modules).map(inputOf)),
     platform: 'node',
     external: [/^node:/, ...PEERS],
-    plugins: [OWN_PACKAGES, dts({ dtsInput: true, tsconfig: false }), TIDY],
+    plugins: [OWN_PACKAGES, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false }), TIDY],
     logLevel: 'warn',
     checks: { pluginTimings: false },
   });

@@ -1,14 +1,24 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePortBlock, findFreePorts, ServerProcess } from '@bellwether/testbed';
+import {
+  findFreePortBlock,
+  findFreePorts,
+  installFromNpm,
+  type NpmProject,
+  ServerProcess,
+} from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { expectServersToSurvive, prepareFailovers } from './failover.ts';
-import { output, ROOT } from './manifests.ts';
+import { output } from './manifests.ts';
 import { PROGRAMS } from './programs.ts';
 import { EmptyProject } from './project.ts';
 
-/** Versions of the npm package `node`; NODE_VERSIONS=22.12,25 tries others. */
-const VERSIONS = (process.env['NODE_VERSIONS'] ?? '22,24,latest').split(',');
+/**
+ * Versions of the npm package `node`: those on which released programs run, and the newest.
+ * NODE_VERSIONS=22.12,25 tries others.
+ */
+const VERSIONS = (process.env['NODE_VERSIONS'] ?? '20,22,24,latest').split(',');
+const WITH_SQLITE = VERSIONS.filter((version) => version !== '20');
 const SOON = { timeout: 60_000, interval: 200 };
 
 /** The fakes come first, so the library has to find the real timers in the internals of Node.js. */
@@ -63,7 +73,7 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
   it('is that version', async () => {
     const own = await run('--version');
     console.log(`node@${version} is ${own.trim()}`);
-    expect(own).toMatch(version === 'latest' ? /^v(2[5-9]|[3-9]\d)\./ : `v${version}.`);
+    expect(own).toMatch(version === 'latest' ? /^v(2[6-9]|[3-9]\d)\./ : `v${version}.`);
   });
 
   it('three servers survive a killed leader and a restart', async (context) => {
@@ -88,8 +98,13 @@ describe.each(VERSIONS)('on Node.js %s', (version) => {
 });
 
 describe('replicated SQLite', () => {
-  const isNode20 = process.versions.node.startsWith('20.');
+  let node20: NpmProject;
   let calls = 0;
+
+  beforeAll(async () => {
+    const driver = { 'better-sqlite3': '12.11.1' };
+    node20 = await installFromNpm('sqlite-driver', '20.20.2', driver, Object.keys(driver));
+  }, 360_000);
 
   function startReplica(node: string, options: object, env: NodeJS.ProcessEnv = {}) {
     const program = join(project.directory, 'sqlite.mjs');
@@ -104,26 +119,25 @@ describe('replicated SQLite', () => {
     return (await replica.waitForOutput(new RegExp(`answer ${n}: (.*)\\n`)))[1]!;
   }
 
-  it.runIf(isNode20)('names the driver to install on Node.js 20', async () => {
-    const replica = startReplica(process.execPath, { dataDir: join(project.directory, 'none') });
+  it('names the driver to install on Node.js 20', async () => {
+    const replica = startReplica(node20.node, { dataDir: join(project.directory, 'none') });
     await replica.waitForEnd();
     expect(replica.output).toMatch(/npm install better-sqlite3@12[^]*DRIVER_MISSING/);
   });
 
   it('has the same contents on all versions of Node.js, drivers and time zones', async () => {
-    const nodes = [process.execPath, ...VERSIONS.map(nodeOf)];
+    const nodes = [node20.node, ...WITH_SQLITE.map(nodeOf)];
     const ports = await findFreePorts(nodes.length);
     const peers = ports.map((port, at) => ({ id: at + 1, host: '127.0.0.1', port }));
     // Only the first replica can find better-sqlite3.
-    const own = { NODE_PATH: join(ROOT, 'node_modules'), TZ: 'Asia/Kolkata' };
+    const own = { NODE_PATH: node20.modules, TZ: 'Asia/Kolkata' };
     const replicas = peers.map(({ id }, at) => {
       const dataDir = join(project.directory, `sqlite-${id}`);
       return startReplica(nodes[at]!, { id, peers, dataDir }, at === 0 ? own : {});
     });
     const opened = await Promise.all(replicas.map((it) => it.waitForOutput(/opened with (.*)\n/)));
-    const [ownDriver, ...drivers] = opened.map(([, driver]) => driver);
-    expect(drivers).toEqual(VERSIONS.map(() => 'node:sqlite'));
-    if (isNode20) expect(ownDriver).toBe('better-sqlite3');
+    const drivers = opened.map(([, driver]) => driver);
+    expect(drivers).toEqual(['better-sqlite3', ...WITH_SQLITE.map(() => 'node:sqlite')]);
 
     // Without writes, only a comparison of the replicas advances the index. Its results have been
     // exchanged by the time of the next one.

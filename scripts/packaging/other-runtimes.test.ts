@@ -20,7 +20,7 @@ let port: number;
 
 beforeAll(async () => {
   await Promise.all([project.copyInstalled('bellwether'), runtimes.install('bun', 'deno')]);
-  project.linkPeers(['drizzle-orm', 'knex', 'kysely']);
+  project.linkPeers();
   project.write('uses.mjs', readFileSync(new URL('runtime-uses.mjs', import.meta.url), 'utf8'));
   project.write('server.mjs', SERVER);
   port = await findFreePortBlock(8);

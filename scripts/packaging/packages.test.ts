@@ -43,7 +43,7 @@ describe.each(PACKAGES)('the package %s', (directory) => {
 
   it('says what it is, and for which Node.js', () => {
     expect(manifest).toMatchObject({ type: 'module', license: 'Apache-2.0' });
-    expect(manifest.engines?.node).toBe('^20.19 || >=22.12');
+    expect(manifest.engines?.node).toBe('>=26');
     expect(manifest.description).not.toBe('');
     expect(manifest.repository).toBeUndefined();
     expect(manifest.sideEffects).toBeDefined();

@@ -13,8 +13,8 @@ import { npmInstall, output, ROOT } from './manifests.ts';
 import { prepared } from './prepared.ts';
 import type { Consumer } from './programs.ts';
 
-/** The optional peer dependencies of `bellwether`. */
-const SQLITE_PEERS = ['better-sqlite3', 'drizzle-orm', 'knex', 'kysely'];
+/** The ORMs among the optional peer dependencies of `bellwether`. */
+const SQLITE_PEERS = ['drizzle-orm', 'knex', 'kysely'];
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {
@@ -58,11 +58,10 @@ export class EmptyProject {
     symlinkSync(join(place, 'node_modules', name), link);
   }
 
-  /** Links the checkout's copies. It has no better-sqlite3 if Node.js has a driver itself. */
-  linkPeers(names: readonly string[] = SQLITE_PEERS): void {
-    for (const name of names) {
-      const isIn = (place: string): boolean => existsSync(join(place, 'node_modules', name));
-      if (isIn(ROOT) && !isIn(this.directory)) this.link(name, ROOT);
+  /** Links the checkout's copies. */
+  linkPeers(): void {
+    for (const name of SQLITE_PEERS) {
+      if (!existsSync(join(this.directory, 'node_modules', name))) this.link(name, ROOT);
     }
   }
 

@@ -80,24 +80,23 @@ it.each([
   ['rolldown', 'esm', bundleWithRolldown],
   ['rolldown', 'cjs', bundleWithRolldown],
   ['webpack', 'cjs', bundleWithWebpack],
-] as const)('bundled by %s as %s, it needs only the driver', async (_name, format, bundle) => {
+] as const)('bundled by %s as %s, it needs no other package', async (_name, format, bundle) => {
   const elsewhere = newProject();
-  elsewhere.linkPeers(['better-sqlite3']);
   const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
   await bundle(project, { entry: 'main.mjs', format, file: join(elsewhere.directory, name) });
   expect(await elsewhere.run(name)).toBe(PRINTED);
 });
 
-it('finds its peers under pnpm, and works with the newest Kysely and Node.js', async () => {
+it('finds its peers under pnpm, and works with the oldest supported Kysely', async () => {
   const [runtime, user] = [newProject(), newProject()];
-  await runtime.install('pnpm@10', 'node@latest');
+  await runtime.install('pnpm@latest');
   const bin = join(runtime.directory, 'node_modules', '.bin');
   // Without hoisting, a package finds only what it declares.
   const options = ['--config.hoist=false', `--store-dir=${join(runtime.directory, 'store')}`];
-  const packages = [tarballOf('bellwether'), 'kysely@0.29', 'drizzle-orm@0.45'];
+  const packages = [tarballOf('bellwether'), 'kysely@0.28', 'drizzle-orm@0.45'];
   await output(join(bin, 'pnpm'), ['add', ...options, ...packages], user.directory);
   user.write('main.mjs', compiled());
-  expect(await user.run('main.mjs', join(bin, 'node'))).toBe(PRINTED);
+  expect(await user.run('main.mjs')).toBe(PRINTED);
   user.write('main.mts', PROGRAM);
   await user.compile({ ...CONSUMERS[0]!, file: 'main.mts', checks: 'own' }, ROOT);
 });

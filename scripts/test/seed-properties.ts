@@ -1,5 +1,5 @@
 // Runs before each test file: property tests try the same cases in every run.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const text = process.env['PROPERTY_SEED'] ?? '1';
 if (!/^(?:-?\d+|random)$/.test(text)) {

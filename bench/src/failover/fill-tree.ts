@@ -40,7 +40,7 @@ export async function fillTree(
       if (answered === count) socket.end(resolve);
     });
     socket.on('connect', () => socket.write(encodeConnect(SESSION_TIMEOUT_MS)));
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       reader.feed(chunk);
       sendMore();
     });

@@ -48,7 +48,7 @@ export class ZookeeperRegister implements Register {
     });
     this.#socket = socket;
     this.#received = Buffer.alloc(0);
-    socket.on('data', (chunk) => this.#onData(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', () => {});
     socket.on('close', () => this.#onClose(socket));
     await this.#send(encodeConnect(SESSION_TIMEOUT_MS));

@@ -1,8 +1,9 @@
 /* The CPU time of writes that call a replaced built-in function for each row. */
 import { join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
 import type { Database } from '@bellwether/sqlite';
 import { readCpuUs } from '../cpu.ts';
-import { openPlain, type PlainDatabase } from './reads.ts';
+import { openPlain } from './reads.ts';
 
 const SCHEMA = `
   CREATE TABLE events (id INTEGER PRIMARY KEY, at TEXT, seconds INTEGER, result);
@@ -57,7 +58,7 @@ async function cpuMsOf(work: () => unknown): Promise<number> {
 }
 
 /** The least that any replacement can cost. */
-function replaceWithConstants(database: PlainDatabase): void {
+function replaceWithConstants(database: DatabaseSync): void {
   for (const [name, value] of Object.entries(CONSTANTS)) {
     database.function(
       name,

@@ -1,5 +1,5 @@
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import type { Database } from '@bellwether/sqlite';
 import { mediansOf } from '../report.ts';
 
@@ -7,30 +7,9 @@ const SELECT = 'SELECT * FROM orders WHERE id = ?';
 const ROUNDS = 15;
 const ROUND_MS = 100;
 
-/** What both of SQLite's drivers offer. */
-export interface PlainDatabase {
-  function(name: string, options: object, body: () => unknown): void;
-  exec(sql: string): void;
-  prepare(sql: string): {
-    get(id: number): unknown;
-    all(...values: unknown[]): unknown[];
-    run(...values: unknown[]): { changes: number | bigint; lastInsertRowid: number | bigint };
-  };
-  close(): void;
-}
-
-type Opener = new (file: string) => PlainDatabase;
-
-/** Opens the file with the driver that `openDatabase` prefers. */
-export function openWithDriver(file: string): PlainDatabase {
-  const builtin = process.getBuiltinModule('node:sqlite') as { DatabaseSync: Opener } | undefined;
-  const require = createRequire(import.meta.url);
-  return new (builtin?.DatabaseSync ?? (require('better-sqlite3') as Opener))(file);
-}
-
-/** The same in WAL mode, like a replica. */
-export function openPlain(file: string): PlainDatabase {
-  const plain = openWithDriver(file);
+/** Opens the file in WAL mode, like a replica. */
+export function openPlain(file: string): DatabaseSync {
+  const plain = new DatabaseSync(file);
   plain.exec('PRAGMA journal_mode = WAL');
   return plain;
 }

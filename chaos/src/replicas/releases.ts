@@ -48,8 +48,6 @@ export class Releases {
     if (existsSync(join(folder, 'shop'))) return;
     cpSync(join(shop, 'dist'), join(folder, 'shop'), { recursive: true });
     cpSync(join(shop, 'package.json'), join(folder, 'shop', 'package.json'));
-    const driver = 'node_modules/better-sqlite3';
-    if (existsSync(inCheckout(driver))) symlinkSync(inCheckout(driver), join(folder, driver));
   }
 
   switchTo(release: Release): void {

@@ -53,11 +53,11 @@ export class Relay {
       server.destroy();
     };
     let heardMs = performance.now();
-    client.on('data', (bytes) => {
+    client.on('data', (bytes: Buffer) => {
       recorded.onSent(bytes);
       server.write(bytes);
     });
-    server.on('data', (bytes) => {
+    server.on('data', (bytes: Buffer) => {
       heardMs = performance.now();
       recorded.onReceived(bytes);
       client.write(bytes);

@@ -1,5 +1,5 @@
 # An image of an application that uses joinCluster: see docs/operating/app-production.md.
-FROM docker.io/library/node:22-bookworm-slim
+FROM docker.io/library/node:26-bookworm-slim
 
 RUN install -d -o 1000 -g 1000 /data /backups
 WORKDIR /app

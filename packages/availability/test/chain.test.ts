@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Chain, exploreChain, meanTimesTo, stationaryDistribution } from '../src/chain.ts';
 import { exponentialFrom, randomFrom, sampled } from './support/random.ts';
@@ -56,8 +56,8 @@ describe('the stationary distribution', () => {
     expect(relative(found[7]!, expected)).toBeLessThan(1e-13);
   });
 
-  it('balances the flow of every state of a random chain', () => {
-    fc.assert(
+  it('balances the flow of every state of a random chain', async () => {
+    await fc.assert(
       fc.property(randomRates(6), (rates) => {
         const chain = chainOf(rates);
         const p = stationaryDistribution(chain);
@@ -127,8 +127,8 @@ describe('the mean time to a state', () => {
     expect(Math.abs(meanTimesTo(chain, (down) => down >= 2)[0]! - mean)).toBeLessThan(half);
   });
 
-  it('satisfies its own equations on random chains', () => {
-    fc.assert(
+  it('satisfies its own equations on random chains', async () => {
+    await fc.assert(
       fc.property(randomRates(6), (rates) => {
         const h = meanTimesTo(chainOf(rates), (state) => state >= 4);
         for (let s = 0; s < 4; s++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   binomialMass,
@@ -40,8 +40,8 @@ it.each(CASES)('order statistic %d of %d exponential times matches a simulation'
   expect(Math.abs(meanOfExponentialOrder(k, count, 3) - mean)).toBeLessThan(half);
 });
 
-it('binomial probabilities match enumeration', () => {
-  fc.assert(
+it('binomial probabilities match enumeration', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 9 }),
       fc.double({ min: 0, max: 1, noNaN: true }),

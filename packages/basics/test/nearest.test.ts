@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { closest, editDistance, suggestion } from '../src/nearest.ts';
 
@@ -13,9 +13,9 @@ function distanceByDefinition(a: string, b: string): number {
 }
 
 describe('suggestions', () => {
-  test('the edit distance matches its definition', () => {
+  test('the edit distance matches its definition', async () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, (a, b) => {
         expect(editDistance(a, b)).toBe(distanceByDefinition(a, b));
       }),

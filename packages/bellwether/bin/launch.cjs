@@ -15,7 +15,7 @@ const { pathToFileURL } = require('url');
  */
 module.exports = function launch(name, home) {
   const program = programOf(home);
-  const obstacle = nodeObstacle(home) || buildObstacle(program, home);
+  const obstacle = nodeObstacle() || buildObstacle(program, home);
   if (obstacle === undefined) {
     void import(pathToFileURL(program).href);
     return;
@@ -31,23 +31,17 @@ function programOf(home) {
   return existsSync(bundle) && !isCheckout ? bundle : path.join(home, 'dist', 'cli.js');
 }
 
-/** Reads ranges such as `^20.19 || >=22.12`. */
-function nodeObstacle(home) {
+/**
+ * Refuses only versions that cannot run the program. `engines` asks for more, but services of
+ * earlier releases run on these, and an upgrade must not stop them.
+ */
+function nodeObstacle() {
   const other = process.versions.bun ? 'Bun' : process.versions.deno && 'Deno';
   if (other) return `Node.js is needed, this is ${other}: run the command with npx`;
-  const { engines } = require(path.join(home, 'package.json'));
   const [major, minor] = process.versions.node.split('.').map(Number);
-  const ranges = engines.node.split('||').map((range) => {
-    const [, sign, majorMin, minorMin] = /(\^|>=)(\d+)\.(\d+)/.exec(range);
-    const isOpen = sign === '>=';
-    return {
-      fits: major === +majorMin ? minor >= +minorMin : isOpen && major > +majorMin,
-      text: `${majorMin}.${minorMin} or ${isOpen ? 'newer' : `a later ${majorMin}.x`}`,
-    };
-  });
-  if (ranges.some(({ fits }) => fits)) return undefined;
-  const needed = ranges.map(({ text }) => text).join(', or ');
-  return `Node.js ${needed} is needed, this is ${process.version}`;
+  if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19))
+    return undefined;
+  return `Node.js 26 or newer is needed, this is ${process.version}`;
 }
 
 function buildObstacle(program, home) {

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Entry, EntryKind } from '@bellwether/raft';
 import { StorageError } from '@bellwether/storage';
 import { assert } from '../src/shared/assert.ts';
@@ -143,7 +143,7 @@ describe('a reused read buffer', () => {
     return writer.view();
   }
 
-  it('splits any stream into its frames, however it is chunked', () => {
+  it('splits any stream into its frames, however it is chunked', async () => {
     const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 200_000, max: 700_000 })), {
       maxLength: 12,
     });
@@ -151,7 +151,7 @@ describe('a reused read buffer', () => {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, pieces, (sizes, steps) => {
         const bodies = sizes.map((size, i) => new Uint8Array(size).fill(i + 1));
         // Tiny steps through large frames would take too long.

@@ -1,6 +1,6 @@
 import type { Membership } from '@bellwether/raft';
 import { encodeMembership } from '@bellwether/raft';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CatchUpWatch } from '../src/shared/membership/catch-up-watch.ts';
 import { DeadVoterWatch } from '../src/shared/membership/dead-voter-watch.ts';
@@ -65,14 +65,14 @@ describe('the next step of a membership change', () => {
     expect(isReached(joint, targetOf(1, 2, 3))).toBe(false);
   });
 
-  it('always finishes, never with fewer voters than at its start or end', () => {
+  it('always finishes, never with fewer voters than at its start or end', async () => {
     const id = fc.integer({ min: 1, max: 7 });
     const voters = fc.uniqueArray(id, { minLength: 1 });
     const roles = fc.uniqueArray(fc.tuple(id, fc.constantFrom('voter', 'learner')), {
       minLength: 1,
       selector: ([one]) => one,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(voters, fc.uniqueArray(id), roles, (from, learning, target) => {
         const wanted = target.map(([one, role]) => member(one, role));
         const wantedVoters = wanted.filter(({ role }) => role === 'voter').length;
@@ -240,9 +240,9 @@ describe('members in the log and on the wire', () => {
     expect(decodeMembersMessage(encodeMembersMessage(message))).toEqual(message);
   });
 
-  it('arbitrary bytes are rejected without throwing', () => {
+  it('arbitrary bytes are rejected without throwing', async () => {
     const texts = fc.oneof(fc.json(), fc.string()).map((text) => new TextEncoder().encode(text));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(texts, fc.uint8Array()), (bytes) => {
         expect(decodeMembers(bytes)).toBeUndefined();
         expect(decodeMembersMessage(bytes)).toBeUndefined();

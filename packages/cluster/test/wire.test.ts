@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '@bellwether/raft';
 import { HAND_OVER_REASONS } from '../src/shared/failover/failover.ts';
@@ -250,8 +250,8 @@ describe('messages between peers', () => {
     expect(readMessage(encode(farewell), 1, 2)).toEqual(farewell);
   });
 
-  it('are read as they were written', () => {
-    fc.assert(
+  it('are read as they were written', async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         expect(readMessage(encode(value), 1, 2)).toEqual(value);
       }),
@@ -267,8 +267,8 @@ describe('messages between peers', () => {
     expect(older({ ...response, leaseEndMs: 7 })).toEqual(response);
   });
 
-  it('that are truncated are refused with a typed error', () => {
-    fc.assert(
+  it('that are truncated are refused with a typed error', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (value, cut) => {
         const body = encode(value);
         const short = body.subarray(0, cut % body.length);
@@ -278,8 +278,8 @@ describe('messages between peers', () => {
     );
   });
 
-  it('with unknown trailing fields are read without them', () => {
-    fc.assert(
+  it('with unknown trailing fields are read without them', async () => {
+    await fc.assert(
       fc.property(message, fc.uint8Array({ minLength: 1, maxLength: 50 }), (value, more) => {
         // A later field of the vitals follows the flags of the witness, which are otherwise left out.
         const noWitness = new Uint8Array(value.type === 'Vitals' ? 1 : 0);
@@ -289,8 +289,8 @@ describe('messages between peers', () => {
     );
   });
 
-  it('of an unknown type are skipped', () => {
-    fc.assert(
+  it('of an unknown type are skipped', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 28, max: 255 }), bytes, (code, rest) => {
         expect(readMessage(Buffer.concat([Uint8Array.of(code), rest]), 1, 2)).toBeUndefined();
       }),
@@ -308,8 +308,8 @@ describe('messages between peers', () => {
 });
 
 describe('frames', () => {
-  it('are reassembled however the stream is chunked', () => {
-    fc.assert(
+  it('are reassembled however the stream is chunked', async () => {
+    await fc.assert(
       fc.property(fc.array(message), fc.array(fc.integer({ min: 1, max: 50 })), (values, cuts) => {
         const stream = framesOf(...values);
         const found: PeerMessage[] = [];

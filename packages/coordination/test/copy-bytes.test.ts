@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { copyBytes } from '../src/store/slab.ts';
 
-it('copies every bit, including the patterns of NaN, infinity and -0', () => {
+it('copies every bit, including the patterns of NaN, infinity and -0', async () => {
   const bytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xf0, 0xf7, 0xff), {
     maxLength: 60,
     size: 'max',
@@ -19,5 +19,5 @@ it('copies every bit, including the patterns of NaN, infinity and -0', () => {
     );
     expect([end, ...target]).toEqual([3 + values.length, 5, 5, 5, ...values, 5]);
   });
-  fc.assert(isExact, { numRuns: 2_000 });
+  await fc.assert(isExact, { numRuns: 2_000 });
 });

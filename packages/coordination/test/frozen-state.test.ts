@@ -1,5 +1,5 @@
 import { CreateMode, READ_ACL, OPEN_ACL } from '@bellwether/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { FrozenState } from '../src/frozen-state.ts';
 import type { StoredZnode } from '../src/stored-znode.ts';
@@ -26,7 +26,7 @@ function change(world: World, [kind, path]: readonly [number, string]): void {
 }
 
 describe('a frozen state', () => {
-  it('stays unchanged, parents first, while the tree changes and a snapshot is taken', () => {
+  it('stays unchanged, parents first, while the tree changes and a snapshot is taken', async () => {
     const property = fc.property(changes, changes, (before, meanwhile) => {
       const world = new World();
       for (const each of before) change(world, each);
@@ -53,10 +53,10 @@ describe('a frozen state', () => {
       expect(read(changeSome)).toEqual(atOnce);
       expect(restored(takeSnapshot(snapshot), index).digest()).toBe(digest);
     });
-    fc.assert(property, { seed: 1, numRuns: 50 });
+    await fc.assert(property, { seed: 1, numRuns: 50 });
   });
 
-  it('is independent of another that begins later, or is released earlier', () => {
+  it('is independent of another that begins later, or is released earlier', async () => {
     const contentsOf = (state: FrozenState): string[] =>
       Array.from(state.znodes({} as StoredZnode), (znode) => JSON.stringify(znode));
     const property = fc.property(changes, changes, changes, fc.nat(1), (a, b, c, released) => {
@@ -72,6 +72,6 @@ describe('a frozen state', () => {
       for (const each of a) change(world, each);
       expect(contentsOf(states[0]!.state)).toEqual(states[0]!.contents);
     });
-    fc.assert(property, { seed: 1, numRuns: 50 });
+    await fc.assert(property, { seed: 1, numRuns: 50 });
   });
 });

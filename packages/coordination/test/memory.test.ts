@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OPEN_ACL } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import { DATA_PAGE_BYTES } from '../src/limits.ts';
@@ -43,7 +43,7 @@ describe('the data of znodes', () => {
     expect(store.at(place)!.byteOffset % 4).toBe(0);
   });
 
-  it('never overlaps, whatever is replaced (property)', () => {
+  it('never overlaps, whatever is replaced (property)', async () => {
     const length = fc.oneof(fc.constantFrom(null, 0, 1, 7, 8, 9, 511, 512, 513, 2000), fc.nat(600));
     const steps = fc.array(fc.tuple(fc.nat(11), length), { maxLength: 100, size: 'max' });
     const property = fc.property(steps, (all) => {
@@ -58,7 +58,7 @@ describe('the data of znodes', () => {
         expect(store.lengthAt(places[which]!)).toBe(bytes ?? 0);
       }
     });
-    fc.assert(property, { numRuns: 30, seed: 1 });
+    await fc.assert(property, { numRuns: 30, seed: 1 });
   });
 });
 
@@ -98,7 +98,7 @@ describe('the annex of a znode', () => {
       world.multi(op.setData('/a', 'x'), op.create('/a/b'), op.check('/none', 0)),
   };
 
-  it('preserves the Stat while it grows, in any order (property)', () => {
+  it('preserves the Stat while it grows, in any order (property)', async () => {
     const step = fc.constantFrom('data', 'child', 'acl', 'undone');
     const property = fc.property(fc.array(step, { maxLength: 5 }), (names) => {
       const world = new World();
@@ -117,7 +117,7 @@ describe('the annex of a znode', () => {
         expect(znode.copyStat()).toMatchObject(expected);
       }
     });
-    fc.assert(property, { numRuns: 100, seed: 1 });
+    await fc.assert(property, { numRuns: 100, seed: 1 });
   });
 
   it('is freed when it grows and when its znode is deleted', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OPEN_ACL, OpCode, type MultiOperation } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import type { Outcome } from '../src/outcome.ts';
@@ -93,8 +93,8 @@ function expectSame(world: World, model: Model): void {
 }
 
 describe('the tree', () => {
-  it('agrees with a simple model (property)', () => {
-    fc.assert(
+  it('agrees with a simple model (property)', async () => {
+    await fc.assert(
       fc.property(fc.array(commands, { maxLength: 40 }), (steps) => {
         const world = new World();
         world.openSession();
@@ -112,7 +112,7 @@ describe('the tree', () => {
 });
 
 describe('two coordinators', () => {
-  it('with the same log are equal after every entry, garbage included (property)', () => {
+  it('with the same log are equal after every entry, garbage included (property)', async () => {
     const garbage = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
       fc
@@ -125,7 +125,7 @@ describe('two coordinators', () => {
         .map(([each, length]) => payloadOf(each).slice(0, length)),
     );
     const payloads = fc.oneof({ weight: 3, arbitrary: commands.map(payloadOf) }, garbage);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(payloads, { maxLength: 40 }), (log) => {
         const [one, other] = [new World(), new World()];
         for (const payload of log) {

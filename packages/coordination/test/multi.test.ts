@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ErrorCode,
   NULL_ACL,
@@ -146,8 +146,8 @@ describe('multi', () => {
     fc.tuple(path, fc.constantFrom('abc', 'longer')).map(([p, data]) => op.setData(p, data)),
   );
 
-  it('leaves the state unchanged, however it fails (property)', () => {
-    fc.assert(
+  it('leaves the state unchanged, however it fails (property)', async () => {
+    await fc.assert(
       fc.property(
         fc.array(operation, { maxLength: 8 }),
         fc.array(operation, { maxLength: 8 }),
@@ -166,8 +166,8 @@ describe('multi', () => {
     );
   });
 
-  it('equals its operations applied one by one, if all succeed (property)', () => {
-    fc.assert(
+  it('equals its operations applied one by one, if all succeed (property)', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 10 }), (operations) => {
         const single = new World();
         const good = operations.filter((each) => {

@@ -1,5 +1,5 @@
 import { AddWatchMode, WatcherType, type WatchEventType } from '@bellwether/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WatchTable, type Watcher } from '../src/watch-table.ts';
 import { command, op, RecordingWatcher, takeSnapshot, World } from './world.ts';
@@ -283,8 +283,8 @@ describe('the watch table', () => {
     }),
   );
 
-  it('notifies the same watchers and has the same counts as a naive list (property)', () => {
-    fc.assert(
+  it('notifies the same watchers and has the same counts as a naive list (property)', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const table = new WatchTable();
         const naive = new NaiveWatches();

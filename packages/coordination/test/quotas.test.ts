@@ -1,5 +1,5 @@
 import { ErrorCode, OPEN_ACL } from '@bellwether/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { command, op, RecordingWatcher, restored, takeSnapshot, World } from './world.ts';
 
@@ -126,14 +126,14 @@ describe('the stats of a quota', () => {
     expect(copy.digest()).toBe(world.coordinator.digest());
   });
 
-  it('always equal a count of the subtree (property)', () => {
+  it('always equal a count of the subtree (property)', async () => {
     const path = fc.constantFrom('/a', '/a/b', '/a/b/c', '/a/d', '/x', '/x/y');
     const step = fc.record({
       kind: fc.constantFrom('create', 'setData', 'delete', 'multi' as const),
       path,
       data: fc.string({ maxLength: 5, unit: 'grapheme-ascii' }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
         const world = new World();
         world.create('/a');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ErrorCode, OpCode } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import { SESSION_ADVANCE_MS_MAX, TOUCHED_SESSIONS_MAX } from '../src/limits.ts';
@@ -210,14 +210,14 @@ describe('the session tracker', () => {
     expect(pass(tracker, 20_000)).toEqual([]);
   });
 
-  it('never expires early, and late by no more than a step and a bucket (property)', () => {
+  it('never expires early, and late by no more than a step and a bucket (property)', async () => {
     const step = fc.record({
       elapsedMs: fc.integer({ min: 0, max: 250 }),
       /** Part of the time until the next step. */
       touchedMs: fc.integer({ min: 0, max: 250 }),
       touched: fc.array(fc.integer({ min: 1, max: 4 }), { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const tracker = new SessionTracker();
         const heardMs = new Map<number, number>();
@@ -261,8 +261,8 @@ describe('touched sessions', () => {
     expect(touched.drain()).toBeUndefined();
   });
 
-  it('are empty for a malformed message', () => {
-    fc.assert(
+  it('are empty for a malformed message', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
         expect(decodeTouchedSessions(bytes).length).toBeLessThanOrEqual(bytes.length / 8);
       }),

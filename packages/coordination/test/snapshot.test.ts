@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { READ_ACL } from '@bellwether/protocol';
 import { describe, expect, it } from 'vitest';
 import { Coordinator, SNAPSHOT_CHUNK_BYTES_MAX, SnapshotError } from '../src/index.ts';
@@ -141,7 +141,7 @@ describe('a snapshot', () => {
     expect(restored(second, world.index).digest()).toBe(world.coordinator.digest());
   });
 
-  it('is exact whatever is applied between its slices (property)', () => {
+  it('is exact whatever is applied between its slices (property)', async () => {
     const name = fc.integer({ min: 0, max: 5 }).map((i) => `/dir/n${i}`);
     const step = fc.oneof(
       name.map((path) => (world: World) => world.create(path, 'c', 0)),
@@ -160,7 +160,7 @@ describe('a snapshot', () => {
     );
     const steps = fc.array(step, { maxLength: 12 });
     const fat = 'x'.repeat(SNAPSHOT_CHUNK_BYTES_MAX - 500);
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.array(steps, { maxLength: 6 }), (before, slices) => {
         const world = new World();
         world.create('/dir');
@@ -210,8 +210,8 @@ describe('a corrupt snapshot', () => {
     expect(() => restored([kind], 9)).toThrow(SnapshotError);
   });
 
-  it('is either rejected or restored, and causes no other error (property)', () => {
-    fc.assert(
+  it('is either rejected or restored, and causes no other error (property)', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: chunk!.length - 1 }), fc.nat({ max: 255 }), (at, value) => {
         const damaged = chunk!.slice();
         damaged[at] = value;

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openPlainDatabase, removeDirectory } from '@bellwether/testbed';
+import { DatabaseSync } from 'node:sqlite';
+import { removeDirectory } from '@bellwether/testbed';
 
 export type Description = Readonly<Record<string, string>>;
 
@@ -50,7 +51,7 @@ function rowsOf(file: string): string {
   if (known.has(key)) return known.get(key)!;
   const scratch = fs.mkdtempSync(join(tmpdir(), 'bellwether-rows-'));
   for (const [suffix, bytes] of files) fs.writeFileSync(join(scratch, `copy${suffix}`), bytes);
-  const database = openPlainDatabase(join(scratch, 'copy'));
+  const database = new DatabaseSync(join(scratch, 'copy'));
   try {
     const all = (sql: string) => database.prepare(sql).all();
     database.exec('PRAGMA synchronous = OFF');

@@ -1,6 +1,7 @@
 /* Seeded random operations on the files and databases of a folder. Each is one step of a program. */
 import * as fs from 'node:fs';
-import { openPlainDatabase, type PlainDatabase, RandomSql } from '@bellwether/testbed';
+import { DatabaseSync } from 'node:sqlite';
+import { RandomSql } from '@bellwether/testbed';
 
 const NAMES = ['a', 'b', 'c', 'x-wal', '\u00ff\n'];
 const DATABASES = ['one.db', 'two.db'];
@@ -23,7 +24,7 @@ const SETTINGS = [
 export class RandomProgram {
   readonly steps: string[] = [];
   readonly #random: RandomSql;
-  readonly #connections = new Map<string, PlainDatabase>();
+  readonly #connections = new Map<string, DatabaseSync>();
   /** Files that stay open, and so may only grow. */
   readonly #logs = new Map<number, number>();
   /** A write through a name that is gone before it was ever seen causes no usable event. */
@@ -159,9 +160,9 @@ export class RandomProgram {
     };
   }
 
-  #open(name: string): PlainDatabase {
+  #open(name: string): DatabaseSync {
     if (!this.#connections.has(name)) {
-      const database = openPlainDatabase(`${this.#folder}/${name}`);
+      const database = new DatabaseSync(`${this.#folder}/${name}`);
       this.#connections.set(name, database);
       database.exec('PRAGMA synchronous = OFF');
       if (this.below(3) > 0)

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import {
-  openPlainDatabase,
   SmallDisk,
   titled,
   whyNoFileModes,
@@ -64,7 +64,7 @@ const untilMirrored = (member: Member, source: Member) =>
   expect.poll(() => describeFolder(member.folder)).toEqual(describeFolder(source.folder));
 
 function createDatabase(mode: string) {
-  const database = openPlainDatabase(a.at('app.db'));
+  const database = new DatabaseSync(a.at('app.db'));
   database.exec(`PRAGMA synchronous = OFF; PRAGMA journal_mode = ${mode};
     CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE ballast (v);
     INSERT INTO ballast VALUES (randomblob(${8 * MIB})); PRAGMA wal_checkpoint(TRUNCATE)`);
@@ -171,7 +171,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     database.close();
     await a.replica.convertToWal();
     expect(a.notices.map(({ type }) => type)).toEqual(['slowDatabase', 'converted']);
-    const converted = openPlainDatabase(a.at('app.db'));
+    const converted = new DatabaseSync(a.at('app.db'));
     expect(converted.prepare('PRAGMA journal_mode').all()).toEqual([{ journal_mode: 'wal' }]);
     converted.exec("INSERT INTO t (v) VALUES ('more')");
     await expectCopied();
@@ -317,7 +317,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     onTestFinished(() => void shell.kill());
     await once(shell.stdout, 'data');
     const insertOn = async (member: Member): Promise<unknown> => {
-      const database = openPlainDatabase(member.at('app.db'));
+      const database = new DatabaseSync(member.at('app.db'));
       database.exec("INSERT INTO t (v) VALUES ('row')");
       const [count] = database.prepare('SELECT count(*) AS count FROM t').all();
       database.close();

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StateDamaged } from '@bellwether/cluster';
 import { removeDirectory, titled, whyNoLinux } from '@bellwether/testbed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { BlockFiles } from '../src/state/block-files.ts';
 import { FolderMachine, type Outcome } from '../src/state/machine.ts';
@@ -207,10 +207,10 @@ describe.skipIf(WHY_NOT)(titled('the stored folders', WHY_NOT), () => {
   });
 });
 
-test('the decoder returns what was encoded, or names the fault', () => {
+test('the decoder returns what was encoded, or names the fault', async () => {
   const valid = encode([put('data'), ...file('data/a', 'first'), PUBLISH]);
   const mutation = fc.tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length));
-  fc.assert(
+  await fc.assert(
     fc.property(mutation, ([position, byte, cut]) => {
       const bytes = Buffer.from(valid)
         .fill(byte, position, position + 1)

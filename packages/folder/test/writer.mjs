@@ -1,9 +1,9 @@
 // Writes as fast as it can, and reports each number when its database and files have it.
 import { openSync, renameSync, writeFileSync, writeSync } from 'node:fs';
-import { openPlainDatabase } from '@bellwether/testbed';
+import { DatabaseSync } from 'node:sqlite';
 
 const [folder, settings] = process.argv.slice(2);
-const database = openPlainDatabase(`${folder}/app.db`);
+const database = new DatabaseSync(`${folder}/app.db`);
 const log = settings.includes('files') && openSync(`${folder}/log`, 'a');
 database.exec(`PRAGMA synchronous = OFF; ${settings}`);
 database.exec('CREATE TABLE t (id INTEGER PRIMARY KEY, v, pad)');

@@ -3,7 +3,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { openPlainDatabase, removeDirectory, titled } from '@bellwether/testbed';
+import { DatabaseSync } from 'node:sqlite';
+import { removeDirectory, titled } from '@bellwether/testbed';
 import { describe, expect, test } from 'vitest';
 import { TestCluster, WHY_NO_FOLDERS } from './cluster.ts';
 
@@ -16,7 +17,7 @@ const numberIn = (file: string): number =>
 
 /** Returns the latest number, if the rows are the latest ones without a gap. */
 function checkDatabase(file: string): number {
-  const database = openPlainDatabase(file);
+  const database = new DatabaseSync(file);
   const rows = database
     .prepare('SELECT v FROM t ORDER BY v DESC')
     .all()

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as protocol from '../src/index.ts';
 import { readMultiRequest, writeMultiRequest } from '../src/index.ts';
 import type { JuteReader, JuteWriter } from '../src/index.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   CONTAINER_OWNER,
@@ -32,8 +32,8 @@ function written(write: (writer: JuteWriter) => void): Uint8Array {
 }
 
 describe('numbers', () => {
-  it('writes longs as DataView does, including negative ones', () => {
-    fc.assert(
+  it('writes longs as DataView does, including negative ones', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         const expected = new DataView(new ArrayBuffer(8));
         expected.setBigInt64(0, BigInt(value));
@@ -44,8 +44,8 @@ describe('numbers', () => {
     );
   });
 
-  it('reads a long beyond 2^53 as the nearest number', () => {
-    fc.assert(
+  it('reads a long beyond 2^53 as the nearest number', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         const bytes = new Uint8Array(8);
         new DataView(bytes.buffer).setBigInt64(0, value);
@@ -61,8 +61,8 @@ describe('numbers', () => {
 });
 
 describe('strings', () => {
-  it('encodes as TextEncoder does, including lone surrogates', () => {
-    fc.assert(
+  it('encodes as TextEncoder does, including lone surrogates', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => {
         const bytes = written((writer) => writer.writeString(text));
         expect([...bytes.subarray(4)]).toEqual([...new TextEncoder().encode(text)]);
@@ -75,14 +75,14 @@ describe('strings', () => {
     expect(new JuteReader(bytes).readString()).toBe('a\ufffdb');
   });
 
-  it('decodes valid input of any length as TextDecoder does', () => {
+  it('decodes valid input of any length as TextDecoder does', async () => {
     const unit = fc.constantFrom('a', 'ü', '€', '😀', '\u0000', '\uffff');
     const texts = fc.oneof(
       fc.string({ unit: 'grapheme', maxLength: 200 }),
       fc.string({ unit, minLength: 4000, maxLength: 9000 }),
       fc.nat({ max: 20_000 }).map((length) => 'x'.repeat(length)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const bytes = written((writer) => writer.writeString(text));
         expect(new JuteReader(bytes).readString()).toBe(text);
@@ -91,8 +91,8 @@ describe('strings', () => {
     );
   });
 
-  it('accepts any bytes, and replaces invalid UTF-8 with U+FFFD', () => {
-    fc.assert(
+  it('accepts any bytes, and replaces invalid UTF-8 with U+FFFD', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (body) => {
         const bytes = written((writer) => writer.writeBuffer(body));
         const text = new JuteReader(bytes).readString()!;
@@ -246,11 +246,11 @@ describe('create modes', () => {
 });
 
 describe('the owner of a znode', () => {
-  it('distinguishes containers, TTL nodes and sessions in 64 bits', () => {
+  it('distinguishes containers, TTL nodes and sessions in 64 bits', async () => {
     expect(isContainer(CONTAINER_OWNER)).toBe(true);
     expect(ttlOf(CONTAINER_OWNER)).toBe(0);
     expect(ownerAsNumber(CONTAINER_OWNER)).toBe(-(2 ** 63));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: TTL_MS_MAX }), (ttlMs) => {
         const words = ownerOfTtl(ttlMs);
         const bits =
@@ -260,7 +260,7 @@ describe('the owner of a znode', () => {
         expect(isContainer(words)).toBe(false);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (sessionId) => {
         const words = ownerOfSession(sessionId);
         expect(ownerAsNumber(words)).toBe(sessionId);

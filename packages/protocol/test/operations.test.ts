@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JuteReader, JuteWriter, ProtocolError } from '../src/index.ts';
 import { codecs, fromHex, type Codec } from './codecs.ts';
@@ -33,8 +33,8 @@ for (const codec of codecs) {
       expect(reader.remaining).toBe(0);
     });
 
-    it('round-trips', () => {
-      fc.assert(
+    it('round-trips', async () => {
+      await fc.assert(
         fc.property(codec.arbitrary, fc.nat({ max: 3 }), (value, offset) => {
           const bytes = encode(codec, value);
           const shifted = new Uint8Array(bytes.length + offset);
@@ -57,9 +57,9 @@ for (const codec of codecs) {
       }
     });
 
-    it('either parses or throws ProtocolError if bytes are changed', () => {
+    it('either parses or throws ProtocolError if bytes are changed', async () => {
       const change = fc.tuple(fc.nat({ max: golden.length - 1 }), fc.integer({ min: 0, max: 255 }));
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), (changes) => {
           const bytes = golden.slice();
           for (const [at, value] of changes) bytes[at] = value;

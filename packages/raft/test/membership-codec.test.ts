@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NODE_ID_MAX } from '../src/limits.ts';
 import { decodeMembership, encodeMembership } from '../src/membership-codec.ts';
@@ -26,8 +26,8 @@ const membership = fc
   }));
 
 describe('the data of a membership entry', () => {
-  it('is read back as it was written', () => {
-    fc.assert(
+  it('is read back as it was written', async () => {
+    await fc.assert(
       fc.property(membership, (value) => {
         const decoding = decodeMembership(encodeMembership(value));
         expect(decoding).toEqual({ outcome: 'decoded', membership: value });
@@ -70,13 +70,13 @@ describe('the data of a membership entry', () => {
     expect(decoding).toEqual({ outcome: 'malformed', reason });
   });
 
-  it('arbitrary bytes either round-trip or are reported as malformed', () => {
+  it('arbitrary bytes either round-trip or are reported as malformed', async () => {
     const small = fc.array(fc.integer({ min: 0, max: 4 }), { maxLength: 12 });
     const any = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
       small.map((l) => Uint8Array.from(l)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(any, (data) => {
         const decoding = decodeMembership(data);
         if (decoding.outcome !== 'decoded') return;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LoneNode, entries } from './support/lone-node.ts';
 import { bytes } from './support/render.ts';
@@ -128,8 +128,8 @@ describe('section 5.2: elections', () => {
     expect(lone.log.hardState().vote).toBe(1);
   });
 
-  it('election timeouts cover exactly the configured range', () => {
-    fc.assert(
+  it('election timeouts cover exactly the configured range', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (draw) => {
         const lone = new LoneNode({ random: () => draw });
         const expected = 10 + Math.floor(draw * 10);

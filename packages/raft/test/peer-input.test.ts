@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeMembership } from '../src/membership-codec.ts';
 import type { Message } from '../src/messages.ts';
@@ -103,8 +103,8 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
 describe('arbitrary messages from a peer', () => {
   it.each(['follower', 'preCandidate', 'leader'] as const)(
     'a %s does not throw, and its term and commit never fall',
-    (role) => {
-      fc.assert(
+    async (role) => {
+      await fc.assert(
         fc.property(fc.array(messages, { maxLength: 25 }), (stream) => {
           const lone = new LoneNode({ hardState: { term: 3, vote: 0, commit: 1 }, log: [1, 2, 3] });
           if (role === 'preCandidate') lone.tick(10);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jointValue, majorityValue, majorityVote, voteResult } from '../src/quorum.ts';
 
@@ -34,8 +34,8 @@ const votes = fc
   .map((pairs) => new Map(pairs));
 
 describe('quorum mathematics, against the definitions', () => {
-  it('the majority value is the largest that more than half have reached', () => {
-    fc.assert(
+  it('the majority value is the largest that more than half have reached', async () => {
+    await fc.assert(
       fc.property(values, (list) => {
         expect(majorityValue([...list])).toBe(dumbMajorityValue(list));
       }),
@@ -43,8 +43,8 @@ describe('quorum mathematics, against the definitions', () => {
     );
   });
 
-  it('a joint value is the lesser of both majorities', () => {
-    fc.assert(
+  it('a joint value is the lesser of both majorities', async () => {
+    await fc.assert(
       fc.property(values, values, (incoming, outgoing) => {
         const expected = Math.min(dumbMajorityValue(incoming), dumbMajorityValue(outgoing));
         expect(jointValue([...incoming], [...outgoing])).toBe(expected);
@@ -52,8 +52,8 @@ describe('quorum mathematics, against the definitions', () => {
     );
   });
 
-  it('an election is decided exactly when the open votes can no longer change it', () => {
-    fc.assert(
+  it('an election is decided exactly when the open votes can no longer change it', async () => {
+    await fc.assert(
       fc.property(ids, votes, (voters, cast) => {
         expect(majorityVote(voters, cast)).toBe(dumbVote(voters, cast));
       }),
@@ -61,8 +61,8 @@ describe('quorum mathematics, against the definitions', () => {
     );
   });
 
-  it('a joint election is won in both halves and lost in either', () => {
-    fc.assert(
+  it('a joint election is won in both halves and lost in either', async () => {
+    await fc.assert(
       fc.property(ids, ids, votes, (voters, votersOutgoing, cast) => {
         const halves = [dumbVote(voters, cast), dumbVote(votersOutgoing, cast)];
         const isLost = halves.includes('lost') || voters.length === 0;

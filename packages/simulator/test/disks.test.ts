@@ -21,6 +21,16 @@ it('loses no write in silence on swapped, rolled-back, cloned and deleted disks'
   expect([...seen]).toEqual(expect.arrayContaining(wanted));
 }, 180_000);
 
+it('the only member refuses to start if its durable state was deleted', async () => {
+  const lines: string[] = [];
+  const onLine = (line: string): void => void lines.push(line);
+  const options = { seed: 9_300_006, nodes: 5, faults: ALL_FAULTS, onLine };
+  const { failure, faults } = await simulateAny({ ...options, application: disksApplication() });
+  expect(failure?.error).toBeUndefined();
+  expect(lines.join('\n')).toMatch(/2 can't go on: .* No peer can replace it/);
+  expect(faults.get('blocked')).toBe(1);
+}, 60_000);
+
 it('repeats a run with durable state machines exactly', async () => {
   expect((await run(102)).digest).toBe((await run(102)).digest);
 }, 60_000);

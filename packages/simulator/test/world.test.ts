@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EventQueue } from '../src/event-queue.ts';
 import { RandomSource, World } from '../src/index.ts';
@@ -7,8 +7,8 @@ import { SimulatedThread, ThreadHop } from '../src/thread.ts';
 const newWorld = (): World => new World(new RandomSource(1));
 
 describe('the event queue', () => {
-  it('returns events by time, then in scheduling order', () => {
-    fc.assert(
+  it('returns events by time, then in scheduling order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20)), (times) => {
         const queue = new EventQueue();
         const run = (): void => undefined;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Entry, HardState } from '@bellwether/raft';
 import type { LogStore } from '../src/index.ts';
@@ -180,8 +180,8 @@ const COMMANDS = [
   fc.constant(crash()),
 ];
 
-it('behaves like an array, through reopening and crashes', () => {
-  fc.assert(
+it('behaves like an array, through reopening and crashes', async () => {
+  await fc.assert(
     fc.property(
       fc.commands(COMMANDS, { maxCommands: 80, size: 'max' }),
       fc.integer(),

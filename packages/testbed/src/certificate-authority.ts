@@ -169,7 +169,7 @@ function openssl(
 
 function newKey(): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return privateKey.export({ type: 'pkcs8', format: 'pem' });
 }
 
 function extensionsFor(hosts: readonly string[], { onlyFor }: CertificateTerms): string {

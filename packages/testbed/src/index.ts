@@ -60,14 +60,7 @@ export {
 export { removeDirectory, removeInUse, wipeData } from './directories.ts';
 export { ManagedProcess, type Signal } from './managed-process.ts';
 export { poll } from './poll.ts';
-export {
-  openPlainDatabase,
-  type Operation,
-  type PlainDatabase,
-  PlainSqlite,
-  RandomSql,
-  summaryOf,
-} from './random-sql.ts';
+export { type Operation, PlainSqlite, RandomSql, summaryOf } from './random-sql.ts';
 export { watchResources } from './resources.ts';
 export { Replica } from './replica.ts';
 export { withReplicas, type Member, type MemberPlace, type ReplicaSet } from './replica-set.ts';
@@ -96,3 +89,9 @@ export {
 export { ApiServer, leasePath, whyNoApiServer, type PodAccount } from './api-server.ts';
 export { PostgresServer, whyNoPostgres, type PostgresLogin } from './postgres-server.ts';
 export { stopUnderTraffic } from './http-traffic.ts';
+export {
+  installFromNpm,
+  installOnce,
+  runIn,
+  type NpmProject,
+} from './third-party.ts';

@@ -1,5 +1,5 @@
 /** Seeded random SQL, and one plain SQLite file that says what its results must be. */
-import { createRequire } from 'node:module';
+import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 
 type SqlValue = null | number | bigint | string | Uint8Array;
 
@@ -148,20 +148,6 @@ export class RandomSql {
 /** A statement's changes and rows, or the primary result code of its error. */
 type Expected = { changes: number; rows: unknown[][] } | string;
 
-export interface PlainDatabase {
-  exec(sql: string): void;
-  close(): void;
-  readonly inTransaction?: boolean;
-  readonly isTransaction?: boolean;
-  prepare(sql: string): {
-    readonly reader?: boolean;
-    run(...values: unknown[]): unknown;
-    all(...values: unknown[]): Record<string, unknown>[];
-    safeIntegers?(): void;
-    setReadBigInts?(on: boolean): void;
-  };
-}
-
 const PRIMARY_CODES: Record<number, string> = { 1: 'ERROR', 19: 'CONSTRAINT', 20: 'MISMATCH' };
 
 /** Such as CONSTRAINT, from the error of a driver or an SqlError. */
@@ -182,10 +168,10 @@ export function summaryOf(outcome: Outcome): Expected[] | string {
 
 /** The driver itself, with one SQLite transaction for each operation. */
 export class PlainSqlite {
-  readonly #database: PlainDatabase;
+  readonly #database: DatabaseSync;
 
   constructor(file: string) {
-    this.#database = openPlainDatabase(file);
+    this.#database = new DatabaseSync(file);
     this.#database.exec('PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL');
   }
 
@@ -199,23 +185,18 @@ export class PlainSqlite {
       this.#database.exec('COMMIT');
       return kind === 'script' ? [] : results;
     } catch (error) {
-      if (this.#isInTransaction()) this.#database.exec('ROLLBACK');
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
       return primaryCodeOf(error);
     }
   }
 
   rows(sql: string, params: readonly unknown[] = []): unknown[][] {
     const statement = this.#database.prepare(sql);
-    statement.safeIntegers?.();
-    statement.setReadBigInts?.(true);
+    statement.setReadBigInts(true);
     const values = params.map((value) =>
-      Number.isInteger(value) ? BigInt(value as number) : value,
+      Number.isInteger(value) ? BigInt(value as number) : (value as SQLInputValue),
     );
-    if (statement.reader !== false) {
-      return statement.all(...values).map((row) => Object.values(row).map(simplified));
-    }
-    statement.run(...values);
-    return [];
+    return statement.all(...values).map((row) => Object.values(row).map(simplified));
   }
 
   /** Queries that together return all of the contents. */
@@ -245,28 +226,14 @@ export class PlainSqlite {
     try {
       return this.#run(statement);
     } catch (error) {
-      if (!this.#isInTransaction()) throw error;
+      if (!this.#database.isTransaction) throw error;
       this.#database.exec('ROLLBACK TO s');
       return primaryCodeOf(error);
     }
-  }
-
-  #isInTransaction(): boolean {
-    return this.#database.inTransaction ?? this.#database.isTransaction!;
   }
 }
 
 function simplified(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value);
   return typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;
-}
-
-/** With the driver that this Node.js has. */
-export function openPlainDatabase(file: string): PlainDatabase {
-  type Class = new (file: string) => PlainDatabase;
-  const builtIn = process.getBuiltinModule('node:sqlite') as
-    { DatabaseSync: Class; StatementSync: { prototype: object } } | undefined;
-  const isUsable = builtIn !== undefined && 'setReturnArrays' in builtIn.StatementSync.prototype;
-  const load = createRequire(import.meta.url);
-  return new (isUsable ? builtIn.DatabaseSync : (load('better-sqlite3') as Class))(file);
 }

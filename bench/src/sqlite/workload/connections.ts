@@ -1,5 +1,6 @@
 /* Kysely on each of the systems. */
 import { copyFileSync } from 'node:fs';
+import type { SQLInputValue } from 'node:sqlite';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Sqlite from '@bellwether/sqlite';
@@ -44,6 +45,7 @@ function preparing(pool: Pool): PostgresPool {
   const names = new Map<string, string>();
   const nameOf = (sql: string) => names.get(sql) ?? names.set(sql, `s${names.size}`).get(sql)!;
   return {
+    options: pool.options,
     end: () => pool.end(),
     async connect() {
       const client = await pool.connect();
@@ -70,9 +72,10 @@ export function connectPlain(file: string): Kysely<Tables> {
     const statement = plain.prepare(sql);
     return {
       reader: /^select | returning /.test(sql),
-      all: (values: readonly unknown[]) => statement.all(...values),
-      run: (values: readonly unknown[]) => statement.run(...values),
-      iterate: (values: readonly unknown[]) => statement.all(...values).values(),
+      all: (values: readonly unknown[]) => statement.all(...(values as SQLInputValue[])),
+      run: (values: readonly unknown[]) => statement.run(...(values as SQLInputValue[])),
+      iterate: (values: readonly unknown[]) =>
+        statement.all(...(values as SQLInputValue[])).values(),
     };
   };
   const database = { prepare, close: () => plain.close() };

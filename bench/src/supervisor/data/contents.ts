@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { openWithDriver } from '../../sqlite/reads.ts';
+import { DatabaseSync } from 'node:sqlite';
 import { whole } from '../../table.ts';
 
 export const DATABASE = 'store.db';
@@ -47,7 +47,7 @@ export function fill(folder: string, { database, logMb = 0, files = 0 }: Content
 }
 
 function writeDatabase(file: string, { journal, mb }: NonNullable<Contents['database']>): void {
-  const database = openWithDriver(file);
+  const database = new DatabaseSync(file);
   database.exec(`
     PRAGMA synchronous = OFF;
     CREATE TABLE items (id INTEGER PRIMARY KEY, version INTEGER, body BLOB);

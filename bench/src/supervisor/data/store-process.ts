@@ -6,8 +6,8 @@ import { createWriteStream, existsSync, openSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { pipeline } from 'node:stream/promises';
-import { openWithDriver } from '../../sqlite/reads.ts';
 import { DATABASE, LOG } from './contents.ts';
 
 const BODY = `pid ${process.pid}\n`;
@@ -15,7 +15,7 @@ const LINE = `${'x'.repeat(99)}\n`;
 const inFolder = (name: string): string => join(process.argv[2]!, name);
 
 function openDatabase(): () => void {
-  const database = openWithDriver(inFolder(DATABASE));
+  const database = new DatabaseSync(inFolder(DATABASE));
   database.exec('PRAGMA synchronous = FULL');
   const [last] = database.prepare('SELECT max(id) AS id FROM items').all() as [{ id: number }];
   // An update, so that the file keeps its size.

@@ -125,7 +125,7 @@ export class Authority {
 
 const newKey = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
-const pemOf = (key: KeyObject): string => key.export({ format: 'pem', type: 'pkcs8' }).toString();
+const pemOf = (key: KeyObject): string => key.export({ format: 'pem', type: 'pkcs8' });
 
 /** File names should not contain the colons of IPv6 addresses. */
 const fileNameOf = ({ kind, name }: Subscriber): string =>

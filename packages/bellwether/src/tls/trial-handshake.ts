@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { Duplex, PassThrough } from 'node:stream';
+import { duplexPair } from 'node:stream';
 import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import {
   certificateOf,
@@ -28,9 +28,8 @@ export async function trialHandshake(
   how: Pick<SecureContextOptions, 'ciphers' | 'maxVersion'>,
 ): Promise<Trial> {
   const options = { ...contextOptions(material), ...how, rejectUnauthorized: false };
-  const [up, down] = [new PassThrough(), new PassThrough()];
-  const near = Duplex.from({ readable: down, writable: up }).on('error', () => undefined);
-  const far = Duplex.from({ readable: up, writable: down }).on('error', () => undefined);
+  const [near, far] = duplexPair();
+  for (const end of [near, far]) end.on('error', () => undefined);
   try {
     const [asClient, asServer] = await Promise.all([
       new Promise<Refusal | undefined>((resolve, onFailed) => {

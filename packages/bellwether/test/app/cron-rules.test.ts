@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   claim,
@@ -58,9 +58,9 @@ describe('a schedule', () => {
     expect(ticksOf('30 2 * * *', 'Europe/Berlin', '2026-10-25T01:10Z', 1)).toEqual(['10-26T01:30']);
   });
 
-  it('finds the same latest tick as a walk through all ticks', () => {
+  it('finds the same latest tick as a walk through all ticks', async () => {
     const expressions = fc.constantFrom('*/7 * * * * *', '* * * * * *', '*/5 * * * *', '@hourly');
-    fc.assert(
+    await fc.assert(
       fc.property(expressions, fc.nat(2 * HOUR), fc.nat(2 * MINUTE), (text, fromMs, spanMs) => {
         const { schedule } = rulesOf(text);
         let last: number | undefined;
@@ -135,14 +135,14 @@ describe('the rules of a cron job', () => {
     expect(dueAt(takeOver(daily, hourly, lateMs), hourly, lateMs)).toEqual([24 * HOUR]);
   });
 
-  it('neither repeat a tick nor stay ahead needlessly when the time moves back and forth', () => {
+  it('neither repeat a tick nor stay ahead needlessly when the time moves back and forth', async () => {
     const turn = fc.record({
       overlap: fc.constantFrom('skip', 'wait'),
       missed: fc.constantFrom('skip', 'runOnce'),
       nowMs: fc.nat(HOUR),
       durationMs: fc.nat(3 * MINUTE),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(turn, { maxLength: 60, size: 'max' }), (turns) => {
         let state = takeOver(undefined, rulesOf('* * * * *'), 0);
         const ticks: number[] = [];
@@ -161,7 +161,7 @@ describe('the rules of a cron job', () => {
     );
   });
 
-  it('never claim a tick twice, whatever the clocks, expressions and options of the replicas', () => {
+  it('never claim a tick twice, whatever the clocks, expressions and options of the replicas', async () => {
     const turn = fc.record({
       expression: fc.constantFrom('* * * * * *', '*/2 * * * * *', '*/15 * * * * *'),
       overlap: fc.constantFrom('skip', 'wait', 'allow'),
@@ -169,7 +169,7 @@ describe('the rules of a cron job', () => {
       nowMs: fc.nat(3 * MINUTE),
       durationMs: fc.option(fc.nat(5_000)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(turn, { size: 'medium' }), (turns) => {
         let state: CronState | undefined;
         let lastMs = -Infinity;

@@ -1,5 +1,5 @@
 import { READ_ACL } from '@bellwether/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MapChange, SharedMap } from '../../src/index.ts';
 import {
@@ -334,25 +334,22 @@ describe('model', () => {
   test('three replicas with lagging copies behave like one Map', async () => {
     const apps = await times(3, (i) => replicas.join(`r${i}`));
     let round = 0;
-    const property = fc.asyncProperty(
-      fc.array(turn, { maxLength: 20, size: 'max' }),
-      async (turns) => {
-        const name = `m${round++}`;
-        const model = new Map<string, number>();
-        for (const { replica, fault, steps } of turns) {
-          const map = apps[replica]!.map<number>(name);
-          const other = apps[(replica + 1) % 3]!;
-          const results = await Promise.all(steps.map((one) => run(map, one)));
-          expect(results).toEqual(steps.map((one) => predict(model, one)));
-          for (const { key } of steps) expect(map.get(key)).toBe(model.get(key));
-          if (fault === 7 && !IS_ZOOKEEPER) await replicas.server.dropConnections(other.client);
-          if (fault === 8 && !IS_ZOOKEEPER) await replicas.server.expireSession(other.client);
-          if (fault > 30) expect(await other.map(name).read('a')).toBe(model.get('a'));
-        }
-        const copies = (): unknown[] => apps.map((app) => new Map(app.map(name)));
-        await expect.poll(copies, POLL).toEqual([model, model, model]);
-      },
-    );
+    const property = fc.property(fc.array(turn, { maxLength: 20, size: 'max' }), async (turns) => {
+      const name = `m${round++}`;
+      const model = new Map<string, number>();
+      for (const { replica, fault, steps } of turns) {
+        const map = apps[replica]!.map<number>(name);
+        const other = apps[(replica + 1) % 3]!;
+        const results = await Promise.all(steps.map((one) => run(map, one)));
+        expect(results).toEqual(steps.map((one) => predict(model, one)));
+        for (const { key } of steps) expect(map.get(key)).toBe(model.get(key));
+        if (fault === 7 && !IS_ZOOKEEPER) await replicas.server.dropConnections(other.client);
+        if (fault === 8 && !IS_ZOOKEEPER) await replicas.server.expireSession(other.client);
+        if (fault > 30) expect(await other.map(name).read('a')).toBe(model.get('a'));
+      }
+      const copies = (): unknown[] => apps.map((app) => new Map(app.map(name)));
+      await expect.poll(copies, POLL).toEqual([model, model, model]);
+    });
     await fc.assert(property, { numRuns: Number(process.env['MAP_MODEL_RUNS'] ?? 20) });
   }, 600_000);
 

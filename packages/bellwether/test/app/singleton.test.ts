@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import type { App } from '../../src/app/app.ts';
 import { planRoles } from '../../src/objects/jobs/plan.ts';
@@ -208,8 +208,8 @@ describe('the plan', () => {
   const ids = ['a', 'b', 'c', 'd'];
   const holders = fc.array(fc.constantFrom(...ids, undefined), { maxLength: 20 });
 
-  it('evens the load with the fewest moves, and is stable once carried out', () => {
-    fc.assert(
+  it('evens the load with the fewest moves, and is stable once carried out', async () => {
+    await fc.assert(
       fc.property(holders, (held) => {
         const rolesOf = (owners: readonly (string | undefined)[]) =>
           owners.map((id, i) => ({ name: `${i}`, candidates: ids, contenders: id ? [id] : [] }));

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import express from 'express';
 import { type Options, rateLimit, type Store } from 'express-rate-limit';
-import { Keyv, type KeyvStoreAdapter } from 'keyv';
+import { Keyv } from 'keyv';
+import { Keyv as Keyv5, type KeyvStoreAdapter } from 'keyv-5';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { keyvStore, rateLimitStore } from '../../src/index.ts';
 import { times, useDataReplicas } from './data-replicas.ts';
@@ -57,11 +58,15 @@ describe('express-rate-limit', () => {
   });
 });
 
-describe('Keyv', () => {
+/** The tests use what both versions have. */
+describe.each([
+  [5, Keyv5],
+  [6, Keyv as unknown as typeof Keyv5],
+])('Keyv %i', (version, Cache) => {
   async function open(name: string, namespace: string) {
     const map = (await replicas.join(name)).map('cache');
     const store: KeyvStoreAdapter = keyvStore(map);
-    return { map, keyv: new Keyv({ store, namespace, throwOnErrors: true }) };
+    return { map, keyv: new Cache({ store, namespace, throwOnErrors: true }) };
   }
 
   test('replicas share entries, and clear keeps to its namespace', async () => {
@@ -82,12 +87,13 @@ describe('Keyv', () => {
   test('entries expire, iterate, and have a size limit', async () => {
     const { keyv, map } = await open('a', 'one');
     await Promise.all([keyv.set('short', 1, 50), keyv.set('long', 2), keyv.set('past', 3, -1)]);
-    await expect.poll(() => [...map.keys()], POLL).toEqual(['one:long']);
+    await expect.poll(() => [...map.keys()], POLL).toEqual([version === 5 ? 'one:long' : 'one::long']);
     const entries: unknown[] = [];
-    const iterate = keyv.generateIterator(keyv.store.iterator);
-    for await (const entry of iterate(undefined)) entries.push(entry);
+    if (version === 5) keyv.iterator = keyv.generateIterator(keyv.store.iterator);
+    for await (const entry of keyv.iterator!(undefined)) entries.push(entry);
     expect(entries).toEqual([['long', 2]]);
-    keyv.on('error', () => undefined);
+    // Keyv 6 rejects only if nobody listens.
+    if (version === 5) keyv.on('error', () => undefined);
     await expect(keyv.set('big', 'x'.repeat(300_000))).rejects.toMatchObject({
       code: 'PROPOSAL_TOO_LARGE',
     });

@@ -9,7 +9,7 @@ const PACKAGE = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The package as npm links it: with nothing built, and with more `files`. */
 function launchWith(files: Readonly<Record<string, string>>, version = process.versions.node) {
-  const home = scratchDirectory({ 'package.json': manifestFor('>=20.19'), ...files });
+  const home = scratchDirectory({ 'package.json': '{ "type": "module" }', ...files });
   cpSync(join(PACKAGE, 'bin'), join(home, 'bin'), { recursive: true });
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
@@ -21,8 +21,6 @@ function launchWith(files: Readonly<Record<string, string>>, version = process.v
 
 const asVersion = (version: string): string =>
   `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
-
-const manifestFor = (node: string): string => JSON.stringify({ type: 'module', engines: { node } });
 
 describe('the command that npm links', () => {
   test('exists before anything is built', () => {
@@ -39,11 +37,11 @@ describe('the command that npm links', () => {
   });
 
   test('says which Node.js is needed', () => {
-    const { status, stderr } = launchWith({
-      'package.json': manifestFor('>=99.5'),
-      'dist/cli.js': 'this is no program that an old Node.js could read',
-    });
-    const sentence = `Node.js 99.5 or newer is needed, this is ${process.version}`;
+    const { status, stderr } = launchWith(
+      { 'dist/cli.js': 'this is no program that an old Node.js could read' },
+      '18.20.8',
+    );
+    const sentence = `Node.js 26 or newer is needed, this is ${process.version}`;
     expect({ status, stderr }).toEqual({ status: 1, stderr: `bellwether: ${sentence}\n` });
   });
 
@@ -54,11 +52,11 @@ describe('the command that npm links', () => {
     ['22.11.0', 1],
     ['22.12.0', 0],
     ['24.0.0', 0],
+    ['26.0.0', 0],
   ])('on Node.js %s ends with code %i', (version, code) => {
-    const manifest = readFileSync(join(PACKAGE, 'package.json'), 'utf8');
-    const { status, stderr } = launchWith({ 'package.json': manifest, 'dist/cli.js': '' }, version);
+    const { status, stderr } = launchWith({ 'dist/cli.js': '' }, version);
     expect(status).toBe(code);
-    expect(stderr.includes('20.19 or a later 20.x, or 22.12 or newer')).toBe(code === 1);
+    expect(stderr.includes('Node.js 26 or newer is needed')).toBe(code === 1);
   });
 
   test.each([

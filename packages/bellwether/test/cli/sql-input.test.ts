@@ -1,11 +1,11 @@
 import { sourceOf, statementsOf } from '@bellwether/sqlite/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SqlInput } from '../../src/cli/sql/sql-input.ts';
 
 const PIECES = [...'\';"`[]x/* \n\n;'.split(''), '/*', '*/', '--', ' CREATE TRIGGER t ', '; END;'];
 
-it('finds the statements of a script line by line, as in the whole text', () => {
+it('finds the statements of a script line by line, as in the whole text', async () => {
   const scripts = fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }).map((it) => it.join(''));
   const property = fc.property(scripts, (script) => {
     const [input, whole] = [new SqlInput(), `${script}\n`];
@@ -17,7 +17,7 @@ it('finds the statements of a script line by line, as in the whole text', () => 
       ]),
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 2000 });
+  await fc.assert(property, { seed: 1, numRuns: 2000 });
 });
 
 it.each([

@@ -32,7 +32,7 @@ describe.skipIf(whyNoCertificates() !== undefined)(
       [own, other] = [authority.issue(['ann']), authority.issue(['ben'])];
       const lock = { cipher: 'aes-256-cbc', passphrase: 'secret' };
       const key = createPrivateKey(own.key).export({ type: 'pkcs8', format: 'pem', ...lock });
-      locked = key.toString();
+      locked = key;
     });
 
     function files(): (name: string) => string {

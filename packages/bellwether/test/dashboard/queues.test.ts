@@ -89,7 +89,7 @@ describe('the report of queues', () => {
     await create(upTo(RECIPE_LIMITS.awaitedItemsMax + 1).map((at) => `entries/${entry(at)}`));
     expect((await items()).queue).not.toHaveProperty('oldestMs');
     const oldestMs = visitor.server.consensus.timeMs;
-    await expect.poll(items, { timeout: 15_000 }).toMatchObject({ queue: { oldestMs } });
+    await expect.poll(() => items(), { timeout: 15_000 }).toMatchObject({ queue: { oldestMs } });
   });
 
   it('pages and filters failed items, newest first, without opening a session', async () => {

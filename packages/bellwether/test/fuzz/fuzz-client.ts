@@ -48,7 +48,7 @@ export class FuzzClient {
         this.#socket.destroy();
         reject(error);
       };
-      this.#socket.on('data', (chunk) => this.#onData(chunk));
+      this.#socket.on('data', (chunk: Buffer) => this.#onData(chunk));
       this.#socket.on('error', () => count(this.#counts, 'connections reset'));
       this.#socket.on('connect', () => this.#send(0, 0));
       this.#socket.on('close', () => {

@@ -87,7 +87,7 @@ function answer(pending: Recorded[], reply: Buffer, events: readonly Buffer[]): 
 
 function onFrames(socket: Socket, onFrame: (frame: Buffer) => void): void {
   let bytes = Buffer.alloc(0);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     bytes = Buffer.concat([bytes, chunk]);
     while (bytes.length >= 4) {
       const end = 4 + bytes.readInt32BE();

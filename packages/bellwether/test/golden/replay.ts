@@ -71,7 +71,7 @@ export class Replay {
     this.#bytes = Buffer.alloc(0);
     const socket = connect({ port: this.#port, host: '127.0.0.1', noDelay: true });
     this.#socket = socket;
-    socket.on('data', (chunk) => this.#onData(chunk, socket));
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk, socket));
     socket.on('close', () => this.#onClosed());
     socket.on('error', () => undefined);
   }

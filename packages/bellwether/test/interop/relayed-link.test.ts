@@ -102,7 +102,7 @@ describe.skipIf(SERVER !== 'bellwether' || reason !== undefined)(title, { timeou
 
   it('only pauses the writes at that follower, in every group', async () => {
     onTestFailed(() => console.error(cluster.logs()));
-    await expect.poll(health, PATIENTLY).toMatchObject({ status: 'well' });
+    await expect.poll(() => health(), PATIENTLY).toMatchObject({ status: 'well' });
     await gatherLeaders();
     const clients = await clientsAt(follower);
     const term = await leader.term();
@@ -116,7 +116,7 @@ describe.skipIf(SERVER !== 'bellwether' || reason !== undefined)(title, { timeou
   });
 
   it('is named by health, the metrics and the dashboard', async () => {
-    await expect.poll(health, PATIENTLY).toMatchObject(relayedLink());
+    await expect.poll(() => health(), PATIENTLY).toMatchObject(relayedLink());
     expect(await health('--group', GROUP)).toMatchObject(relayedLink());
     expect(await health()).toMatchObject({ plaintextLinks: [], problems: [{}] });
     const metrics = await (await fetch(urlOf(follower, METRICS_PORT, '/metrics'))).text();
@@ -142,7 +142,9 @@ describe.skipIf(SERVER !== 'bellwether' || reason !== undefined)(title, { timeou
       }
     }
     await cluster.startAll();
-    await expect.poll(health, PATIENTLY).toMatchObject({ ...relayedLink(), problems: [{}] });
+    await expect
+      .poll(() => health(), PATIENTLY)
+      .toMatchObject({ ...relayedLink(), problems: [{}] });
     for (const client of await clientsAt(follower)) {
       expect(await client.setData('/during', 'last')).toMatchObject({ version: 1_001 });
     }
@@ -152,6 +154,6 @@ describe.skipIf(SERVER !== 'bellwether' || reason !== undefined)(title, { timeou
 
   it('is no longer reported after its repair', async () => {
     await heal();
-    await expect.poll(health, PATIENTLY).toMatchObject({ status: 'well', badLinks: [] });
+    await expect.poll(() => health(), PATIENTLY).toMatchObject({ status: 'well', badLinks: [] });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   formatAvailability,
@@ -43,8 +43,8 @@ describe('durations', () => {
     expect(formatDuration(ms)).toBe(text);
   });
 
-  it('never lose more than the last of three digits on the way to a text', () => {
-    fc.assert(
+  it('never lose more than the last of three digits on the way to a text', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 1e-2, max: 1e7, noNaN: true }), (ms) => {
         const parsed = parseDuration(formatDuration(ms).replace(/[ ,]/g, '').replace('days', 'd'));
         expect(Math.abs(parsed! / ms - 1)).toBeLessThan(0.006);

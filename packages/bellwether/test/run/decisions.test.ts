@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DECISION_LIMITS } from '../../src/run/limits.ts';
 import { type Release, World } from './world.ts';
@@ -186,7 +186,7 @@ function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void
 
 // The world checks in every step that no second instance starts, and that no replica exits unasked.
 describe('under random events', () => {
-  it('the program ends up on one replica where it works, and stays there', () => {
+  it('the program ends up on one replica where it works, and stays there', async () => {
     const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
       const world = worldOf(releases, delaysMs);
       for (const step of steps) apply(world, step);
@@ -200,20 +200,20 @@ describe('under random events', () => {
       expect(world.run(60 * MINUTE_MS).starts).toHaveLength(length);
       expect(world.nodes.filter((it) => it.isAsked && !it.isEnded)).toEqual([]);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
-  it('every replica ends once all have been told to stop', () => {
+  it('every replica ends once all have been told to stop', async () => {
     const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
       const world = worldOf(releases, delaysMs);
       for (const step of steps) apply(world, step);
       for (const { index, isAsked } of world.nodes) if (!isAsked) world.signal(index);
       expect(world.run(MINUTE_MS).nodes.filter((it) => !it.isEnded)).toEqual([]);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
-  it('short breaks, and whatever happens to the standbys, restart nothing', () => {
+  it('short breaks, and whatever happens to the standbys, restart nothing', async () => {
     const steps = stepsOf(['signal', 'kill', 'join', 'cut'], 3_000);
     const property = fc.property(delays, steps, (delaysMs, given) => {
       const world = worldOf(GOOD, delaysMs).run(MINUTE_MS);
@@ -222,6 +222,6 @@ describe('under random events', () => {
         if (step.kind === 'cut' || step.node % 3 !== index) apply(world, step);
       expect(startsOf(world.run(MINUTE_MS))).toEqual([index]);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });

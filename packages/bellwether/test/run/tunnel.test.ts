@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { FRAME, Tunnel } from '../../src/run/forward/tunnel.ts';
 
@@ -31,7 +31,7 @@ const writes = fc.array(
 );
 
 it('carries one connection after another, however its bytes are divided', async () => {
-  const property = fc.asyncProperty(fc.array(writes), sizes, async (connections, pieces) => {
+  const property = fc.property(fc.array(writes), sizes, async (connections, pieces) => {
     const [sender, receiver] = [tunnelOf(), tunnelOf()];
     const received: Promise<Buffer>[] = [];
     receiver.tunnel.onControl = () => {
@@ -52,7 +52,7 @@ it('carries one connection after another, however its bytes are divided', async 
   await fc.assert(property);
 });
 
-it('survives any input', () => {
+it('survives any input', async () => {
   const bytes = fc.array(fc.oneof(fc.nat(8), fc.constant(0), fc.nat(255)), { size: 'medium' });
   const property = fc.property(bytes, sizes, (input, pieces) => {
     const { tunnel, socket } = tunnelOf();
@@ -60,7 +60,7 @@ it('survives any input', () => {
     for (const piece of inPieces(Buffer.from(input), pieces))
       expect(() => socket.emit('data', piece)).not.toThrow();
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 it('resets its connection if it closes before the end', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader, type FrameSink } from '../../src/zookeeper/connections/frame-reader.ts';
 
@@ -41,9 +41,9 @@ function split(bytes: Buffer, cuts: readonly number[]): Buffer[] {
 }
 
 describe('FrameReader', () => {
-  it('finds the same frames however the stream is split into chunks', () => {
+  it('finds the same frames however the stream is split into chunks', async () => {
     const contents = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 40 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(contents, fc.array(fc.nat()), (frames, cuts) => {
         const sink = new Collector();
         const reader = new FrameReader(100, sink);
@@ -54,9 +54,9 @@ describe('FrameReader', () => {
     );
   });
 
-  it('buffers frames while the sink is paused, and loses none', () => {
+  it('buffers frames while the sink is paused, and loses none', async () => {
     const contents = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 40 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(contents, fc.array(fc.nat()), (frames, cuts) => {
         const sink = new Collector();
         sink.holdsEach = true;
@@ -72,9 +72,9 @@ describe('FrameReader', () => {
     );
   });
 
-  it('skips an oversized frame except for its header, and loses nothing else', () => {
+  it('skips an oversized frame except for its header, and loses nothing else', async () => {
     const content = fc.string({ unit: 'binary-ascii', minLength: 12, maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(content, { maxLength: 8 }), fc.array(fc.nat()), (frames, cuts) => {
         const sink = new Collector();
         const reader = new FrameReader(10, sink);

@@ -1,5 +1,5 @@
 import { Client } from '@bellwether/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { LocksReport } from '../../src/zookeeper/recipes/locks.ts';
 import { recipeReport } from '../../src/zookeeper/recipes/recipe-reports.ts';
@@ -43,7 +43,7 @@ it('reports since when each holder has its lock, whoever came and left', async (
   };
   try {
     const steps = fc.array(step, { maxLength: 120, size: 'max' });
-    await fc.assert(fc.asyncProperty(steps, check), { seed: 1, numRuns: 40 });
+    await fc.assert(fc.property(steps, check), { seed: 1, numRuns: 40 });
   } finally {
     await client.close();
     await server.stop();

@@ -25,7 +25,7 @@ test.skipIf(whyNoCertificates() !== undefined)(
     const own = authority.issue(['db1.test']);
     const wanting = { requestCert: true, rejectUnauthorized: true, ca: authority.certificate };
     const server = createServer({ ...own, ...wanting }, (socket) => {
-      socket.once('data', (word) => socket.end(`heard ${word}`));
+      socket.once('data', (word) => socket.end(`heard ${String(word)}`));
     });
     onTestFinished(() => void server.close());
     server.listen(0, '127.0.0.1');

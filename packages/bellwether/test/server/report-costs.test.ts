@@ -1,5 +1,5 @@
 import { realTime } from '@bellwether/basics';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
 import { FirstItems } from '../../src/common/first-items.ts';
 import { REPORT_LIMITS } from '../../src/zookeeper/reports/limits.ts';
@@ -7,14 +7,14 @@ import { runPaced, type Steps } from '../../src/zookeeper/reports/pacing.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-it('keeps the first items of any input', () => {
+it('keeps the first items of any input', async () => {
   const property = fc.property(fc.array(fc.nat(50), { size: 'medium' }), (numbers) => {
     const first = new FirstItems<number>(5, (a, b) => a - b);
     for (const number of numbers) first.add(number);
     expect(first.items).toEqual(numbers.toSorted((a, b) => a - b).slice(0, 5));
     expect(first.omitted).toBe(numbers.length - first.items.length);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it('returns to the event loop after each slice of a report', async () => {

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Ring } from '../../src/zookeeper/requests/ring.ts';
 
 describe('Ring', () => {
-  it('is a queue under any sequence of pushes and takes', () => {
-    fc.assert(
+  it('is a queue under any sequence of pushes and takes', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 300 }), (pushes) => {
         const ring = new Ring<number>();
         const model: number[] = [];

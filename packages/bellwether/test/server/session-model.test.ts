@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SessionActor, type Action } from './support/session-actor.ts';
 import { TestServer } from './support/test-server.ts';
@@ -61,5 +61,5 @@ async function run(steps: readonly Step[]): Promise<void> {
 
 it('keeps sessions, their order and their ephemerals through disconnects, reconnects and closes', async () => {
   const steps = fc.array(step, { minLength: 1, maxLength: 8 });
-  await fc.assert(fc.asyncProperty(steps, run), { numRuns: 60 });
+  await fc.assert(fc.property(steps, run), { numRuns: 60 });
 });

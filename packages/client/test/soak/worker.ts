@@ -93,7 +93,7 @@ const TASKS = {
   async close(): Promise<void> {
     await Promise.all(players().map(({ client }) => client.close()));
     // Only this channel may still keep the process alive.
-    setImmediate(() => process.disconnect());
+    setImmediate(() => process.disconnect!());
   },
 };
 

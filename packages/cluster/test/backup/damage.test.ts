@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { backupStoppedNodes, ClusterHost, jsonCodec, jsonRestore } from '@bellwether/cluster';
 import { jsonSnapshot, recoverCluster, type StateMachine } from '@bellwether/cluster';
 import { findFreePorts } from '@bellwether/testbed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { temporaryDirectory } from '../support.ts';
 
@@ -149,7 +149,7 @@ describe('damaged directories', { timeout: 120_000 }, () => {
   it('yield a prefix of the writes, and all of them whenever the report says so', async () => {
     const hit = fc.record({ file: fc.nat(), at: fc.nat(2 ** 20), isRemoved: fc.nat(4) });
     const hits = fc.array(hit, { minLength: 1, maxLength: 6 });
-    const property = fc.asyncProperty(hits, async (all) => {
+    const property = fc.property(hits, async (all) => {
       const node = copyOfNodes();
       for (const { file, at, isRemoved } of all) {
         const files = [1, 2].flatMap((id) => filesIn(node(id)));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DETECTOR_LIMITS, STALL_LIMITS } from '../../src/shared/detection/limits.ts';
 import { RunningClock } from '../../src/shared/detection/running-clock.ts';
@@ -34,8 +34,8 @@ it('tracks tick lateness up to a limit, not counting freezes', () => {
   expect(clock.lateMsMax).toBe(DETECTOR_LIMITS.lateMsMax);
 });
 
-it('never runs backwards, nor faster than the machine', () => {
-  fc.assert(
+it('never runs backwards, nor faster than the machine', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat({ max: 300 }), fc.boolean())), (steps) => {
       const clock = new RunningClock(TICK_MS, 0);
       let nowMs = 0;

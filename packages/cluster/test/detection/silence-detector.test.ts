@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DETECTOR_LIMITS } from '../../src/shared/detection/limits.ts';
 import { SilenceDetector } from '../../src/shared/detection/silence-detector.ts';
@@ -117,8 +117,8 @@ describe('a leader that reports being deaf', () => {
 describe('for any history', () => {
   const intervals = fc.array(fc.double({ min: 0, max: 5_000, noNaN: true }), { maxLength: 50 });
 
-  it('the bound lies between its bounds', () => {
-    fc.assert(
+  it('the bound lies between its bounds', async () => {
+    await fc.assert(
       fc.property(intervals, fc.double({ min: 0, max: 500, noNaN: true }), (given, lateMs) => {
         const { detector, nowMs } = observing(given);
         const boundMs = detector.boundMs(nowMs, lateMs);
@@ -128,8 +128,8 @@ describe('for any history', () => {
     );
   });
 
-  it('a live leader is trusted and a silent one suspected, with doubt in between', () => {
-    fc.assert(
+  it('a live leader is trusted and a silent one suspected, with doubt in between', async () => {
+    await fc.assert(
       fc.property(intervals, fc.array(fc.nat({ max: 1_000 })), (given, silences) => {
         const { detector, nowMs } = observing(given);
         const rank = { heard: 0, doubtful: 1, silent: 2 };
@@ -143,8 +143,8 @@ describe('for any history', () => {
     );
   });
 
-  it('repeated jitter causes no suspicion', () => {
-    fc.assert(
+  it('repeated jitter causes no suspicion', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 380 }), (lateMs) => {
         const { detector, nowMs } = observing([...minutes(1), 50 + lateMs]);
         expect(detector.judge(nowMs + 50 + lateMs, NOT_LATE)).not.toBe('silent');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { STALL_LIMITS } from '../../src/shared/detection/limits.ts';
 import { isFit, stallOf } from '../../src/shared/detection/stall.ts';
@@ -41,10 +41,10 @@ describe('a node', () => {
   });
 });
 
-it('that stalled at the same moment is not fit, however old its vitals are', () => {
+it('that stalled at the same moment is not fit, however old its vitals are', async () => {
   const ageMs = fc.nat({ max: 2 * diskStallMs });
   const kind = fc.constantFrom('flushPendingMs', 'servicePendingMs');
-  fc.assert(
+  await fc.assert(
     fc.property(ageMs, fc.nat({ max: 10_000 }), kind, (age, longer, field) => {
       const stuckMs = Math.max(diskStallMs, serviceStallMs) + longer;
       const pendingMs = Math.max(0, stuckMs - age);

@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   jsonCodec,
@@ -117,31 +117,31 @@ const REFUSED: readonly (readonly [string, unknown])[] = [
 ];
 
 describe('the value helpers', () => {
-  it('restore a state exactly, wherever its chunks are cut', () => {
+  it('restore a state exactly, wherever its chunks are cut', async () => {
     const property = fc.property(value, size, size, (state, chunkChars, cutBytes) => {
       const chunks = chunksOf(state, valueDialect, chunkChars);
       expect(exactly(restored(chunks))).toEqual(exactly(state));
       expect(exactly(restored(cut(Buffer.concat(chunks), cutBytes)))).toEqual(exactly(state));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('decode a command exactly, and encode the copy to the same bytes', () => {
+  it('decode a command exactly, and encode the copy to the same bytes', async () => {
     const codec = valueCodec();
     const property = fc.property(value, (command) => {
       const bytes = codec.encode(command);
       expect(exactly(codec.decode(bytes))).toEqual(exactly(command));
       expect(textOf([codec.encode(codec.decode(bytes))])).toBe(textOf([bytes]));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('write plain JSON as JSON.stringify does', () => {
+  it('write plain JSON as JSON.stringify does', async () => {
     const property = fc.property(json, (plain) => {
       expect(textOf([valueCodec().encode(plain)])).toBe(JSON.stringify(plain));
       expect(textOf(valueSnapshot(plain))).toBe(JSON.stringify(plain));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it('keep the format that is on disk', () => {
@@ -195,20 +195,20 @@ describe('the value helpers', () => {
 });
 
 describe('the json helpers', () => {
-  it('write chunks that the released jsonRestore reads', () => {
+  it('write chunks that the released jsonRestore reads', async () => {
     const property = fc.property(json, size, (state, chunkChars) => {
       const chunks = chunksOf(state, jsonDialect, chunkChars);
       expect(exactly(restoredByRelease(chunks))).toEqual(exactly(state));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('read any JSON text, wherever it is cut', () => {
+  it('read any JSON text, wherever it is cut', async () => {
     const property = fc.property(json, size, fc.nat(2), (state, cutBytes, indent) => {
       const bytes = bytesOf(JSON.stringify(state, undefined, indent));
       expect(exactly(restored(cut(bytes, cutBytes), jsonRestore))).toEqual(exactly(state));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it.each<[string, unknown]>([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameCommand, readFramedCommand } from '../../src/library/embedding/command-frame.ts';
 import { frameSnapshot, SnapshotPieces } from '../../src/library/embedding/snapshot-frames.ts';
@@ -6,10 +6,10 @@ import { hashOf } from '../../src/library/embedding/structural-hash.ts';
 import { LIMITS } from '../../src/shared/limits.ts';
 
 describe('frames', () => {
-  it('give a state machine its commands back', () => {
+  it('give a state machine its commands back', async () => {
     const terms = fc.option(fc.nat(), { nil: undefined });
     const versions = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 2 ** 32 - 1 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), terms, versions, (command, onlyInTerm, version) => {
         const read = readFramedCommand(new Uint8Array(frameCommand(command, onlyInTerm, version)));
         expect(read).toEqual({ onlyInTerm, version, command });
@@ -20,10 +20,10 @@ describe('frames', () => {
     expect(readFramedCommand(Uint8Array.of(9))).toBeUndefined();
   });
 
-  it('give a state machine the chunks of its snapshot back, in pieces that fit', () => {
+  it('give a state machine the chunks of its snapshot back, in pieces that fit', async () => {
     const limit = LIMITS.snapshotChunkBytesMax;
     const sizes = fc.oneof(fc.nat(10), fc.constantFrom(limit - 2, limit - 1, limit, 3 * limit));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sizes, { maxLength: 5 }), (lengths) => {
         const chunks = lengths.map((length, i) => new Uint8Array(length).fill(i + 1));
         const restored: Uint8Array[] = [];
@@ -62,8 +62,8 @@ describe('frames', () => {
 });
 
 describe('the hash of a result', () => {
-  it('is the same for equal values', () => {
-    fc.assert(
+  it('is the same for equal values', async () => {
+    await fc.assert(
       fc.property(fc.anything(), (value) => {
         expect(hashOf(value)).toBe(hashOf(structuredClone(value)));
       }),

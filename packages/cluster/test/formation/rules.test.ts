@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseAnnouncement, type Announcement } from '../../src/service/formation/announcement.ts';
 import { firstStep } from '../../src/service/formation/bootstrap.ts';
@@ -76,7 +76,7 @@ describe('announcements', () => {
     expect(parseAnnouncement(text)).toMatchObject(announcement(1));
   });
 
-  it('are refused, without an exception, if a field has another type', () => {
+  it('are refused, without an exception, if a field has another type', async () => {
     const wrong = fc.oneof(fc.constant(null), fc.constant(-1), fc.constant([[]]), fc.constant(''));
     const keys = [
       ...Object.keys(announcement(1)),
@@ -87,7 +87,7 @@ describe('announcements', () => {
       'cannotLead',
       'recoverAfterMs',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...keys), wrong, fc.json(), (key, value, other) => {
         expect(
           parseAnnouncement(JSON.stringify({ ...announcement(1), [key]: value })),

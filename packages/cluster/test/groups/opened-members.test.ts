@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { awaitsSuccessor, openedMembers } from '../../src/consensus/groups/opened-members.ts';
 import { memberOf } from '../../src/shared/membership/initial-membership.ts';
@@ -64,7 +64,7 @@ it('waits for a successor only if the group needs one, and one may come', () => 
   expect(awaits('voter open votes', 'voter without')).toBe(false);
 });
 
-it('gives votes only to open replicas, keeps the copies, and comes to rest', () => {
+it('gives votes only to open replicas, keeps the copies, and comes to rest', async () => {
   const words = [
     ['voter', 'learner'],
     ['open', 'without', 'down'],
@@ -72,7 +72,7 @@ it('gives votes only to open replicas, keeps the copies, and comes to rest', () 
     ['votes', ''],
   ];
   const node = fc.tuple(...words.map((it) => fc.constantFrom(...it))).map((it) => it.join(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(node, { maxLength: 7 }), fc.constantFrom(1, 2, 3, 5), (nodes, kept) => {
       const [cluster, view] = situation(nodes, kept);
       const ofCluster = cluster.filter(({ role }) => role === 'voter').length;

@@ -1,5 +1,5 @@
 import type { InstallSnapshot, NodeId } from '@bellwether/raft';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { ROUTING_LIMITS } from '../../src/consensus/routing/limits.ts';
 import { decodePacket, decodeReport, encodePacket } from '../../src/consensus/routing/packets.ts';
@@ -303,8 +303,8 @@ describe('a relay that gets a packet from node 1', () => {
   });
 });
 
-it('reads arbitrary bytes as a packet or report, or throws PEER_PROTOCOL', () => {
-  fc.assert(
+it('reads arbitrary bytes as a packet or report, or throws PEER_PROTOCOL', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 120, max: 4 }), (bytes) => {
       for (const decode of [decodePacket, decodeReport]) {
         try {
@@ -317,7 +317,7 @@ it('reads arbitrary bytes as a packet or report, or throws PEER_PROTOCOL', () =>
   );
 });
 
-it('delivers a gapless sequence to senders that resend after each change of route', () => {
+it('delivers a gapless sequence to senders that resend after each change of route', async () => {
   const id = fc.integer({ min: 1, max: 4 });
   const step = fc.record({
     act: fc.constantFrom('cut', 'cut', 'heal', 'close', 'open', 'pause', 'wait'),
@@ -325,7 +325,7 @@ it('delivers a gapless sequence to senders that resend after each change of rout
     b: id,
     ms: fc.constantFrom(10, 50, 150, 170, 400, 5_200),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), (steps) => {
       const mesh = new Mesh(4);
       const [sender, receiver] = [mesh.node(1), mesh.node(2)];

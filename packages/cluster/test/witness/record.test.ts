@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RecordClient } from '../../src/service/witness/record-client.ts';
 import { parseRecord, type WitnessRecord } from '../../src/service/witness/record.ts';
@@ -27,9 +27,9 @@ describe("the witness's record", () => {
     expect(parseRecord(text)).toContain(reason);
   });
 
-  it('never forgets that a node has claimed, however many have', () => {
+  it('never forgets that a node has claimed, however many have', async () => {
     const claimants = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 100, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(claimants, (nodes) => {
         const claims = nodes.reduce(withClaim, noClaims('id'));
         const isKnown = (node: number, at: number) => (claimOf(claims, node) ?? claims.floor) > at;

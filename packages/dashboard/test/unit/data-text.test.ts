@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   base64Of,
@@ -20,8 +20,8 @@ describe('the data of a znode', () => {
     expect(bestForm(Uint8Array.of(0xff, 0x41))).toBe('hex');
   });
 
-  it('comes back as it was written', () => {
-    fc.assert(
+  it('comes back as it was written', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         const bytes = bytesOf(base64Of(text));
         expect(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)).toBe(text);
@@ -30,11 +30,11 @@ describe('the data of a znode', () => {
     );
   });
 
-  it('keeps every digit when JSON is indented', () => {
+  it('keeps every digit when JSON is indented', async () => {
     expect(indented('{"big":12345678901234567890,"none":[],"list":[1.0,{}]}')).toBe(
       '{\n  "big": 12345678901234567890,\n  "none": [],\n  "list": [\n    1.0,\n    {}\n  ]\n}',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.json(), (json) => {
         expect(indented(json)).toBe(JSON.stringify(JSON.parse(json), undefined, 2));
       }),

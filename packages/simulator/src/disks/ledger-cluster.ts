@@ -1,11 +1,13 @@
+import { isClusterError } from '@bellwether/cluster';
 import type { Consensus } from '@bellwether/cluster/internal';
 import { statusOf, type ConsensusDriver } from '@bellwether/cluster/testing';
 import type { NodeId, RaftConfig } from '@bellwether/raft';
-import type { Log } from '@bellwether/storage';
+import { StorageError, type Log } from '@bellwether/storage';
 import type { ServicePlace } from '../application.ts';
 import type { EventLoops } from '../event-loops.ts';
 import { THIS_EDITION } from '../network/edition.ts';
 import { Network } from '../network/network.ts';
+import { DATA_DIRECTORY } from '../node/disk.ts';
 import type { Observer, ProcessId } from '../node/observer.ts';
 import { SimulatedNode } from '../node/simulated-node.ts';
 import type { RandomSource } from '../random.ts';
@@ -34,6 +36,13 @@ interface Replica {
   readonly node: SimulatedNode;
   readonly driver: ConsensusDriver;
   readonly service: LedgerService;
+}
+
+/** The only member has lost its state, and refuses to start. Only a spoiled disk explains that. */
+class OnlyCopyLost extends StorageError {
+  constructor(error: Error) {
+    super('filesLost', DATA_DIRECTORY, 0, error.message);
+  }
 }
 
 /** Nodes that run a ledger in each group, on a network of their own. */
@@ -79,7 +88,12 @@ export class LedgerCluster {
 
   /** True if a node says that it needs an operator. */
   get isBlocked(): boolean {
-    return this.#options.trees.some((_, group) => this.#replicasOf(group).some(isBlocked));
+    const { trees } = this.#options;
+    return this.#isOnlyCopyLost || trees.some((_, at) => this.#replicasOf(at).some(isBlocked));
+  }
+
+  get #isOnlyCopyLost(): boolean {
+    return this.nodes.some(({ refusal }) => refusal instanceof OnlyCopyLost);
   }
 
   /**
@@ -89,7 +103,7 @@ export class LedgerCluster {
    */
   whatIsStuck(mayHalt: boolean): string[] {
     const able = this.nodes.filter(({ refusal }) => refusal === undefined);
-    const isNodeBlocked = this.#replicasOf(DEFAULT_GROUP).some(isBlocked);
+    const isNodeBlocked = this.#isOnlyCopyLost || this.#replicasOf(DEFAULT_GROUP).some(isBlocked);
     return this.#options.trees.flatMap((tree, group) => {
       const replicas = this.#replicasOf(group);
       const serving = replicas.filter(({ driver }) => driver.leadership.isServing);
@@ -165,6 +179,8 @@ export class LedgerCluster {
     const onFatal = (error: Error): void =>
       place.thread.post(0, () =>
         node.process?.consensus.run(() => {
+          const isAlone = this.#replicaOn(node, group)?.driver.hasPeers === false;
+          if (isAlone && isClusterError(error, 'STATE_DAMAGED')) throw new OnlyCopyLost(error);
           throw error.cause ?? error;
         }),
       );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkLinearizability } from '../../src/oracle/linearizability/checker.ts';
 import type { Operation } from '../../src/oracle/linearizability/model.ts';
@@ -153,9 +153,9 @@ function labelled(operation: ZnodeOperation): ZnodeOperation {
 }
 
 describe('the checker agrees with the definition', { timeout: 60_000 }, () => {
-  it('on small random histories', () => {
+  it('on small random histories', async () => {
     let linearizable = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(operations, (history) => {
         const expected = isLinearizableByDefinition(znodeModel, history);
         if (expected) linearizable += 1;
@@ -166,9 +166,9 @@ describe('the checker agrees with the definition', { timeout: 60_000 }, () => {
     expect(linearizable).toBeGreaterThan(200);
   });
 
-  it('when unanswered operations are labelled', () => {
+  it('when unanswered operations are labelled', async () => {
     let linearizable = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(operations, (draft) => {
         const history = draft.map(labelled);
         const expected = isLinearizableByDefinition(znodeModel, history);

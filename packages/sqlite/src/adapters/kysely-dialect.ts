@@ -85,7 +85,7 @@ function guardCallbacks(): void {
 
 class Adapter extends SqliteAdapter {
   /** Without this, Kysely 0.29 sends an SQLite database one query at a time. */
-  get supportsMultipleConnections(): boolean {
+  override get supportsMultipleConnections(): boolean {
     return true;
   }
 

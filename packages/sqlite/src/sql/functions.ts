@@ -1,5 +1,5 @@
 /** Replaces SQLite's clock and random numbers with those of the command. */
-import { type Cipher, createCipheriv, createHash } from 'node:crypto';
+import { type Cipheriv, createCipheriv, createHash } from 'node:crypto';
 import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { SqlValue } from '../types.ts';
@@ -91,7 +91,7 @@ export class DeterministicFunctions implements Clock {
   isClockRefused = false;
   isLocal = false;
   #inputs: Inputs = { index: 0, timeMs: 0, seed: new Uint8Array(0) };
-  #generator: Cipher | undefined;
+  #generator: Cipheriv | undefined;
   /** The generator's latest output, and how much of it has been used. */
   #stream: Buffer = NO_BYTES;
   #usedBytes = 0;

@@ -4,11 +4,11 @@ import {
   DummyDriver,
   type Generated,
   Kysely,
-  type Migration,
   sql,
   SqliteDialect,
 } from 'kysely';
 import { jsonArrayFrom } from 'kysely/helpers/sqlite';
+import type { Migration } from 'kysely/migration';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { batch, compileMigrations, dialect } from '../../src/kysely.ts';
 import { newDataDir, open, sharedDatabase } from './open.ts';

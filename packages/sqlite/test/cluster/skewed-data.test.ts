@@ -1,5 +1,5 @@
 /* A statement that was quick for small tenants must not be trusted for the large one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Database, Queries, Transaction } from '../../src/index.ts';
 import { openConnection } from '../../src/sql/connection.ts';
@@ -74,7 +74,7 @@ it(`stops what a large tenant makes long, and goes on (seed ${SEED})`, async () 
     after: small,
   });
   let bonus = 0;
-  for (const { sql, call, db, before, after } of fc.sample(fc.noBias(histories), {
+  for (const { sql, call, db, before, after } of await fc.sample(fc.noBias(histories), {
     seed: SEED,
     numRuns: RUNS,
   })) {

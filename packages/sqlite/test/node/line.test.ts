@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Line } from '../../src/writes/line.ts';
 
-it('starts waiting writes in the order of their calls, whenever each was blocked', () => {
+it('starts waiting writes in the order of their calls, whenever each was blocked', async () => {
   const check = (numbers: number[]): void => {
     const line = new Line<{ number: number }>();
     for (const number of numbers) line.add({ number });
@@ -11,10 +11,10 @@ it('starts waiting writes in the order of their calls, whenever each was blocked
       started.push(first.number);
     expect(started).toEqual(numbers.toSorted((a, b) => a - b));
   };
-  fc.assert(fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 50 })), check));
+  await fc.assert(fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 50 })), check));
 });
 
-it('keeps its order and its size while items come and give up', () => {
+it('keeps its order and its size while items come and give up', async () => {
   const steps = fc.array(fc.oneof(fc.constant('add' as const), fc.nat(9)), { size: 'large' });
   const check = (all: ('add' | number)[]): void => {
     const line = new Line<{ number: number; bytes: number }>();
@@ -25,5 +25,5 @@ it('keeps its order and its size while items come and give up', () => {
       expect([line.first, line.bytes]).toEqual([items[0], 2 * items.length]);
     }
   };
-  fc.assert(fc.property(steps, check));
+  await fc.assert(fc.property(steps, check));
 });

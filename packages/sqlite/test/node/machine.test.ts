@@ -191,7 +191,7 @@ describe('the files of a database', () => {
       const { frames, backfilled } = machine.state!.store.files.position();
       const isDue = frames * 4096 >= FILE_LIMITS.checkpointAfterBytes;
       const stage = paused ? 'paused' : backfilled > 0 ? 'copied' : isDue ? 'copying' : 'growing';
-      await (stages.has(stage) ? (paused ?? new Promise(setImmediate)) : undefined);
+      await (stages.has(stage) ? (paused ?? new Promise((next) => setImmediate(next))) : undefined);
       if (stages.has(stage)) continue;
       stages.add(stage);
       const [chunks, pinnedRound] = [beginSnapshot(machine), round];

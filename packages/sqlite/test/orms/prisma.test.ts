@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Replica, titled } from '@bellwether/testbed';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -12,10 +11,6 @@ interface Tasks {
   burst(directory: string): number;
   compare(directory: string, format: string): Record<'ours' | 'theirs', Record<string, string>>;
 }
-
-const whyNoReference = existsSync(new URL('../../node_modules/better-sqlite3', PROJECT))
-  ? undefined
-  : "Prisma's adapter needs better-sqlite3, which the checkout builds on Node.js 20";
 
 function run(command: string) {
   // Generating needs no engine. Naming any file keeps Prisma from downloading one.
@@ -69,8 +64,8 @@ describe.skipIf(whyNotInstalled)(
       expect(await startProgram().ask('burst', temporaryDirectory())).toBe(2100);
     });
 
-    it.skipIf(whyNoReference).each(['iso8601', 'unixepoch-ms'])(
-      titled("answers as Prisma's own on an imported file with %s dates", whyNoReference),
+    it.each(['iso8601', 'unixepoch-ms'])(
+      "answers as Prisma's own on an imported file with %s dates",
       async (format) => {
         const { ours, theirs } = await startProgram().ask('compare', temporaryDirectory(), format);
         expect(ours).toEqual(theirs);

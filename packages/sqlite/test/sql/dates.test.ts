@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { SqlCache } from '../../src/sql/cache.ts';
 import { openConnection } from '../../src/sql/connection.ts';
@@ -109,7 +109,7 @@ const args = fc
   .map((it): SqlValue[] => it.flat());
 
 describe('the shortcuts of date functions', () => {
-  it("return SQLite's result or none, whatever the arguments", () => {
+  it("return SQLite's result or none, whatever the arguments", async () => {
     const property = fc.property(
       args,
       mistyped(fc.constant(ALL_FIELDS)),
@@ -118,11 +118,11 @@ describe('the shortcuts of date functions', () => {
           agrees(name, values),
         ) && [ALL_FIELDS, '%s', format].every((it) => agrees('strftime', [it, ...values])),
     );
-    fc.assert(property, { numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
   });
 
-  it("return SQLite's difference of two times, or none", () => {
-    fc.assert(
+  it("return SQLite's difference of two times, or none", async () => {
+    await fc.assert(
       fc.property(time, time, (to, from) => agrees('timediff', [to, from])),
       { numRuns: RUNS },
     );

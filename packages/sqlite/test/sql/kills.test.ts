@@ -5,14 +5,14 @@ import {
   RandomSql,
   summaryOf,
 } from '@bellwether/testbed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ResultSet } from '../../src/types.ts';
 import { ReplicaProcess } from './replica-parent.ts';
 import { temporaryFile } from './replica.ts';
 
 const KILLS = Number(process.env['BELLWETHER_KILLS'] ?? 2);
-const [SEED] = fc.sample(fc.noBias(fc.nat()), 1) as [number];
+const [SEED] = (await fc.sample(fc.noBias(fc.nat()), { numRuns: 1 })) as [number];
 
 /** A replica that has been down needs a peer's snapshot. */
 const retention = { snapshotAfterBytes: 4096, entriesKept: 0, segmentBytes: 8192 };

@@ -1,6 +1,6 @@
 import { type Operation, PlainSqlite, summaryOf, RandomSql } from '@bellwether/testbed';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SqlError } from '../../src/errors.ts';
 import {
@@ -14,7 +14,9 @@ import type { Outcome } from '../../src/sql/writer.ts';
 import type { Statement, Transaction } from '../../src/types.ts';
 import { Replica, temporaryFile } from './replica.ts';
 
-const SEEDS = fc.sample(fc.noBias(fc.nat()), Number(process.env['BELLWETHER_SQL_SEEDS'] ?? 3));
+const SEEDS = await fc.sample(fc.noBias(fc.nat()), {
+  numRuns: Number(process.env['BELLWETHER_SQL_SEEDS'] ?? 3),
+});
 const OPERATIONS = 400;
 
 function caught(tx: Transaction, statements: Statement[]): unknown[] {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandCodec, statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
@@ -98,7 +98,7 @@ describe('a reader', () => {
 });
 
 describe('the command format', () => {
-  it('decodes what it encodes', () => {
+  it('decodes what it encodes', async () => {
     const value = fc.oneof(
       fc.constant(null),
       fc.double({ noNaN: true }),
@@ -107,7 +107,7 @@ describe('the command format', () => {
       fc.uint8Array().map((bytes) => Buffer.from(bytes)),
     );
     const statements = fc.array(fc.record({ sql: fc.string(), values: fc.array(value) }));
-    fc.assert(
+    await fc.assert(
       fc.property(statements, (list) => {
         const command = {
           kind: 'statements',

@@ -114,6 +114,6 @@ function peerTlsOf(flags: AppOptions): DiscoveryOptions['tls'] {
   if (ca === undefined)
     throw new Error("--cert needs --ca, the authority of the replicas' certificates");
   const plain = createPrivateKey({ key: key as string, ...(passphrase && { passphrase }) });
-  const pem = plain.export({ format: 'pem', type: 'pkcs8' }).toString();
+  const pem = plain.export({ format: 'pem', type: 'pkcs8' });
   return { material: { key: pem, cert: cert as string, ca: [ca as string].flat() } };
 }

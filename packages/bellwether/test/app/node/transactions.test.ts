@@ -8,11 +8,11 @@ import {
 } from 'bellwether/sqlite';
 import { startTestApp, type TestApp } from 'bellwether/testing';
 import { type Operation, PlainSqlite, RandomSql, summaryOf } from '@bellwether/testbed';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const FAULTS = Number(process.env['BELLWETHER_KILLS'] ?? 2);
-const [SEED] = fc.sample(fc.noBias(fc.nat()), 1) as [number];
+const [SEED] = (await fc.sample(fc.noBias(fc.nat()), { numRuns: 1 })) as [number];
 const SCHEMA = 'CREATE TABLE serial (position INTEGER PRIMARY KEY, id); CREATE TABLE tally (n)';
 const SHOP = { name: 'shop', migrations: [SCHEMA] };
 

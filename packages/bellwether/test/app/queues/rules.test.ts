@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OrderedNames } from '../../../src/objects/queues/ordered-names.ts';
 import { Picker } from '../../../src/objects/queues/picker.ts';
@@ -22,14 +22,14 @@ const keys = fc.oneof(
 );
 
 describe('the names of items', () => {
-  it('keep all facts, whatever the key', () => {
+  it('keep all facts, whatever the key', async () => {
     const anyFacts = fc.record({
       priority: fc.nat(999),
       key: keys,
       attempts: fc.nat(),
       attemptsMax: fc.constantFrom(1, 1e21, Infinity),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anyFacts, fc.nat(), (facts, number) => {
         expect(factsOf(entryName(facts, number))).toEqual({ ...facts, id: String(number) });
         expect(rankOfEntry(entryName(facts, number))).toBe(
@@ -63,10 +63,10 @@ describe('the names of items', () => {
     ]);
   });
 
-  it("give moves, but no put, a share of the quota's reserve", () => {
+  it("give moves, but no put, a share of the quota's reserve", async () => {
     const shareOf = (name: string): number =>
       reserveShareOf({ path: `/apps/a/queues/q/entries/${name}`, kind: 'persistent', bytes: 9 }, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(keys, (key) => {
         expect(shareOf(entryName({ priority: 1, key }))).toBe(0);
         expect(shareOf(entryName({ priority: 1, key, id: '1', putMs: 1 }))).toBeGreaterThan(0);
@@ -75,12 +75,12 @@ describe('the names of items', () => {
   });
 });
 
-it('OrderedNames behaves as a sorted set', () => {
+it('OrderedNames behaves as a sorted set', async () => {
   const name = fc
     .tuple(fc.nat(1), fc.nat(400), fc.constantFrom(undefined, 'a', 'b'))
     .map(([priority, sequence, key]) => entryName({ priority, key }, sequence));
   const changes = fc.array(fc.tuple(fc.nat(3), name), { minLength: 1_500, maxLength: 2_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (all) => {
       const [names, model] = [new OrderedNames(rankOfEntry, plainEntryName), new Set<string>()];
       for (const [kind, one] of all)
@@ -97,12 +97,12 @@ it('OrderedNames behaves as a sorted set', () => {
   );
 });
 
-it('the index depends only on which znodes exist', () => {
+it('the index depends only on which znodes exist', async () => {
   const change = fc.tuple(
     fc.constantFrom('entries', 'taken', 'runs'),
     fc.constantFrom('add', 'delete'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change), (changes) => {
       const [index, there] = [new QueueIndex(), new Set<string>()];
       for (const [folder, kind] of changes) {

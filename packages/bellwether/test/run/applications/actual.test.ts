@@ -1,12 +1,13 @@
 import { join } from 'node:path';
+import { installFromNpm } from '@bellwether/testbed';
 import { decodeMessages, encodeSyncRequest, type Message } from './actual-protocol.ts';
 import type { Address, Client, Installation } from './application.ts';
 import { call, callForJson, type Fields, json } from './http.ts';
-import { installFromNpm, whyNoCompiler } from './installation.ts';
 import { describeApplication } from './suite.ts';
 
-const VERSION = '26.9.0';
-const PACKAGES = { '@actual-app/sync-server': VERSION, 'better-sqlite3': '12.11.1' };
+const VERSION = '27.1.0';
+const NODE_VERSION = '26.15.1';
+const PACKAGES = { '@actual-app/sync-server': VERSION, 'better-sqlite3': '13.2.0' };
 /** Each has a database, which the server opens for every request. It creates one at the first. */
 const BUDGETS = 8;
 const WRITES_PER_NEW_BUDGET = 60;
@@ -15,7 +16,7 @@ const [FIRST_MS, NEVER_MS] = [Date.UTC(2026, 0), Date.UTC(9999, 0)];
 const timestampOf = (ms: number): string => `${new Date(ms).toISOString()}-0000-0123456789abcdef`;
 
 async function install(): Promise<Installation> {
-  const { node, modules } = await installFromNpm('actual', PACKAGES, ['better-sqlite3']);
+  const { node, modules } = await installFromNpm('actual', NODE_VERSION, PACKAGES);
   const server = join(modules, '@actual-app/sync-server/build/bin/actual-server.js');
   return {
     version: VERSION,
@@ -75,7 +76,6 @@ describeApplication({
   folders: ['data'],
   readyPath: '/health',
   databases: ['account.sqlite'],
-  whyNot: whyNoCompiler(),
   install,
   setUp,
 });

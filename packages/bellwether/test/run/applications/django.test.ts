@@ -1,9 +1,10 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { installOnce, runIn } from '@bellwether/testbed';
 import type { Application, Client, Installation } from './application.ts';
 import { call, callForJson, form, json } from './http.ts';
-import { copyProject, installOnce, runIn } from './installation.ts';
 import { PYTHON } from './integrity.ts';
+import { copyProject } from './projects.ts';
 import { describeApplication } from './suite.ts';
 
 const VERSION = '5.2.20';

@@ -53,6 +53,6 @@ export function json(value: unknown, headers: Fields = {}): Call {
 /** A form with one file. */
 export function form(field: string, name: string, bytes: Buffer): FormData {
   const body = new FormData();
-  body.set(field, new Blob([bytes], { type: 'application/octet-stream' }), name);
+  body.set(field, new Blob([Uint8Array.from(bytes)], { type: 'application/octet-stream' }), name);
   return body;
 }

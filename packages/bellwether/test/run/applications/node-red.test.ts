@@ -1,10 +1,12 @@
 import { join } from 'node:path';
+import { installFromNpm } from '@bellwether/testbed';
 import type { Client, Installation } from './application.ts';
 import { call, callForJson, json } from './http.ts';
-import { copyProject, installFromNpm } from './installation.ts';
+import { copyProject } from './projects.ts';
 import { describeApplication } from './suite.ts';
 
-const VERSION = '5.0.7';
+const VERSION = '5.0.12';
+const NODE_VERSION = '26.15.1';
 
 interface FlowNode {
   readonly type: string;
@@ -13,7 +15,7 @@ interface FlowNode {
 }
 
 async function install(): Promise<Installation> {
-  const { node, modules } = await installFromNpm('node-red', { 'node-red': VERSION });
+  const { node, modules } = await installFromNpm('node-red', NODE_VERSION, { 'node-red': VERSION });
   const command = [node, join(modules, 'node-red/red.js'), '--no-telemetry'] as const;
   return {
     version: VERSION,

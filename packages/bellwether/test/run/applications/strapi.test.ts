@@ -1,11 +1,13 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { installFromNpm } from '@bellwether/testbed';
 import type { Address, Client, Installation } from './application.ts';
 import { call, callForJson, type Fields, form, json } from './http.ts';
-import { copyProject, installFromNpm } from './installation.ts';
+import { copyProject } from './projects.ts';
 import { describeApplication } from './suite.ts';
 
 const VERSION = '5.61.0';
+const NODE_VERSION = '26.15.1';
 const PACKAGES = { '@strapi/strapi': VERSION, 'better-sqlite3': '13.2.0' };
 const MANIFEST = { name: 'notes', dependencies: PACKAGES, strapi: { telemetryDisabled: true } };
 const ADMIN = { firstname: 'Ada', email: 'ada@example.com', password: 'Unchanged-1' };
@@ -17,7 +19,7 @@ interface Note {
 }
 
 async function install(): Promise<Installation> {
-  const { node, modules } = await installFromNpm('strapi', PACKAGES);
+  const { node, modules } = await installFromNpm('strapi', NODE_VERSION, PACKAGES);
   const strapi = join(modules, '@strapi/strapi/bin/strapi.js');
   const variables = ['NODE_ENV=production', 'STRAPI_TELEMETRY_DISABLED=true'];
   return {

@@ -52,7 +52,7 @@ export class TestClient {
 
   constructor(port: number) {
     this.socket = connect({ port, host: '127.0.0.1', noDelay: true });
-    this.socket.on('data', (chunk) => this.#onData(chunk));
+    this.socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     this.socket.on('error', () => undefined);
     this.closed = new Promise((resolve) => {
       this.socket.on('close', () => {

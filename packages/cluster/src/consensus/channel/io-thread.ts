@@ -92,7 +92,7 @@ class IoThread {
     const options = { ...threadOptions(), eval: true, workerData, transferList: [port], name };
     this.#port = port1;
     this.#worker = new Worker(`(${String(serveJobs)})()`, options);
-    this.#worker.on('error', (error) => this.#onFailed(error)).unref();
+    this.#worker.on('error', (error: Error) => this.#onFailed(error)).unref();
   }
 
   get hasFailed(): boolean {

@@ -33,7 +33,7 @@ export class WorkerChannel extends EventLoop implements ConsensusChannel {
     const handlers = new SilenceWatch(given, this);
     const worker = startWorker(this.#options);
     worker.on('message', (message: ToService) => handlers.onMessage(message));
-    worker.on('error', (error) => handlers.onError(error));
+    worker.on('error', (error: Error) => handlers.onError(error));
     worker.on('exit', () => handlers.onExit());
     this.#worker = worker;
     this.#handlers = handlers;

@@ -23,11 +23,13 @@ export class ChannelSocket {
     const take = (bytes: number): void => input.onRead(bytes);
     const onread = {
       buffer: () => input.room(),
-      callback: (bytes: number) => asInput(take, bytes),
+      callback: (bytes: number) => {
+        asInput(take, bytes);
+        return true;
+      },
     };
-    // Node.js supports `onread` here as in connect(), although its types omit it.
     const options = { ...('fd' in source ? source : takeHandle(source.stream)), onread };
-    this.#socket = new FrameSocket(new Socket(options as SocketConstructorOpts), {
+    this.#socket = new FrameSocket(new Socket(options), {
       // Frames arrive through `onread`.
       onFrame: () => undefined,
       onClose: () => handlers.onClose(),
@@ -49,8 +51,8 @@ export class ChannelSocket {
  * Node.js creates the stream to a child, so it cannot be given a read buffer. Its handle can be
  * moved to a socket that can. Nothing has been read yet if the child was spawned in this turn.
  */
-function takeHandle(stream: Socket): { readonly handle: unknown } {
-  const owner = stream as unknown as { _handle: unknown };
+function takeHandle(stream: Socket): Pick<SocketConstructorOpts, 'handle'> {
+  const owner = stream as unknown as { _handle: SocketConstructorOpts['handle'] | null };
   const handle = owner._handle;
   if (handle === null || handle === undefined) throw new Error('the stream is closed');
   owner._handle = null;

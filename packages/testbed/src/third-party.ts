@@ -1,13 +1,14 @@
+/* Installs programs of other makers, in exact versions, and keeps them for later runs. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { isInstalled, removeDirectory } from '@bellwether/testbed';
+import { removeDirectory } from './directories.ts';
 
-/** The applications need a newer Node.js than Bellwether does. This package includes the headers. */
-const NODE = { name: `node-linux-${process.arch}`, version: '22.24.0' };
+/** Node.js as a package, with its headers. */
+const NODE = `node-linux-${process.arch}`;
 const OUTPUT_BYTES_MAX = 64 * 2 ** 20;
 
 export interface NpmProject {
@@ -48,23 +49,20 @@ export async function installOnce(
   return directory;
 }
 
-export function whyNoCompiler(): string | undefined {
-  const missing = ['g++', 'make', 'python3'].find((program) => !isInstalled(program));
-  return missing && `${missing} is not installed (Debian: ${missing})`;
-}
-
 /**
  * Installs packages and a Node.js for them. No install script runs, since those send telemetry and
  * download from elsewhere than the registry.
  *
+ * @param nodeVersion one that these packages support
  * @param compiled the packages that contain no binary
  */
 export async function installFromNpm(
   name: string,
+  nodeVersion: string,
   packages: Readonly<Record<string, string>>,
   compiled: readonly string[] = [],
 ): Promise<NpmProject> {
-  const dependencies = { ...packages, [NODE.name]: NODE.version };
+  const dependencies = { ...packages, [NODE]: nodeVersion };
   const directory = await installOnce(name, dependencies, async (root) => {
     fs.writeFileSync(join(root, 'package.json'), JSON.stringify({ private: true, dependencies }));
     await runIn(root, ['npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund']);
@@ -75,21 +73,16 @@ export async function installFromNpm(
 
 function projectIn(directory: string): NpmProject {
   const modules = join(directory, 'node_modules');
-  return { modules, node: join(modules, NODE.name, 'bin', 'node') };
+  return { modules, node: join(modules, NODE, 'bin', 'node') };
 }
 
 /** Without optimisation, which takes a third of the time. */
 function compile({ node, modules }: NpmProject, name: string): Promise<void> {
   return runIn(join(modules, name), ['npm', 'run', 'build-release'], {
     PATH: `${dirname(node)}${delimiter}${process.env['PATH']}`,
-    npm_config_nodedir: join(modules, NODE.name),
+    npm_config_nodedir: join(modules, NODE),
     CFLAGS: '-O0',
     CXXFLAGS: '-O0',
     JOBS: 'max',
   });
-}
-
-/** Copies a project of `testdata`. */
-export function copyProject(name: string, directory: string): void {
-  fs.cpSync(join(import.meta.dirname, 'testdata', name), directory, { recursive: true });
 }
