@@ -12,8 +12,7 @@ import type { Database, DatabaseOptions, Transactions } from './types.ts';
  * With `app`, it shares the application's node. With only `dataDir`, it is a single node without a
  * network. With the `app` of `connectToCluster`, it starts no replica, and runs its SQL on one.
  *
- * Most programs set only `migrations`, and either `app` with a `name`, or `dataDir`. Before Node.js
- * 22.16, install `better-sqlite3`.
+ * Most programs set only `migrations`, and either `app` with a `name`, or `dataDir`.
  *
  * @throws SqlError DRIVER_MISSING, MIGRATION_CHANGED, or the error of a migration
  * @throws ClusterError BAD_OPTIONS, also for an unusable `importFrom`; as `Cluster.start`

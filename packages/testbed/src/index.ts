@@ -89,9 +89,4 @@ export {
 export { ApiServer, leasePath, whyNoApiServer, type PodAccount } from './api-server.ts';
 export { PostgresServer, whyNoPostgres, type PostgresLogin } from './postgres-server.ts';
 export { stopUnderTraffic } from './http-traffic.ts';
-export {
-  installFromNpm,
-  installOnce,
-  runIn,
-  type NpmProject,
-} from './third-party.ts';
+export { installFromNpm, installOnce, runIn, type NpmProject } from './third-party.ts';

@@ -87,7 +87,9 @@ describe.each([
   test('entries expire, iterate, and have a size limit', async () => {
     const { keyv, map } = await open('a', 'one');
     await Promise.all([keyv.set('short', 1, 50), keyv.set('long', 2), keyv.set('past', 3, -1)]);
-    await expect.poll(() => [...map.keys()], POLL).toEqual([version === 5 ? 'one:long' : 'one::long']);
+    await expect
+      .poll(() => [...map.keys()], POLL)
+      .toEqual([version === 5 ? 'one:long' : 'one::long']);
     const entries: unknown[] = [];
     if (version === 5) keyv.iterator = keyv.generateIterator(keyv.store.iterator);
     for await (const entry of keyv.iterator!(undefined)) entries.push(entry);

@@ -192,7 +192,7 @@ function missing(fault: string, options?: { cause: unknown }): SqlError {
   return new SqlError(
     'DRIVER_MISSING',
     `Node.js ${process.versions.node} has no usable node:sqlite, and ${fault}: ` +
-      `run \`npm install ${ADDON}@${ADDON_MAJOR_MIN}\`, or use Node.js 22.16 or newer`,
+      `run \`npm install ${ADDON}@${ADDON_MAJOR_MIN}\`, or use Node.js 26`,
     options,
   );
 }

@@ -284,7 +284,7 @@ function resolveMembers(settings: Settings): readonly MemberConfig[] {
   return [{ id: settings.nodeId, role: 'voter', host: '127.0.0.1', port: 0, clientPort }];
 }
 
-export function memberOf(peer: PeerSettings): MemberConfig {
+function memberOf(peer: PeerSettings): MemberConfig {
   const { id, host, port, clientPort, priority, zone } = peer;
   return { id, role: peer.role ?? 'voter', host, port, clientPort, priority, zone };
 }
