@@ -13,8 +13,8 @@ import { npmInstall, output, ROOT } from './manifests.ts';
 import { prepared } from './prepared.ts';
 import type { Consumer } from './programs.ts';
 
-/** The ORMs among the optional peer dependencies of `bellwether`. */
-const SQLITE_PEERS = ['drizzle-orm', 'knex', 'kysely'];
+/** The ORMs, and their names in the checkout. Kysely 0.28 is the last with a CommonJS build. */
+const SQLITE_PEERS = { 'drizzle-orm': 'drizzle-orm', knex: 'knex', kysely: 'kysely-0.28' };
 
 /** A directory with nothing in it but what is installed and written there. */
 export class EmptyProject {
@@ -51,17 +51,18 @@ export class EmptyProject {
    * Links a package of another project, as pnpm does.
    *
    * @param place that project's directory
+   * @param alias the package's name there
    */
-  link(name: string, place: string): void {
+  link(name: string, place: string, alias = name): void {
     const link = join(this.directory, 'node_modules', name);
     mkdirSync(dirname(link), { recursive: true });
-    symlinkSync(join(place, 'node_modules', name), link);
+    symlinkSync(join(place, 'node_modules', alias), link);
   }
 
   /** Links the checkout's copies. */
   linkPeers(): void {
-    for (const name of SQLITE_PEERS) {
-      if (!existsSync(join(this.directory, 'node_modules', name))) this.link(name, ROOT);
+    for (const [name, alias] of Object.entries(SQLITE_PEERS)) {
+      if (!existsSync(join(this.directory, 'node_modules', name))) this.link(name, ROOT, alias);
     }
   }
 

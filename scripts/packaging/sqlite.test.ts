@@ -87,13 +87,13 @@ it.each([
   expect(await elsewhere.run(name)).toBe(PRINTED);
 });
 
-it('finds its peers under pnpm, and works with the oldest supported Kysely', async () => {
+it('finds its peers under pnpm, and works with the newest Kysely', async () => {
   const [runtime, user] = [newProject(), newProject()];
   await runtime.install('pnpm@latest');
   const bin = join(runtime.directory, 'node_modules', '.bin');
   // Without hoisting, a package finds only what it declares.
   const options = ['--config.hoist=false', `--store-dir=${join(runtime.directory, 'store')}`];
-  const packages = [tarballOf('bellwether'), 'kysely@0.28', 'drizzle-orm@0.45'];
+  const packages = [tarballOf('bellwether'), 'kysely@latest', 'drizzle-orm@0.45'];
   await output(join(bin, 'pnpm'), ['add', ...options, ...packages], user.directory);
   user.write('main.mjs', compiled());
   expect(await user.run('main.mjs')).toBe(PRINTED);

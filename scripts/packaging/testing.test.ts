@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { output, ROOT } from './manifests.ts';
@@ -101,8 +101,13 @@ describe('bellwether/testing, installed', () => {
       const ${HELPERS} = await import('bellwether/testing');
       const ${CODECS} = await import('bellwether');${WITH_FAKE_TIMERS}`,
     );
-    const args = ['node_modules/vitest/vitest.mjs', 'run', '.vitest.', '--reporter=json', TIMEOUT];
-    const report = await output(process.execPath, args, directory);
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '.vitest.', TIMEOUT];
+    await output(
+      process.execPath,
+      [...args, '--reporter=json', '--outputFile=report.json'],
+      directory,
+    );
+    const report = readFileSync(join(directory, 'report.json'), 'utf8');
     expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: 3 });
   });
 
