@@ -1,6 +1,6 @@
 module bellwether.example/agents
 
-go 1.25.5
+go 1.27
 
 require (
 	github.com/influxdata/telegraf v1.37.2
@@ -9,7 +9,7 @@ require (
 	go.opentelemetry.io/collector/consumer v1.52.0
 	go.opentelemetry.io/collector/pdata v1.52.0
 	go.opentelemetry.io/collector/receiver/receivertest v0.146.1
-	go.uber.org/zap v1.27.1
+	go.uber.org/zap v1.28.0
 )
 
 require (
