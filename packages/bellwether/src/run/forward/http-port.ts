@@ -55,6 +55,8 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
       requireHostHeader: false,
       keepAlive: true,
       keepAliveInitialDelay: FORWARD_LIMITS.keepAliveMs,
+      // Node.js 26 parses the body of an upgrade, so such a request could not be read again below.
+      shouldUpgradeCallback: (request) => !hasBody(request),
     },
     oneAtATime(forward),
   );
