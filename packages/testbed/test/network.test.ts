@@ -1,6 +1,13 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -121,8 +128,8 @@ describe.skipIf(reason !== undefined)(title, () => {
   });
 
   it('runs the requested process directly', () => {
-    const comm = readFileSync(`/proc/${servers[0]?.pid}/comm`, 'utf8');
-    expect(comm.trim()).toBe('node');
+    const program = readlinkSync(`/proc/${servers[0]?.pid}/exe`);
+    expect(program).toBe(process.execPath);
   });
 
   it('coexists with another network that has its own hosts', async () => {
