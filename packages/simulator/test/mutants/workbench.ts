@@ -140,6 +140,9 @@ export class Workbench {
         cpSync(join(from, item), join(to, item), { recursive: true, preserveTimestamps: true });
       }
     }
+    // npm puts a dependency here if the root has another version of it.
+    const own = join(from, 'node_modules');
+    if (existsSync(own)) symlinkSync(own, join(to, 'node_modules'));
   }
 
   #addRunner(): void {
