@@ -19,7 +19,8 @@ const run = (program, ...args) =>
 
 function makeBase(directory) {
   const archive = join(directory, 'base.tar');
-  run('mmdebstrap', '--quiet', '--variant=minbase', 'bookworm', archive);
+  // Node.js links to libatomic.
+  run('mmdebstrap', '--quiet', '--variant=minbase', '--include=libatomic1', 'bookworm', archive);
   const container = run('buildah', 'from', 'scratch');
   run('buildah', 'add', '--quiet', container, archive, '/');
   const node = realpathSync(process.execPath);
