@@ -71,7 +71,8 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     // Node.js cannot hand over a connection on which an earlier response is still being sent.
     if (Reflect.get(socket, '_httpMessage')) return void socket.destroy();
     if (head.length > 0) socket.unshift(head);
-    // Inside HTTP/2, a client could state any address.
+    // Inside HTTP/2, a client could state any address. A request with a body gets here only on a
+    // Node.js without `shouldUpgradeCallback`.
     if (/h2/i.test(request.headers.upgrade!) || hasBody(request)) {
       socket.unshift(withoutUpgrade(request));
       return void server.emit('connection', socket);
