@@ -1,5 +1,5 @@
 /* The systems that run the shop, and their seeded data. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtFile, type Checkout } from '../../checkout.ts';
 import { say } from '../../program.ts';
@@ -17,8 +17,11 @@ export interface Places {
 
 function systemOf(checkout: Checkout): System {
   const bundle = builtFile(checkout, 'packages/bellwether/bundle');
-  const kysely = builtFile(checkout, 'node_modules/kysely/dist/esm/index.js');
-  return { kind: 'bellwether', bundle, kysely };
+  // The path of Kysely's ES module depends on its version.
+  const kysely = builtFile(checkout, 'node_modules/kysely');
+  const manifest = readFileSync(join(kysely, 'package.json'), 'utf8');
+  const { module } = JSON.parse(manifest) as { module: string };
+  return { kind: 'bellwether', bundle, kysely: join(kysely, module) };
 }
 
 function seedFile(directory: string, rows: number) {
