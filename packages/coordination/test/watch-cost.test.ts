@@ -100,7 +100,7 @@ describe('the memory per watch', () => {
     return process.memoryUsage().heapUsed;
   }
 
-  /** The paths of existing znodes, whose strings the watches share. */
+  /** Created first, so that the strings are not counted. */
   const paths = Array.from({ length: MANY }, (_, i) => `/n${String(i).padStart(7, '0')}`);
 
   it.each([
