@@ -47,6 +47,8 @@ export interface Backend extends CrashBackend {
   readonly failure?: Error | undefined;
   /** True while an embedded node knows that it cannot reach a majority. */
   readonly hasNoMajority?: boolean;
+  /** With fewer replicas than this, graceful stops have ended the majority. */
+  readonly stayingMin?: number;
   /** The metrics and the dashboard of the embedded server, while one runs. */
   readonly routes?: ServerRoutes | undefined;
   /** Its backups, likewise. */

@@ -23,6 +23,8 @@ export const DECISION_LIMITS = {
   rankMs: 500,
   /** A standby waits this long after its stop signal to learn whether the active one has one too. */
   togetherMs: 500,
+  /** A majority that outlasts a replica's exit by this long has not depended on that replica. */
+  exitMs: 10_000,
   /** The program serves again if its requests have not ended by then, and moves when they have. */
   firstDrainMs: 400,
   /** The least time for the requests that have begun meanwhile. */

@@ -150,7 +150,8 @@ export class Supervisor {
 
   #look(): void {
     const { record, own } = this;
-    const candidates = replicasOf(this.#parts.app);
+    const { app } = this.#parts;
+    const candidates = replicasOf(app);
     // The replica whose folder an operator has chosen must have the program to adopt it.
     const chosen = candidates.find((it) => it.data?.isChosen && isSound(it) && !it.stage);
     const switchover = chosen
@@ -159,7 +160,7 @@ export class Supervisor {
     this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
-      view: { candidates, switchover, isConnected: this.#isConnected },
+      view: { candidates, switchover, isConnected: this.#isConnected, stayingMin: app.stayingMin },
     });
   }
 
@@ -310,6 +311,7 @@ export class Supervisor {
     const { name } = this.#parts.app.replica;
     if (cause.type === 'failed') return `on ${name} it ${cause.failure.message}`;
     if (cause.type === 'expiring') return `${name} was paused or had no majority`;
+    if (cause.type === 'shutdown') return 'too many replicas were told to stop for a majority';
     if (cause.type === 'diskFault') return `the disk of ${name} was ${this.#diskFault}`;
     return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
   }

@@ -172,6 +172,15 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     expect(await get('farewell')).toBe(`c ${pid}`);
   });
 
+  it('keeps that too when the replicas are stopped one after the other', async () => {
+    const { pid } = await a.instance();
+    for (const it of [b, c]) await it.stop();
+    for (const it of [b, c]) it.start();
+    await a.instance();
+    expect(await get('farewell')).toBe(`a ${pid}`);
+    expect(a.output).not.toMatch(/programLostLease|could not be replicated/);
+  });
+
   it("makes the active replica the leader of the folder's group", async () => {
     for (const replica of [b, a]) {
       await switchTo(replica);

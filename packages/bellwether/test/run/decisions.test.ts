@@ -146,6 +146,56 @@ describe('a planned move', () => {
   });
 });
 
+describe('replicas that are stopped one after the other', () => {
+  const untilEnded = (world: World, index: number): void => {
+    world.signal(index);
+    for (let step = 0; step < 20_000 && !world.nodes[index]!.isEnded; step++) world.run(5);
+    expect(world.nodes[index]!.isEnded).toBe(true);
+  };
+
+  function withOneStopped(releases = GOOD, first = 1): World {
+    const world = runningOnFirst(releases);
+    world.stayingMin = 2;
+    untilEnded(world, first);
+    expect(world.run(MINUTE_MS).active).toBeDefined();
+    return world;
+  }
+
+  it.each([
+    [0, 1],
+    [0, 2],
+    [1, 0],
+    [1, 2],
+  ])('keep the majority until the program has ended: %d, then %d', (first, second) => {
+    const world = withOneStopped(['good', 'stubborn', 'stubborn'], first);
+    untilEnded(world, second);
+    const { length } = world.starts;
+    expect(world.nodes.filter((it) => it.hasProgram || it.tenure !== undefined)).toEqual([]);
+    expect(world.run(DECISION_LIMITS.exitMs - 100).starts).toHaveLength(length);
+  });
+
+  it('start the program again as soon as one of them is back', () => {
+    const world = withOneStopped();
+    untilEnded(world, 2);
+    world.run(100).join(1, 'good');
+    expect(world.run(1_000).active).toBeDefined();
+  });
+
+  it('start it again if the majority has not ended after all', () => {
+    const world = withOneStopped();
+    untilEnded(world, 2);
+    expect(world.run(DECISION_LIMITS.exitMs + 1_000).active?.index).toBe(0);
+  });
+
+  it('keep the last good release running', () => {
+    const world = runningOnFirst(['good', 'crashes', 'crashes']);
+    world.stayingMin = 2;
+    world.signal(0);
+    untilEnded(world.run(MINUTE_MS), 1);
+    expect(world.run(MINUTE_MS).active?.index).toBe(0);
+  });
+});
+
 const release = fc.constantFrom<Release>('good', 'good', 'crashes', 'hangs', 'stubborn');
 const delays = fc.array(fc.constantFrom(1, 5, 30, 200, 700), { minLength: 1, maxLength: 7 });
 const stepsOf = <Kind extends string>(kinds: readonly Kind[], cutMsMax: number) =>
@@ -164,11 +214,14 @@ const anySteps = stepsOf(
   15_000,
 );
 const anyReleases = fc.array(release, { minLength: 2, maxLength: 5 });
+const anyWorld = fc.tuple(anyReleases, delays, fc.integer({ min: 1, max: 3 }));
 type Step = typeof anySteps extends fc.Arbitrary<(infer One)[]> ? One : never;
 
-function worldOf(releases: readonly Release[], delaysMs: readonly number[]): World {
+function worldOf(releases: readonly Release[], delaysMs: readonly number[], stayingMin = 1): World {
   let next = 0;
-  return new World(releases, () => delaysMs[next++ % delaysMs.length]!);
+  const world = new World(releases, () => delaysMs[next++ % delaysMs.length]!);
+  world.stayingMin = stayingMin;
+  return world;
 }
 
 function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void {
@@ -187,8 +240,8 @@ function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void
 // The world checks in every step that no second instance starts, and that no replica exits unasked.
 describe('under random events', () => {
   it('the program ends up on one replica where it works, and stays there', async () => {
-    const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
-      const world = worldOf(releases, delaysMs);
+    const property = fc.property(anyWorld, anySteps, (given, steps) => {
+      const world = worldOf(...given);
       for (const step of steps) apply(world, step);
       for (const { index } of world.nodes) world.setDiskFull(index, false);
       for (const { index } of world.nodes) world.setObstacle(index, false);
@@ -204,8 +257,8 @@ describe('under random events', () => {
   });
 
   it('every replica ends once all have been told to stop', async () => {
-    const property = fc.property(anyReleases, delays, anySteps, (releases, delaysMs, steps) => {
-      const world = worldOf(releases, delaysMs);
+    const property = fc.property(anyWorld, anySteps, (given, steps) => {
+      const world = worldOf(...given);
       for (const step of steps) apply(world, step);
       for (const { index, isAsked } of world.nodes) if (!isAsked) world.signal(index);
       expect(world.run(MINUTE_MS).nodes.filter((it) => !it.isEnded)).toEqual([]);

@@ -46,6 +46,7 @@ export class World {
   readonly nodes: Node[] = [];
   readonly starts: Start[] = [];
   nowMs = 0;
+  stayingMin = 1;
   readonly #delayMs: () => number;
   readonly #isAlone: boolean;
   readonly #standings = new Map<Node, Standing>();
@@ -118,7 +119,8 @@ export class World {
     during((5 / 6) * LEASE_MS, () => this.#step(node, { type: 'expiring' }));
     during(LEASE_MS, () => {
       if (node.hasProgram) this.#crash(node);
-      this.#step(node, { type: 'view', view: { candidates: [], isConnected: false } });
+      const view = { candidates: [], isConnected: false, stayingMin: this.stayingMin };
+      this.#step(node, { type: 'view', view });
     });
     during(1.07 * LEASE_MS, () => this.#expel(node));
     this.#after(durationMs, () => {
@@ -276,7 +278,8 @@ export class World {
       this.#after(this.#delayMs(), () => {
         if (node.cutSinceMs !== undefined) return;
         const candidates = this.#members.map((it) => ({ ...this.#standings.get(it)!, id: it.id }));
-        const view = { candidates, switchover: this.#switchover, isConnected: true };
+        const [switchover, stayingMin] = [this.#switchover, this.stayingMin];
+        const view = { candidates, switchover, isConnected: true, stayingMin };
         this.#step(node, { type: 'view', view });
       });
     }

@@ -10,6 +10,7 @@ import {
   silenceOf,
   failuresTolerated,
   type GroupVoters,
+  votersNeeded,
   managedNodeOf,
   MaterialWatch,
   type NodeSetup,
@@ -69,6 +70,7 @@ export class EmbeddedBackend implements Backend {
   #starting: Promise<unknown> | undefined;
   /** Replaced when the cluster restarts from its survivors. */
   #server: EmbeddedServer | undefined;
+  #votersKept = 1;
   #removeExitHook: (() => void) | undefined;
   #hasJoined = false;
   #isAccepting = false;
@@ -222,6 +224,11 @@ export class EmbeddedBackend implements Backend {
 
   get hasNoMajority(): boolean {
     return this.#majority.isLost;
+  }
+
+  get stayingMin(): number {
+    const voters = this.#server?.replica.status?.raft.membership.voters.length ?? 1;
+    return votersNeeded(Math.min(voters, this.#votersKept));
   }
 
   get hasLeader(): boolean {
@@ -399,6 +406,7 @@ export class EmbeddedBackend implements Backend {
       onFatal,
     });
     this.#server = server;
+    this.#votersKept = voters?.kept ?? 1;
     await server.start();
     if (setup.start === 'founds') await server.seed(predecessor, tokenFloor);
     await server.listen();

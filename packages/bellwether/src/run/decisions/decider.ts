@@ -1,6 +1,7 @@
 import { assert } from '../../common/assert.ts';
 import { DECISION_LIMITS } from '../limits.ts';
 import type { Cause, Effect, Failure, RunEvent, View } from './events.ts';
+import { Shutdown } from './shutdown.ts';
 import {
   type Candidate,
   isAvailable,
@@ -70,6 +71,7 @@ interface Tenure {
  */
 export class Decider {
   readonly #settings: DeciderSettings;
+  readonly #shutdown = new Shutdown();
   #phase: Phase = standby();
   #view: View | undefined;
   #tenure: Tenure | undefined;
@@ -105,6 +107,7 @@ export class Decider {
     const { name } = this.#phase;
     // Announcing a lock that arrived too late would make the successor withdraw in turn.
     const isUnused = name === 'releasing' && !this.#tenure!.hasStarted;
+    const isExiting = this.#stop !== 'none' && !this.#isFallback && this.#tenure === undefined;
     return {
       stage: isUnused ? undefined : STAGES[name],
       isSettling: name === 'settling',
@@ -114,6 +117,7 @@ export class Decider {
       token: this.#tenure?.token,
       isLeaving: this.#stop !== 'none',
       isFallback: this.#isFallback,
+      stayingMin: isExiting ? this.#view?.stayingMin : undefined,
       hasRun: this.#hasRun,
       failure: this.#failed?.last.message,
       lastTenure: this.#lastTenure,
@@ -284,7 +288,7 @@ export class Decider {
     // Its own entry counts too, so that a replica that has just yielded has no head start.
     const isVacant = this.#view?.candidates.every((it) => it.stage === undefined) === true;
     phase.vacantSinceMs = isVacant ? (phase.vacantSinceMs ?? this.#nowMs) : undefined;
-    const rank = isVacant ? this.#rank() : -1;
+    const rank = !this.#isShuttingDown() && isVacant ? this.#rank() : -1;
     // In a slow cluster, one that keeps giving the program up must not keep overtaking the others.
     const turns = 1 + (this.#failed?.count ?? 0) + this.#turnsUnfit;
     const waitMs = rank * Math.min(rankMs * turns, backOffMsMax);
@@ -298,10 +302,11 @@ export class Decider {
     this.#effects.push({ type: 'exit', exitCode: this.#exitCode });
   }
 
-  /** When all stop together, the program needs a majority until it has ended. */
+  /** When the whole cluster stops, the program needs a majority until it has ended. */
   #isNeeded(): boolean {
     const holder = this.#others().find((it) => it.stage !== undefined);
     if (holder === undefined) return false;
+    if (this.#isShuttingDown()) return true;
     const isEnding =
       holder.isLeaving && (holder.isSettling || ['draining', 'stopping'].includes(holder.stage!));
     return isEnding || !this.#isDue(this.#askedMs + DECISION_LIMITS.togetherMs);
@@ -312,6 +317,7 @@ export class Decider {
     if (this.#tenure.isExpiring) return { type: 'expiring' };
     const mustStay = this.#hasTakenBack && this.#hasStayingPeer() && !this.#others().some(isSound);
     if (this.#stop !== 'none' && !mustStay) return { type: 'leaving' };
+    if (this.#isShuttingDown()) return { type: 'shutdown' };
     if (this.#hasDiskFault && this.#others().some(isSound)) return { type: 'diskFault' };
     const isAsked = this.#view?.switchover?.tenure === this.#tenure.number;
     return isAsked ? { type: 'switchover' } : undefined;
@@ -327,7 +333,7 @@ export class Decider {
   #drain(cause: Cause): void {
     if (cause.type === 'expiring') return this.#terminate(cause);
     // Without a successor, the requests that a further round would admit could only be cut off.
-    const name = this.#hasStayingPeer() ? 'firstDrain' : 'draining';
+    const name = this.#hasStayingPeer() && cause.type !== 'shutdown' ? 'firstDrain' : 'draining';
     const sinceMs = this.#nowMs;
     this.#phase = { name, cause, sinceMs, untilMs: sinceMs + this.#settings.drainTimeoutMs };
     this.#effects.push({ type: 'drain', cause });
@@ -372,6 +378,10 @@ export class Decider {
     return this.#view?.isConnected
       ? this.#view.candidates.filter(({ id }) => id !== this.#settings.id)
       : [];
+  }
+
+  #isShuttingDown(): boolean {
+    return !this.#isDue(this.#shutdown.endMs([this.standing, ...this.#others()], this.#nowMs));
   }
 
   #hasStayingPeer(): boolean {

@@ -9,6 +9,8 @@ export interface View {
   readonly switchover?: { readonly tenure: number; readonly to: string } | undefined;
   /** False after a long time without a majority. */
   readonly isConnected: boolean;
+  /** The replicas that must stay for a majority when the others stop. */
+  readonly stayingMin: number;
 }
 
 export type RunEvent =
@@ -44,7 +46,7 @@ export interface Failure {
 
 /** Why the program is stopped. */
 export type Cause =
-  | { readonly type: 'leaving' | 'switchover' | 'diskFault' | 'expiring' }
+  | { readonly type: 'leaving' | 'switchover' | 'diskFault' | 'shutdown' | 'expiring' }
   | { readonly type: 'failed'; readonly failure: Failure };
 
 export type Effect =

@@ -27,6 +27,8 @@ export interface Standing {
   readonly isLeaving: boolean;
   /** It is leaving, but takes the program back if no other replica can start it. */
   readonly isFallback: boolean;
+  /** Present when it is about to exit. That ends the majority, unless this many replicas stay. */
+  readonly stayingMin?: number | undefined;
   /** The program has been ready there at some time. */
   readonly hasRun: boolean;
   /** The program's latest failure there, until a stable run. */
@@ -39,8 +41,9 @@ export interface Candidate extends Standing {
   readonly id: string;
 }
 
-export const isAvailable = (it: Standing): boolean =>
-  (!it.isLeaving || it.isFallback) && it.obstacle === undefined;
+export const isStaying = (it: Standing): boolean => !it.isLeaving || it.isFallback;
+
+export const isAvailable = (it: Standing): boolean => isStaying(it) && it.obstacle === undefined;
 
 /** It stays, and nothing speaks against it. */
 export const isSound = (it: Standing): boolean =>
