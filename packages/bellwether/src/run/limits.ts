@@ -95,7 +95,7 @@ export const FORWARD_LIMITS = {
   pipelinedMax: 128,
   /** Above the idle timeouts of the usual load balancers, which should close first. */
   keepAliveMs: 75_000,
-  /** Below those of the usual programs, so that few requests meet a closing connection. */
+  /** From a connection's first request. Below the idle timeouts of the usual programs. */
   reuseMs: 1_000,
   /** Connections to one port of the program that are being opened at once. */
   dialsMax: 32,

@@ -107,22 +107,73 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       await expect.poll(() => Object.values(agent.freeSockets).flat().length).toBe(4);
     });
 
-    it.each(['/name', '/name?length'])(
-      'keep the bytes of a file name, both ways: %s',
-      async (path) => {
-        const field = 'Content-Disposition: attachment; filename="Łódź résumé.pdf"';
-        const socket = open(ports.http);
-        socket.write(`PUT ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n${field}\r\n`);
-        socket.write('Connection: close\r\n\r\nx');
-        expect(await text(socket)).toContain(`\r\n${field}\r\n`);
-      },
-    );
+    it.each([
+      ['/name', ''],
+      ['/name?length', ''],
+      ['/name?unasked', 'Expect: 100-continue\r\n'],
+    ])('keep the bytes of a file name, both ways: %s', async (path, more) => {
+      const field = 'Content-Disposition: attachment; filename="Łódź résumé.pdf"';
+      const socket = open(ports.http);
+      socket.write(`PUT ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n${field}\r\n`);
+      socket.write(`${more}Connection: close\r\n\r\nx`);
+      expect(await text(socket)).toContain(`\r\n${field}\r\n`);
+    });
 
     it('accept a response that only browsers would, and pass early hints on', async () => {
       expect(await call(ports.http, '/sloppy')).toMatchObject({ status: 200, body: 'ok' });
       const socket = open(ports.http);
       socket.write('GET /hints HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
       expect(await text(socket)).toMatch(/^HTTP\/1.1 103 .*\r\nLink: <\/a.css>/);
+    });
+
+    it('pass fields with a control character, in both directions', async () => {
+      const socket = open(ports.http);
+      const response = 'HTTP/1.1 200 OK\r\nConnection: close\r\nA: b\u0001c\r\n\r\n';
+      socket.write(`GET ${raw(response)} HTTP/1.0\r\nCookie: a\u0001\r\n\r\n`);
+      expect(await text(socket)).toContain('HTTP/1.1 200 OK\r\nA: b\u0001c\r\n');
+    });
+
+    it.each(['A: b\rC: d', 'A: b\nC: d', 'A: b\u0000', 'Transfer-Encoding: \u000Bchunked'])(
+      'refuse the field %j, which a program could read in another way',
+      async (field) => {
+        const socket = open(ports.http);
+        socket.write(`POST /ambiguous HTTP/1.1\r\nHost: x\r\n${field}\r\n\r\n0\r\n\r\n`);
+        expect(await text(socket)).toMatch(/^HTTP\/1.1 400/);
+        expect(group.executions('POST /ambiguous')).toBe(0);
+      },
+    );
+
+    it("pass a request's trailers, except those that state an address", async () => {
+      const socket = open(ports.http);
+      socket.write('POST /trailers HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTrailer: X-Sum\r\n');
+      socket.write('Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n');
+      socket.write('X-Sum: 7\r\nX-Forwarded-For: 203.0.113.9\r\n\r\n');
+      expect(await text(socket)).toContain('{"x-sum":"7","announced":"X-Sum"}');
+    });
+
+    it('let the program ask for a body, or refuse it before it is sent', async () => {
+      const ask = (path: string) => {
+        const socket = open(ports.http);
+        socket.write(`PUT ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n`);
+        socket.write('Expect: 100-continue\r\n\r\n');
+        return socket;
+      };
+      expect(await text(ask('/refuse?unasked'))).toMatch(/^HTTP\/1.1 413/);
+      const socket = ask('/digest');
+      const answer = received(socket);
+      await expect.poll(answer, WAIT).toBe('HTTP/1.1 100 Continue\r\n\r\n');
+      socket.write('hello');
+      await expect.poll(answer, WAIT).toContain(createHash('sha256').update('hello').digest('hex'));
+      expect(await headersOf({ headers: { Expect: 'other' } })).toMatchObject({ expect: 'other' });
+    });
+
+    it('keep the connection of a client that sends its body without being asked', async () => {
+      const socket = open(ports.http);
+      const answer = received(socket);
+      const head = `PUT /refuse?unasked HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n`;
+      socket.write(`${head}Expect: 100-continue\r\n\r\n${'x'.repeat(4 * MIB)}`);
+      socket.write('GET /cookies HTTP/1.1\r\nHost: x\r\n\r\n');
+      await expect.poll(answer, WAIT).toMatch(/HTTP\/1.1 413 [^]*HTTP\/1.1 201/);
     });
 
     it('send no write on a connection that the program may be closing as idle', async () => {
@@ -273,6 +324,14 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       // The kernel's buffers of up to three connections.
       expect(last - before).toBeLessThan(64 * MIB);
     });
+  });
+
+  it('say why a request cannot be parsed, to its client and in the log', async () => {
+    const { standby } = await group.roles();
+    const socket = open(standby.ports.http);
+    socket.write('GET /?q=é HTTP/1.1\r\nHost: x\r\n\r\n');
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 400 [^]*must be percent-encoded/);
+    await standby.said(/must be percent-encoded: to forward it, use --port/);
   });
 
   it('advise /tcp when a client does not speak HTTP', async () => {

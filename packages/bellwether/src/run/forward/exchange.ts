@@ -10,7 +10,14 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
 import { FORWARD_LIMITS } from '../limits.ts';
-import { hasBody, headOf, lengthOf, responseHeaders } from './headers.ts';
+import {
+  expectsContinue,
+  hasBody,
+  headOf,
+  lengthOf,
+  passTrailers,
+  responseHeaders,
+} from './headers.ts';
 import type { Destination } from './program-ports.ts';
 import type { Route } from './route.ts';
 import type { Router, Traveller } from './router.ts';
@@ -48,11 +55,14 @@ export class Exchange implements Traveller {
   /** Without those that a planned move has withdrawn. */
   #sends = 0;
   #hasClientEnded = false;
+  /** The client holds its body back until it gets 100 Continue. */
+  #awaitsContinue: boolean;
 
   constructor(request: IncomingMessage, response: ServerResponse, parts: ExchangeParts) {
     this.#request = request;
     this.#response = response;
     this.#parts = parts;
+    this.#awaitsContinue = expectsContinue(request);
     response.sendDate = false;
     const { socket } = request;
     if (socket.readableEnded) queueMicrotask(this.#onClientEnd);
@@ -66,8 +76,10 @@ export class Exchange implements Traveller {
 
   onRoute(route: Route): void {
     const { router, destination, headers } = this.#parts;
-    const { method, url: path } = this.#request;
-    const agent = route.agents[this.#isSafe && this.#sends === 0 ? 'reusing' : 'fresh'];
+    const { method, url: path, socket: client } = this.#request;
+    const mayReuse = this.#isSafe && this.#sends === 0;
+    if (!mayReuse) router.idle.closeThoseOf(client);
+    const agent = route.agents[mayReuse ? 'reusing' : 'fresh'];
     const options = { ...PARSING, agent, destination, port: destination.target };
     let attempt: ClientRequest;
     try {
@@ -79,8 +91,9 @@ export class Exchange implements Traveller {
     let answer: IncomingMessage | undefined;
     this.#attempt = attempt;
     attempt.maxHeadersCount = 0;
-    attempt.once('socket', () => {
+    attempt.once('socket', (connection) => {
       if (this.#attempt !== attempt) return;
+      if (mayReuse) router.idle.onUsed(connection, client);
       isSent = true;
       this.#onSent(attempt, route);
     });
@@ -126,6 +139,8 @@ export class Exchange implements Traveller {
     if (hasBody(this.#request)) {
       // The program may answer before the body comes.
       if (this.#request.readableLength === 0) attempt.write(NOTHING);
+      this.#request.once('end', () => passTrailers(this.#request, attempt));
+      if (this.#awaitsContinue) this.#request.once('data', () => this.#continue());
       this.#request.pipe(attempt);
       // Then the rest is read and dropped, so that the client gets to read the answer.
       attempt.once('close', () => this.#request.unpipe(attempt).resume());
@@ -153,9 +168,19 @@ export class Exchange implements Traveller {
     this.#answer(502, isMalformed ? `the program's response is not HTTP: ${message}` : lost);
   }
 
-  /** Such as 103 Early Hints. The client has had its 100 Continue. */
+  /**
+   * Also call it for a client that has stopped waiting, and sends its body. Node.js would otherwise
+   * close the connection right after the response, and the reset could discard that.
+   */
+  #continue(): void {
+    if (this.#awaitsContinue && !this.#response.headersSent) this.#response.writeContinue();
+    this.#awaitsContinue = false;
+  }
+
+  /** Such as 103 Early Hints. */
   #onInformation({ statusCode, statusMessage, rawHeaders }: InformationEvent): void {
-    if (statusCode === 100 || this.#request.httpVersion !== '1.1') return;
+    if (statusCode === 100) return this.#continue();
+    if (this.#request.httpVersion !== '1.1') return;
     this.#response.socket?.write(headOf(`HTTP/1.1 ${statusCode} ${statusMessage}`, rawHeaders));
   }
 
@@ -217,6 +242,7 @@ export class Exchange implements Traveller {
     this.#parts.router.forget(this);
     if (response.headersSent) return void response.destroy();
     if (this.#parts.isClosing()) response.shouldKeepAlive = false;
+    if (this.#request.readableLength > 0) this.#continue();
     const body = `bellwether: ${reason}\n`;
     response.writeHead(status, STATUS_CODES[status], {
       'Content-Type': 'text/plain; charset=utf-8',
@@ -225,14 +251,5 @@ export class Exchange implements Traveller {
       ...(status === 503 && { 'Retry-After': '1' }),
     });
     response.end(body);
-  }
-}
-
-/** Those that are not valid are dropped. */
-function passTrailers({ rawTrailers, trailers }: IncomingMessage, response: ServerResponse): void {
-  try {
-    if (rawTrailers.length > 0) response.addTrailers(trailers);
-  } catch {
-    // The body is complete without them.
   }
 }

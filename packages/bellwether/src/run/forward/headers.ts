@@ -1,5 +1,5 @@
 /* The header fields of forwarded messages, as lists in the form of `rawHeaders`. */
-import type { IncomingMessage } from 'node:http';
+import { type IncomingMessage, type OutgoingMessage, validateHeaderValue } from 'node:http';
 import { type BlockList, isIPv6 } from 'node:net';
 import { plainAddress } from '../../common/addresses.ts';
 
@@ -17,9 +17,15 @@ const WITHOUT_BODY = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
 export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0;
 
+export const expectsContinue = ({ headers, httpVersion }: IncomingMessage): boolean =>
+  httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
+
+/** CGI and WSGI make no difference between a hyphen and an underscore. */
+const statesAddress = (name: string): boolean => OF_ADDRESS.has(name.replaceAll('_', '-'));
+
 /** With any other coding, the program would read the body as a further request. */
 export const isFramed = ({ headers }: IncomingMessage): boolean =>
-  /(^|,)\s*chunked$/i.test(headers['transfer-encoding'] ?? 'chunked');
+  /(^|,)[ \t]*chunked$/i.test(headers['transfer-encoding'] ?? 'chunked');
 
 export function isTrusted({ socket }: IncomingMessage, proxies: BlockList): boolean {
   const address = plainAddress(socket.remoteAddress ?? '');
@@ -33,12 +39,9 @@ export function isTrusted({ socket }: IncomingMessage, proxies: BlockList): bool
 export function requestHeaders(request: IncomingMessage, proxies: BlockList): string[] {
   const { headers, method, socket } = request;
   const client = plainAddress(socket.remoteAddress ?? 'unknown');
-  // CGI and WSGI make no difference between a hyphen and an underscore.
+  const isChunked = headers['transfer-encoding'] !== undefined;
   const isDropped = (name: string): boolean =>
-    name === 'expect' ||
-    name === 'trailer' ||
-    name === 'content-length' ||
-    OF_ADDRESS.has(name.replaceAll('_', '-'));
+    (name === 'trailer' && !isChunked) || name === 'content-length' || statesAddress(name);
   const list = endToEnd(request, isDropped);
   const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = headers;
   const isKept = (chain ?? realIp ?? forwarded) !== undefined && isTrusted(request, proxies);
@@ -50,8 +53,22 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
     list.push('Forwarded', `${forwarded}, for=${isIPv6(client) ? `"[${client}]"` : client}`);
   }
   if (headers.host === undefined) list.push('Host', 'localhost');
-  const isEmpty = headers['transfer-encoding'] === undefined && !WITHOUT_BODY.has(method!);
+  const isEmpty = !isChunked && !WITHOUT_BODY.has(method!);
   return withLength(list, lengthOf(request) ?? (isEmpty ? '0' : undefined));
+}
+
+/** Some programs merge trailers into the header, so none may replace what the supervisor states. */
+export function passTrailers(from: IncomingMessage, to: OutgoingMessage): void {
+  if (from.rawTrailers.length === 0) return;
+  const fields = Object.entries(from.trailers).filter(
+    ([name]) => !HOP_BY_HOP.has(name) && !ESSENTIAL.has(name) && !statesAddress(name),
+  ) as [string, string][];
+  try {
+    for (const [name, value] of fields) validateHeaderValue(name, value);
+    to.addTrailers(fields);
+  } catch {
+    // The body is complete without them.
+  }
 }
 
 export function responseHeaders(response: IncomingMessage): string[] {

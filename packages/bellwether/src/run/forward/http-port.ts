@@ -45,6 +45,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     const exchange = { router, destination, headers, upgrading, isClosing, onEndless };
     router.send(new Exchange(request, response, exchange));
   };
+  const onRequest = oneAtATime(forward);
   const server = createServer(
     {
       maxHeaderSize: FORWARD_LIMITS.headerBytesMax,
@@ -53,13 +54,17 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
       // The program decides how long an upload may take, and which requests it accepts.
       requestTimeout: 0,
       requireHostHeader: false,
+      // Browsers send and accept control characters in a field's value. Framing stays strict.
+      httpValidation: 'relaxed',
       keepAlive: true,
       keepAliveInitialDelay: FORWARD_LIMITS.keepAliveMs,
       // Node.js 26 parses the body of an upgrade, so such a request could not be read again below.
       shouldUpgradeCallback: (request) => !hasBody(request),
     },
-    oneAtATime(forward),
+    onRequest,
   );
+  // The program answers an Expect, so that it can refuse an upload before that is sent.
+  server.on('checkContinue', onRequest).on('checkExpectation', onRequest);
   server.on('connection', ({ remoteAddress = '::1' }: Socket) => {
     if (!isLoopback(remoteAddress)) hint(ALL_LOCAL);
   });
@@ -81,13 +86,15 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     forward(request, lastResponse(request, socket), socket);
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-    if (NOT_HTTP.includes(error.code!) && socket.bytesWritten === 0) {
-      const flag = `--port ${port.listen.port}:${port.target}/tcp`;
+    const flag = `--port ${port.listen.port}:${port.target}/tcp`;
+    const fault = FAULTS[error.code!];
+    if (NOT_HTTP.includes(error.code!) && socket.bytesWritten === 0)
       hint(`a client does not speak HTTP/1.1: for TLS, gRPC or another protocol, use ${flag}`);
-    }
+    else if (fault) hint(`a request was refused, because ${fault}: to forward it, use ${flag}`);
     const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Too Large' : '400 Bad Request';
+    const body = `bellwether: ${fault ?? 'the request is not valid HTTP/1.1'}\n`;
     if (socket.writable && socket.bytesWritten === 0 && error.code?.startsWith('HPE_'))
-      socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`);
+      socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n${body}`);
     socket.destroy();
   });
   return server;
@@ -109,6 +116,14 @@ function oneAtATime(forward: RequestListener): RequestListener {
 }
 
 const NOT_HTTP = ['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_PAUSED_H2_UPGRADE'];
+
+/** Requests that Node.js cannot parse, although the program might. */
+const FAULTS: Readonly<Record<string, string>> = {
+  HPE_INVALID_URL: 'the URL has a character that must be percent-encoded',
+  HPE_INVALID_VERSION: 'the request line does not end with an HTTP version and CRLF',
+  HPE_INVALID_HEADER_TOKEN: 'a header field is malformed',
+  HPE_HEADER_OVERFLOW: 'the header is too large',
+};
 
 /** A server may ignore an upgrade, but Node.js has stopped parsing. So it gets the request again. */
 function withoutUpgrade(request: IncomingMessage): Buffer {

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { onceAborted } from '@bellwether/basics';
 import { DialTurns } from '../../common/dial-turns.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
+import type { IdleConnections } from './idle-connections.ts';
 import type { Destination, ProgramPorts } from './program-ports.ts';
 import { reset } from './splice.ts';
 import type { TunnelStream } from './tunnel.ts';
@@ -53,10 +54,13 @@ export class Route {
   /** All waiting requests arrive together, and would overflow the program's backlog. */
   readonly #turns = new DialTurns(FORWARD_LIMITS.dialsMax);
 
-  constructor(path: Path) {
+  constructor(path: Path, idle: IdleConnections) {
     this.#path = path;
     this.agents = {
-      reusing: new RouteAgent(this, (it) => !this.isClosed && !this.#endless.has(it)),
+      reusing: new RouteAgent(
+        this,
+        (it) => !this.isClosed && !this.#endless.has(it) && idle.keep(it),
+      ),
       fresh: new RouteAgent(this, () => false),
     };
   }
@@ -125,7 +129,6 @@ type OnConnection = (error: Error | null, connection: Duplex) => void;
 class RouteAgent extends Agent {
   readonly #route: Route;
   readonly #mayReuse: (connection: Duplex) => boolean;
-  readonly #timers = new WeakMap<Duplex, NodeJS.Timeout>();
 
   constructor(route: Route, mayReuse: (connection: Duplex) => boolean) {
     super({ keepAlive: true, maxFreeSockets: FORWARD_LIMITS.clientsMax });
@@ -135,22 +138,17 @@ class RouteAgent extends Agent {
 
   override createConnection(options: ClientRequestArgs, onConnection?: OnConnection): undefined {
     this.#route.connect((options as { destination: Destination }).destination).then(
-      (connection) => onConnection!(null, connection),
+      // Node.js names no encoding when it sends a header with Expect ahead of the body.
+      (connection) => onConnection!(null, connection.setDefaultEncoding('latin1')),
       (error: Error) => onConnection!(error, undefined as never),
     );
   }
 
   override keepSocketAlive(connection: Duplex): boolean {
-    if (!connection.writable || !this.#mayReuse(connection)) return false;
-    this.#timers.set(
-      connection,
-      setTimeout(() => connection.destroy(), FORWARD_LIMITS.reuseMs).unref(),
-    );
-    return true;
+    return connection.writable && this.#mayReuse(connection);
   }
 
   override reuseSocket(connection: Duplex, request: ClientRequest): void {
-    clearTimeout(this.#timers.get(connection));
     // The base class removes a listener of its own, and expects a `net.Socket`.
     super.reuseSocket(Object.assign(connection, { ref: () => connection }), request);
   }

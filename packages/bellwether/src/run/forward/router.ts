@@ -2,6 +2,7 @@ import type { Logger } from '../../common/log/logger.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { RunSettings } from '../settings.ts';
+import { IdleConnections } from './idle-connections.ts';
 import { type Path, Route } from './route.ts';
 
 /** Where the program is, as far as the ports are concerned. */
@@ -34,6 +35,7 @@ interface Ticket {
 export class Router {
   /** Since this supervisor's start. */
   readonly counts = { refused: 0, repeated: 0, failed: 0 };
+  readonly idle = new IdleConnections();
   readonly #settings: Pick<RunSettings, 'waitTimeoutMs' | 'waitingMax'>;
   readonly #log: Logger;
   /** In order of arrival. */
@@ -72,7 +74,7 @@ export class Router {
     if (type === 'ended') setTimeout(abort, FORWARD_LIMITS.lingerMs).unref();
     if (type === 'moving') this.#withdrawal = setTimeout(withdraw, FORWARD_LIMITS.longPollMs);
     if (type !== 'running') return;
-    this.#route = new Route(whereabouts.path());
+    this.#route = new Route(whereabouts.path(), this.idle);
     this.#routes.push(this.#route);
     for (const [traveller, ticket] of this.#tickets) this.#try(traveller, ticket);
   }

@@ -24,6 +24,10 @@ const routes = {
   '/sicken': (_request, response) => response.end(String((isHealthy = false))),
   '/environment': (_request, response) => response.end(JSON.stringify(process.env)),
   '/headers': (request, response) => response.end(JSON.stringify(request.headers)),
+  '/trailers': (request, response) =>
+    request.resume().on('end', () => {
+      response.end(JSON.stringify({ ...request.trailers, announced: request.headers.trailer }));
+    }),
   '/crash': () => process.exit(3),
   '/close': (_request, response) => response.writeHead(200, { Connection: 'close' }).end('bye'),
   '/cookies': (_request, response) =>
@@ -96,13 +100,19 @@ const routes = {
   },
 };
 
-const server = createServer((request, response) => {
+const server = createServer({ httpValidation: 'relaxed' }, (request, response) => {
   if (JOURNAL && request.url !== '/healthz')
     appendFileSync(JOURNAL, `${request.method} ${request.url}\n`);
   const route = routes[request.url.replace(/\?.*/, '')];
   if (route) route(request, response);
   else request.resume().on('end', () => response.end(JSON.stringify(self)));
 }).listen(PORT);
+
+server.on('checkExpectation', (request, response) => server.emit('request', request, response));
+server.on('checkContinue', (request, response) => {
+  if (!request.url.endsWith('?unasked')) response.writeContinue();
+  server.emit('request', request, response);
+});
 
 server.on('upgrade', (request, socket) => {
   socket.on('error', () => {});
