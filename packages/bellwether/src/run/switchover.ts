@@ -10,6 +10,7 @@ import {
   type Replica,
   replicasOf,
   type RunApp,
+  withoutPredecessors,
 } from './shared-state.ts';
 
 export interface SwitchoverResult {
@@ -31,7 +32,7 @@ export async function switchOver(
   app: RunApp,
   options: SwitchoverOptions,
 ): Promise<SwitchoverResult> {
-  const replicas = replicasOf(app);
+  const replicas = withoutPredecessors(replicasOf(app));
   const from = holderAmong(replicas);
   if (replicas.length === 0)
     throw new UserError(`application "${app.name}" is not of "bellwether run"`);
@@ -74,8 +75,8 @@ function targetAmong(
   if (named.length === 1 && (!named[0]!.isLeaving || named[0] === from)) return named[0]!;
   if (named.length === 1) throw new UserError(`${name} is stopping`);
   const fault = named.length === 0 ? `there is no replica ${name}` : `several replicas are ${name}`;
-  const choice = replicas.map((it) => (named.length === 0 ? it.name : placeOf(it))).sort();
-  throw new UserError(`${fault}: choose among ${choice.join(', ')}`, EXIT_USAGE);
+  const choice = named.length === 0 ? replicas.map((it) => it.name) : named.map(placeOf);
+  throw new UserError(`${fault}: choose among ${choice.sort().join(', ')}`, EXIT_USAGE);
 }
 
 function untilRunningAfter(app: RunApp, tenure: number, timeoutMs: number): Promise<Replica> {
