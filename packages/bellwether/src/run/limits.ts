@@ -72,6 +72,8 @@ export const DATA_LIMITS = {
   progressMs: 5_000,
   /** Replication that has not advanced for this long is reported, and delays no planned move. */
   stalledMs: 5_500,
+  /** After an outage, the replica that had the program gets this long to return with its changes. */
+  returnMs: 3_000,
   /** The least time between two looks at the program's ports, mappings and files. */
   inspectMs: 2_000,
   /** A replica that stops waits this long for the last changes. */

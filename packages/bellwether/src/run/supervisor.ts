@@ -9,6 +9,7 @@ import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import { isSound, type Obstacle } from './decisions/standing.ts';
 import { blockUntilWritable, HANGING, watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
+import { DATA_LIMITS } from './limits.ts';
 import type { RunSettings } from './settings.ts';
 import {
   afterStart,
@@ -57,6 +58,9 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
+  /** From the loss of the session's connection until shortly after its return. */
+  #isInOutage = false;
+  #return: Timer;
   /** The latest one, which may have ended. */
   #diskFault = '';
   #isDiskHanging = false;
@@ -157,10 +161,17 @@ export class Supervisor {
     const switchover = chosen
       ? { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id }
       : record?.switchover && { tenure: record.tenure, to: record.switchover.to };
+    const isIncomplete = this.#isInOutage && this.#parts.data !== undefined;
     this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
-      view: { candidates, switchover, isConnected: this.#isConnected, stayingMin: app.stayingMin },
+      view: {
+        candidates,
+        switchover,
+        isIncomplete,
+        isConnected: this.#isConnected,
+        stayingMin: app.stayingMin,
+      },
     });
   }
 
@@ -170,7 +181,14 @@ export class Supervisor {
       this.#isConnected = isConnected;
       this.#look();
     };
+    const endOutage = (): void => {
+      this.#isInOutage = false;
+      this.#look();
+    };
+    clearTimer(this.#return);
+    this.#isInOutage = true;
     if (isConnected) {
+      this.#return = setTimer(endOutage, DATA_LIMITS.returnMs);
       clearTimer(this.#outage);
       change();
     } else this.#outage ??= setTimer(change, this.#parts.settings.leaseMs);
@@ -295,7 +313,11 @@ export class Supervisor {
 
   async #release(cause: Cause | undefined): Promise<void> {
     const tenure = this.#tenure!;
-    await tenure.close(this.own.isLeaving ? 'leave' : 'mirror');
+    await tenure.close({
+      isLeaving: () => this.own.isLeaving,
+      // Dropping its changes may be what makes room on a full disk.
+      awaitsMajority: () => this.#isInOutage && !this.own.hasDiskFault,
+    });
     if (cause !== undefined) {
       const end = this.#reasonOf(cause);
       const isOurs = (record?: ProgramRecord) => record?.tenure === tenure.hold.fencingToken;

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Hold } from '@bellwether/client/recipes';
 import type { Logger } from '../common/log/logger.ts';
-import { ActiveData } from './data/active-data.ts';
+import { ActiveData, type Ending } from './data/active-data.ts';
 import type { ProgramData } from './data/program-data.ts';
 import type { Failure, RunEvent } from './decisions/events.ts';
 import { ProgramPorts } from './forward/program-ports.ts';
@@ -89,9 +89,9 @@ export class Tenure {
   }
 
   /** Replicates the program's last changes, and stops watching the lease. No process may be left. */
-  async close(next: 'mirror' | 'leave'): Promise<void> {
-    await this.#data?.flush();
-    await this.#data?.close(next);
+  async close(ending: Ending): Promise<void> {
+    await this.#data?.flush(ending);
+    await this.#data?.close(ending.isLeaving() ? 'leave' : 'mirror');
     clearInterval(this.#timer);
     this.hold.signal.removeEventListener('abort', this.#renew);
     for (const event of LAST_EVENTS) process.off(event, this.kill);

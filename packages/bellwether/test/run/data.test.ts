@@ -181,6 +181,19 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     expect(a.output).not.toMatch(/programLostLease|could not be replicated/);
   });
 
+  it('keeps it when an outage has ended the lease, and no other replica has taken over', async () => {
+    await switchTo(a);
+    const { pid } = await a.instance();
+    try {
+      for (const it of [b, c]) it.signal('SIGSTOP');
+      await a.said(/event=programLostLease[^]*cannot replicate changes/);
+    } finally {
+      for (const it of [b, c]) it.signal('SIGCONT');
+    }
+    await a.instance();
+    expect(await get('farewell')).toBe(`a ${pid}`);
+  });
+
   it("makes the active replica the leader of the folder's group", async () => {
     for (const replica of [b, a]) {
       await switchTo(replica);

@@ -9,11 +9,20 @@ import { settlesWithin } from '../../objects/within.ts';
 import { DATA_LIMITS } from '../limits.ts';
 import type { Instance } from '../process/instance.ts';
 import type { RunSettings } from '../settings.ts';
+import { replicasOf, type RunApp } from '../shared-state.ts';
 import { describeFiles } from './fitness.ts';
 import { findHazards } from './hazards.ts';
 import type { ProgramData } from './program-data.ts';
 
+/** The state of the replica, while it gives the program up. */
+export interface Ending {
+  isLeaving(): boolean;
+  /** True if an outage is all that keeps it from replicating. */
+  awaitsMajority(): boolean;
+}
+
 export interface ActiveParts {
+  readonly app: RunApp;
   readonly data: ProgramData;
   readonly settings: RunSettings;
   readonly log: Logger;
@@ -32,6 +41,7 @@ export class ActiveData {
   #version = 0;
   #mapped: readonly string[] = [];
   #inspectMs = Infinity;
+  #isFlushing = false;
 
   constructor(parts: ActiveParts) {
     this.#parts = parts;
@@ -66,18 +76,30 @@ export class ActiveData {
     data.counts.waitedMs += performance.now() - startedMs;
   };
 
-  /** Sends what the program has written last. Call it when no process is left. */
-  async flush(): Promise<void> {
+  /**
+   * Sends what the program has written last. Call it when no process is left.
+   *
+   * That needs no lease, because a successor's takeover makes the cluster refuse all later changes.
+   * So it outlasts an outage in which no other replica could take over.
+   */
+  async flush(ending: Ending): Promise<void> {
     const follower = this.#follower;
     if (follower?.isStarted !== true) return;
     for (const path of this.#mapped) this.#parts.data.replica.doubt(path);
-    if (this.#isHeld) await follower.scan(0);
+    const { app, hold } = this.#parts;
+    const isReplaced = (): boolean => replicasOf(app).some((it) => it.tenure! > hold.fencingToken);
+    const mayWait = (): boolean => {
+      const isAdvancing = follower.stalledMs < DATA_LIMITS.stalledMs;
+      if (ending.isLeaving()) return this.#isHeld && isAdvancing;
+      return !isReplaced() && (isAdvancing || ending.awaitsMajority());
+    };
+    this.#isFlushing = true;
+    if (mayWait()) await follower.scan(0);
     let isSent = false;
     const sent = follower.untilReplicated().then(
       () => void (isSent = true),
       () => undefined,
     );
-    const mayWait = (): boolean => this.#isHeld && follower.stalledMs < DATA_LIMITS.stalledMs;
     while (mayWait() && !(await settlesWithin(sent, DATA_LIMITS.lookMs)));
     if (isSent) return;
     const text =
@@ -174,7 +196,7 @@ export class ActiveData {
     data.stall = isStalled ? stall : undefined;
     // Output that waited for this replica's own disk would hold up the move to another.
     const waitMs = data.status?.problem ? DATA_LIMITS.stalledMs : settings.waitTimeoutMs;
-    if (isStalled && follower.stalledMs > waitMs)
+    if (isStalled && follower.stalledMs > waitMs && !this.#isFlushing)
       follower.refuse(new Error(`no change was replicated for ${formatDuration(waitMs)}`));
     if (performance.now() >= this.#inspectMs) void this.#inspectInTurn();
   }

@@ -286,7 +286,8 @@ export class Decider {
     const isRelieved = others.some((it) => it.stage === 'running' && !it.isSettling);
     if (isRelieved || !this.#hasStayingPeer()) this.#isFallback = false;
     // Its own entry counts too, so that a replica that has just yielded has no head start.
-    const isVacant = this.#view?.candidates.every((it) => it.stage === undefined) === true;
+    const { candidates, isIncomplete } = this.#view ?? {};
+    const isVacant = !isIncomplete && candidates?.every((it) => it.stage === undefined) === true;
     phase.vacantSinceMs = isVacant ? (phase.vacantSinceMs ?? this.#nowMs) : undefined;
     const rank = !this.#isShuttingDown() && isVacant ? this.#rank() : -1;
     // In a slow cluster, one that keeps giving the program up must not keep overtaking the others.

@@ -9,6 +9,8 @@ export interface View {
   readonly switchover?: { readonly tenure: number; readonly to: string } | undefined;
   /** False after a long time without a majority. */
   readonly isConnected: boolean;
+  /** Just after an outage, the replica that had the program may not be listed again yet. */
+  readonly isIncomplete?: boolean;
   /** The replicas that must stay for a majority when the others stop. */
   readonly stayingMin: number;
 }
