@@ -143,6 +143,19 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       },
     );
 
+    it("replace the program's own port in a redirect, and no other address", async () => {
+      const redirect = async (location: string) => {
+        const path = raw(
+          `HTTP/1.1 301 Moved\r\nConnection: close\r\nLocation: ${location}\r\n\r\n`,
+        );
+        return (await call(ports.http, path, { headers: { Host: 'shop:8080' } })).rawHeaders[1];
+      };
+      const own = group.programPort;
+      expect(await redirect(`http://shop:${own}/a/?b`)).toBe('http://shop:8080/a/?b');
+      for (const other of [`http://other:${own}/`, `http://shop:${own}1/`, '/a/'])
+        expect(await redirect(other)).toBe(other);
+    });
+
     it("pass a request's trailers, except those that state an address", async () => {
       const socket = open(ports.http);
       socket.write('POST /trailers HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTrailer: X-Sum\r\n');

@@ -190,9 +190,11 @@ export class Exchange implements Traveller {
     const hasLength = lengthOf(answer) !== undefined;
     const isEndless = !hasLength && ENDLESS_TYPES.test(answer.headers['content-type'] ?? '');
     if (isEndless) this.#markEndless(answer.socket, route);
+    const { target } = this.#parts.destination;
+    const fields = responseHeaders(answer, this.#request.headers.host, target);
     if (this.#parts.isClosing()) response.shouldKeepAlive = false;
     try {
-      response.writeHead(answer.statusCode!, answer.statusMessage, responseHeaders(answer));
+      response.writeHead(answer.statusCode!, answer.statusMessage, fields);
     } catch (error) {
       this.#cancel();
       return this.#answer(502, `the program's response is not valid: ${(error as Error).message}`);

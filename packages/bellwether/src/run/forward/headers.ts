@@ -71,9 +71,29 @@ export function passTrailers(from: IncomingMessage, to: OutgoingMessage): void {
   }
 }
 
-export function responseHeaders(response: IncomingMessage): string[] {
-  const isFraming = (name: string): boolean => FRAMING.has(name);
-  return withLength(endToEnd(response, isFraming), lengthOf(response));
+/**
+ * @param host the one that the client has asked for
+ * @param target the program's own port
+ */
+export function responseHeaders(
+  response: IncomingMessage,
+  host: string | undefined,
+  target: number,
+): string[] {
+  const fields = endToEnd(response, (name) => FRAMING.has(name));
+  const { location } = response.headers;
+  if (location !== undefined && host !== undefined) {
+    const at = fields.findIndex((text, it) => it % 2 === 0 && text.toLowerCase() === 'location');
+    if (at >= 0) fields[at + 1] = publicLocation(location, host, target);
+  }
+  return withLength(fields, lengthOf(response));
+}
+
+/** Servers such as nginx put the port on which they listen into a redirect. No client reaches it. */
+function publicLocation(location: string, host: string, target: number): string {
+  const own = `http://${host.replace(/:\d+$/, '')}:${target}/`.toLowerCase();
+  const isOwn = location.slice(0, own.length).toLowerCase() === own;
+  return isOwn ? `http://${host}/${location.slice(own.length)}` : location;
 }
 
 /** Chunks take precedence: RFC 9112, section 6.3. */
