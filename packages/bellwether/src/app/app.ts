@@ -224,6 +224,11 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.#startFailure ?? this.#backend.failure;
   }
 
+  /** @internal For `bellwether run`. */
+  get hasNoMajority(): boolean {
+    return this.#backend.hasNoMajority === true;
+  }
+
   /** @internal For `bellwether run`: the replicas that must stay for a majority when others stop. */
   get stayingMin(): number {
     return this.#backend.stayingMin ?? 1;

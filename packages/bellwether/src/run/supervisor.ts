@@ -9,7 +9,6 @@ import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import { isSound, type Obstacle } from './decisions/standing.ts';
 import { blockUntilWritable, HANGING, watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
-import { DATA_LIMITS } from './limits.ts';
 import type { RunSettings } from './settings.ts';
 import {
   afterStart,
@@ -58,9 +57,8 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
-  /** From the loss of the session's connection until shortly after its return. */
-  #isInOutage = false;
-  #return: Timer;
+  /** As the decider has been told. */
+  #isIncomplete = false;
   /** The latest one, which may have ended. */
   #diskFault = '';
   #isDiskHanging = false;
@@ -128,9 +126,14 @@ export class Supervisor {
 
   /** Call it whenever the replica's folders may have changed. */
   onData(): void {
+    if (this.#isIncomplete !== this.#isInOutage) return this.#look();
     const isSame = isDeepStrictEqual(this.#obstacle, this.#decider.standing.obstacle);
     if (isSame) this.#publish();
     else this.#onEvent({ type: 'data', obstacle: this.#obstacle });
+  }
+
+  get #isInOutage(): boolean {
+    return this.#parts.data?.isInOutage === true;
   }
 
   get #obstacle(): Obstacle | undefined {
@@ -161,7 +164,7 @@ export class Supervisor {
     const switchover = chosen
       ? { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id }
       : record?.switchover && { tenure: record.tenure, to: record.switchover.to };
-    const isIncomplete = this.#isInOutage && this.#parts.data !== undefined;
+    const isIncomplete = (this.#isIncomplete = this.#isInOutage);
     this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
@@ -181,14 +184,7 @@ export class Supervisor {
       this.#isConnected = isConnected;
       this.#look();
     };
-    const endOutage = (): void => {
-      this.#isInOutage = false;
-      this.#look();
-    };
-    clearTimer(this.#return);
-    this.#isInOutage = true;
     if (isConnected) {
-      this.#return = setTimer(endOutage, DATA_LIMITS.returnMs);
       clearTimer(this.#outage);
       change();
     } else this.#outage ??= setTimer(change, this.#parts.settings.leaseMs);

@@ -186,7 +186,7 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     const { pid } = await a.instance();
     try {
       for (const it of [b, c]) it.signal('SIGSTOP');
-      await a.said(/event=programLostLease[^]*cannot replicate changes/);
+      await a.said(/event=programLostLease[^]*event=dataStalled/);
     } finally {
       for (const it of [b, c]) it.signal('SIGCONT');
     }

@@ -32,6 +32,8 @@ export class ProgramData {
   status: FolderStatus | undefined;
   /** A problem of the active replica, for which its clients wait. */
   stall: Obstacle | undefined;
+  /** From the loss of the majority until shortly after its return. */
+  isInOutage = false;
   readonly #app: RunApp;
   readonly #log: Logger;
   readonly #expected: number;
@@ -42,6 +44,8 @@ export class ProgramData {
   #onChange = (): void => undefined;
   #obstacleSinceMs = performance.now();
   #isAnnounced = false;
+  #lookedMs = Infinity;
+  #outageEndMs = 0;
   /** The tenure whose replica this one has asked to lead the group. */
   #followed: number | undefined;
 
@@ -117,6 +121,7 @@ export class ProgramData {
 
   readonly #look = (): void => {
     if (this.#closed.signal.aborted) return;
+    this.#watchOutage();
     const status = (this.status = this.#currentStatus());
     const hasRival = (): boolean =>
       replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);
@@ -136,6 +141,16 @@ export class ProgramData {
     this.#followProgram();
     this.#onChange();
   };
+
+  /** A process that was paused may have missed one. */
+  #watchOutage(): void {
+    const { returnMs } = DATA_LIMITS;
+    const nowMs = performance.now();
+    if (this.#app.hasNoMajority || nowMs - this.#lookedMs > returnMs)
+      this.#outageEndMs = nowMs + returnMs;
+    this.#lookedMs = nowMs;
+    this.isInOutage = nowMs < this.#outageEndMs;
+  }
 
   /** A commit takes one round trip less if the active replica leads. One try per tenure cannot flap. */
   #followProgram(): void {
