@@ -57,8 +57,8 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
-  /** As the decider has been told. */
-  #isIncomplete = false;
+  /** At the latest view. */
+  #wasInOutage = false;
   /** The latest one, which may have ended. */
   #diskFault = '';
   #isDiskHanging = false;
@@ -126,7 +126,7 @@ export class Supervisor {
 
   /** Call it whenever the replica's folders may have changed. */
   onData(): void {
-    if (this.#isIncomplete !== this.#isInOutage) return this.#look();
+    if (this.#wasInOutage !== this.#isInOutage) return this.#look();
     const isSame = isDeepStrictEqual(this.#obstacle, this.#decider.standing.obstacle);
     if (isSame) this.#publish();
     else this.#onEvent({ type: 'data', obstacle: this.#obstacle });
@@ -164,7 +164,9 @@ export class Supervisor {
     const switchover = chosen
       ? { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id }
       : record?.switchover && { tenure: record.tenure, to: record.switchover.to };
-    const isIncomplete = (this.#isIncomplete = this.#isInOutage);
+    this.#wasInOutage = this.#isInOutage;
+    // A tenure's end is recorded after its last changes.
+    const isIncomplete = this.#isInOutage && record !== undefined && record.end === undefined;
     this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
