@@ -10,6 +10,11 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/`?\bminCopies\b`?/g, 'BELLWETHER_MIN_COPIES'],
   [/`(port|host|secret|witness)`/g, 'BELLWETHER_$1'],
   [/`name`/g, '--name'],
+  [/\btls\.material\.(cert|ca)\b/g, '--$1'],
+  [
+    /pass a renewed one to renewCertificates, or replace the file of a command's.*/,
+    'replace its file',
+  ],
   [/, which can end its singletons and locks.*/, ', which can cost this replica its lease'],
   [
     /^the session has ended, with its locks.*/,

@@ -188,7 +188,7 @@ export class ActiveData {
     const cause = data.status?.problem ?? 'no majority takes them';
     const advice = data.status?.problem
       ? 'no answer leaves until that is corrected'
-      : 'answers wait meanwhile; see whether the other replicas have room on their disks';
+      : 'answers wait meanwhile; see whether the other replicas can be reached, and have room on their disks';
     const stall = { name: 'dataStalled', what: `cannot replicate changes: ${cause}`, advice };
     if (isStalled && stall.what !== data.stall?.what)
       log.event('dataStalled', `this replica ${stall.what}; ${advice}`);
