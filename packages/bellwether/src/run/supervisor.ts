@@ -331,7 +331,7 @@ export class Supervisor {
     const { name } = this.#parts.app.replica;
     if (cause.type === 'failed') return `on ${name} it ${cause.failure.message}`;
     if (cause.type === 'expiring') return `${name} was paused or had no majority`;
-    if (cause.type === 'shutdown') return 'too many replicas were told to stop for a majority';
+    if (cause.type === 'shutdown') return 'too few replicas would remain for a majority';
     if (cause.type === 'diskFault') return `the disk of ${name} was ${this.#diskFault}`;
     return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
   }
