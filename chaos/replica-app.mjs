@@ -202,6 +202,7 @@ server.post('/uploads', async () => {
 });
 server.post('/prune', async ({ body }) => {
   await Promise.all(body.orders.map((key) => orders.delete(key)));
+  await Promise.all(body.bookings.map((id) => app.map('tickets').delete(id)));
   const ids = JSON.stringify(body.bookings);
   await db?.run('DELETE FROM bookings WHERE id IN (SELECT value FROM json_each(?))', ids);
   return {};
