@@ -63,12 +63,16 @@ export class Replica {
     } else if (event.kind === 'stopping') this.isStopping = true;
   }
 
+  get isKilled(): boolean {
+    return this.#isKilled || this.service.state === 'killed';
+  }
+
   /** Returns a problem if the process should not have ended, or not in this way. */
   onEnded(): string | undefined {
     this.#hasEnded = true;
     this.#agent.destroy();
     const { state, mayCrash } = this.service;
-    if (this.#isKilled || mayCrash || state === 'killed') return undefined;
+    if (this.isKilled || mayCrash) return undefined;
     const isClean = this.isStopping
       ? this.#exitCode === 0
       : state === 'stopped' && this.#exitCode !== 1;
