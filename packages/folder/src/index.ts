@@ -13,6 +13,7 @@ export { ADOPT_MARKER } from './local/exclusions.ts';
 export type { FolderPlace } from './local/local-folders.ts';
 export { journalModeOf } from './local/sqlite-files.ts';
 export type { Survey } from './local/survey.ts';
+export type { Unsent } from './mirror/unsent.ts';
 export type { Notice } from './notices.ts';
 export { type FolderGroup, FolderReplica, type FolderStatus } from './replica.ts';
 export { appliedIndexOf, FOLDER_GROUP, FolderMachine } from './state/machine.ts';

@@ -55,6 +55,9 @@ export const FOLDER_LIMITS = {
   renewedBytesMax: 64 * MIB,
   /** One that stops gets this long to write the last of them. */
   closeMs: 10_000,
+  /** All copies of what stopping programs could not replicate. As much of the disk stays free. */
+  unsentCopiesBytesMax: 256 * MIB,
+  unsentFileBytesMin: 16 * KIB,
   /** A replica that may write to its folder records that for this long ahead. */
   stampMs: 20_000,
 

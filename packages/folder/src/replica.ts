@@ -14,6 +14,7 @@ import { survey, type Survey } from './local/survey.ts';
 import { Mirror } from './mirror/mirror.ts';
 import { SetAside } from './mirror/set-aside.ts';
 import { Stamp } from './mirror/stamp.ts';
+import { keepUnsent, type Unsent } from './mirror/unsent.ts';
 import type { OnNotice } from './notices.ts';
 import { bytesOfText, native, textOfBytes } from './paths.ts';
 import { FolderMachine, type Outcome } from './state/machine.ts';
@@ -182,6 +183,17 @@ export class FolderReplica {
       this.#ownUntilMs = hasFailed ? 0 : Date.now() + 1;
     this.#tenure = this.#follower = this.#stamping = undefined;
     if (next === 'mirror' && !this.#options.isShared) this.#startMirror();
+  }
+
+  /**
+   * Keeps copies of the files that have changed since that time, and that the cluster lacks. Call it
+   * before `deactivate`, when no process of the program is left.
+   *
+   * @throws system errors
+   */
+  keepUnsent(sinceMs: number): Promise<Unsent> {
+    const aside = new SetAside(this.#options.stateDirectory, this.#local);
+    return keepUnsent(this.#local, this.machine.store, aside, sinceMs);
   }
 
   /** Gives the closed databases in rollback mode a WAL. */

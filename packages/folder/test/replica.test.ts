@@ -223,6 +223,53 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     expect([inodes(), a.setAside()]).toEqual([before, {}]);
   });
 
+  describe('with changes that cannot be sent', () => {
+    async function stopWith(save: () => void) {
+      await replicated();
+      a.follower!.hold();
+      const sinceMs = Date.now();
+      save();
+      return a.replica.keepUnsent(sinceMs);
+    }
+
+    test('keeps copies of those that differ, and a WAL with its database', async () => {
+      create({ exclude: ['*.log'] });
+      for (const name of ['same', 'saved', 'old']) fs.writeFileSync(a.at(name), 'first');
+      const { database, insert } = createDatabase('WAL');
+      onTestFinished(() => database.close());
+      await cluster.start();
+      const { kept, directory, dropped } = await stopWith(() => {
+        fs.writeFileSync(a.at('same'), 'first');
+        for (const name of ['saved', 'app.log']) fs.writeFileSync(a.at(name), 'last');
+        insert();
+      });
+      const names = ['app.db', 'app.db-wal', 'saved'];
+      expect([kept.toSorted(), dropped]).toEqual([names.map((it) => a.at(it)), []]);
+      await moveTo(b);
+      await expect.poll(() => fs.readFileSync(a.at('saved'), 'utf8')).toBe('first');
+      expect(fs.readFileSync(join(directory!, 'data/saved'), 'utf8')).toBe('last');
+      using copy = new DatabaseSync(join(directory!, 'data/app.db'));
+      expect(copy.prepare('SELECT v FROM t').all()).toEqual([{ v: 'row' }]);
+    });
+
+    test('limits all such copies together, and names the files that do not fit', async () => {
+      create();
+      restore = lowerLimits({ unsentCopiesBytesMax: MIB });
+      await cluster.start();
+      const sinceMs = Date.now();
+      const [small, large] = [a.at('small'), a.at('large')];
+      const first = await stopWith(() => {
+        fs.writeFileSync(large, randomBytes(700_000));
+        fs.writeFileSync(small, 'text');
+      });
+      expect(first).toMatchObject({ kept: [small, large], dropped: [] });
+      const again = () => a.replica.keepUnsent(sinceMs);
+      expect(await again()).toMatchObject({ kept: [small], dropped: [large] });
+      fs.rmSync(first.directory!, { recursive: true });
+      expect(await again()).toMatchObject({ kept: [small, large], dropped: [] });
+    });
+  });
+
   test("sets aside a standby's own files, and what is changed there later", async () => {
     create();
     for (const it of [a, b]) fs.writeFileSync(it.at('same'), 'same');

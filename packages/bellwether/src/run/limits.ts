@@ -80,6 +80,7 @@ export const DATA_LIMITS = {
   lastReadMs: 250,
   setAsideMs: 600_000,
   warningsMax: 100,
+  namedFilesMax: 10,
 } as const;
 
 /** Limits of the forwarded ports. */

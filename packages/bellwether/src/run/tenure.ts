@@ -77,6 +77,7 @@ export class Tenure {
   async terminate(): Promise<void> {
     this.#stopped.abort();
     this.#ports?.close();
+    if (this.#instance !== undefined) this.#data?.onStopping();
     const exitCode = (await this.#instance?.stop(this.#parts.settings.stopSignal)) ?? 0;
     this.#instance = undefined;
     this.#parts.onEvent({ type: 'ended', exitCode });

@@ -309,6 +309,44 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
   });
 });
 
+describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN), SLOW, () => {
+  beforeAll(async () => {
+    await createGroup();
+    place(a, 'notes', 'from before');
+    for (const it of group.all) it.args.push(...dataOf(it));
+    await group.start();
+  });
+  afterAll(() => group.destroy());
+
+  it('keeps a copy of its last save if another replica takes over first', async () => {
+    await switchTo(b);
+    await untilReady(a, c);
+    const { pid } = await b.instance();
+    const starts = (): number => startsOn(a) + startsOn(c);
+    const before = starts();
+    try {
+      for (const it of [a, c]) it.signal('SIGSTOP');
+      await b.said(/event=programLostLease[^]*event=dataStalled/);
+      b.signal('SIGSTOP');
+      await expect.poll(() => isFrozen(b.pid!), WAIT).toBe(true);
+      // They have not read what waits in their sockets.
+      for (const it of [a, c]) await it.kill();
+      for (const it of [a, c]) it.start();
+      await expect.poll(starts, WAIT).toBeGreaterThan(before);
+    } finally {
+      for (const it of group.all) it.signal('SIGCONT');
+    }
+    const read = (path: string): string => fs.readFileSync(path, 'utf8');
+    await expect.poll(() => read(pathOn(b, 'farewell')), WAIT).toMatch(/^a /);
+    const warning = /farewell.* kept in (\S+)\. .*event=dataSetAside/;
+    await expect.poll(() => b.output, WAIT).toMatch(warning);
+    const kept = join(warning.exec(b.output)![1]!, 'data');
+    expect(fs.readdirSync(kept)).toEqual(['farewell']);
+    expect(read(join(kept, 'farewell'))).toBe(`b ${pid}`);
+    await expect.poll(health, WAIT).toMatch(/^healthy/);
+  });
+});
+
 const WHY_NO_DISKS = WHY_NO_RUN ?? whyNoMounts();
 
 describe.skipIf(WHY_NO_DISKS)(titled('a folder on small disks', WHY_NO_DISKS), SLOW, () => {

@@ -42,6 +42,8 @@ export class ActiveData {
   #mapped: readonly string[] = [];
   #inspectMs = Infinity;
   #isFlushing = false;
+  /** When the program was last asked to stop, by the clock of the files. */
+  #stoppingMs: number | undefined;
 
   constructor(parts: ActiveParts) {
     this.#parts = parts;
@@ -64,6 +66,10 @@ export class ActiveData {
   onReady(): void {
     this.#follower!.start(this.#parts.data.settings.version);
     this.#inspectMs = 0;
+  }
+
+  onStopping(): void {
+    this.#stoppingMs = Date.now();
   }
 
   /** Resolves when what the program has sent so far may go to its clients. */
@@ -105,6 +111,7 @@ export class ActiveData {
     const text =
       "the program's last changes could not be replicated; no client has had an answer since";
     this.#parts.log.event('dataStalled', text);
+    await this.#keepUnsent();
   }
 
   async close(next: 'mirror' | 'leave'): Promise<void> {
@@ -118,6 +125,18 @@ export class ActiveData {
   get #isHeld(): boolean {
     const { hold } = this.#parts;
     return !hold.signal.aborted && hold.validForMs > 0;
+  }
+
+  /** A program may save on its way out what it has acknowledged long before. */
+  async #keepUnsent(): Promise<void> {
+    const { data, log } = this.#parts;
+    if (this.#stoppingMs === undefined || data.settings.isShared) return;
+    try {
+      data.warnings.onUnsent(await data.replica.keepUnsent(this.#stoppingMs));
+    } catch (error) {
+      const text = 'what the program has saved while it stopped cannot be kept';
+      log.event('dataSetAside', `${text}: ${(error as Error).message}`);
+    }
   }
 
   async #activate(): Promise<Follower> {

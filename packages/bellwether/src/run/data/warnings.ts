@@ -1,4 +1,4 @@
-import { ADOPT_MARKER, type Notice } from '@bellwether/folder';
+import { ADOPT_MARKER, type Notice, type Unsent } from '@bellwether/folder';
 import type { Logger } from '../../common/log/logger.ts';
 import { formatBytes } from '../../common/text/bytes.ts';
 import type { Obstacle } from '../decisions/standing.ts';
@@ -85,6 +85,22 @@ export class Warnings {
       const advice = 'make it listen on 127.0.0.1, or block that port';
       this.#log.event('dataBypass', `the program listens on ${address}, and ${risk}: ${advice}`);
     }
+  }
+
+  /** Not a problem for `health`, because every partition of the active replica can cause it. */
+  onUnsent({ kept, directory, dropped }: Unsent): void {
+    const say = (paths: readonly string[], fate: string): void => {
+      if (paths.length === 0) return;
+      const more = paths.length - DATA_LIMITS.namedFilesMax;
+      const names = paths.slice(0, DATA_LIMITS.namedFilesMax).join(', ');
+      const text = `the program wrote ${names}${more > 0 ? ` and ${more} more` : ''} while it stopped`;
+      this.#log.event('dataSetAside', `${text}, too late for the cluster. ${fate}`);
+    };
+    say(kept, `Copies are kept in ${directory}. See whether you need them, and then delete them`);
+    say(
+      dropped,
+      'Those changes are undone without a copy, for lack of room: see docs/reference/run-data.md',
+    );
   }
 
   #onSetAside(path: string, kept: string): void {
