@@ -16,7 +16,7 @@ import { SetAside } from './mirror/set-aside.ts';
 import { Stamp } from './mirror/stamp.ts';
 import { keepUnsent, type Unsent } from './mirror/unsent.ts';
 import type { OnNotice } from './notices.ts';
-import { bytesOfText, native, textOfBytes } from './paths.ts';
+import { bytesOfText, native, rootOf, textOfBytes } from './paths.ts';
 import { FolderMachine, type Outcome } from './state/machine.ts';
 import { encode } from './state/operations.ts';
 import { StoreClosed } from './state/store.ts';
@@ -142,6 +142,15 @@ export class FolderReplica {
     const path = this.#local.pathOf(bytesOfText(place));
     if (path === undefined) return 'outside';
     return this.#local.isExcluded(path) ? 'excluded' : 'replicated';
+  }
+
+  /** The real paths of the replicated files with this name. */
+  placesNamed(name: string): readonly string[] {
+    const [local, ending] = [this.#local, `/${bytesOfText(name)}`];
+    const places: string[] = [];
+    for (const path of this.machine.store?.tree.draft.keys() ?? [])
+      if (path.endsWith(ending) && local.roots.has(rootOf(path))) places.push(local.describe(path));
+    return places;
   }
 
   /** A file of the active replica may have changed without an event. */

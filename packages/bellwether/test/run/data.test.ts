@@ -1,5 +1,5 @@
 /* `bellwether run --data` with real supervisors. Each test begins where the one before has ended. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
@@ -344,6 +344,24 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
     expect(fs.readdirSync(kept)).toEqual(['farewell']);
     expect(read(join(kept, 'farewell'))).toBe(`b ${pid}`);
     await expect.poll(health, WAIT).toMatch(/^healthy/);
+  });
+
+  it("deletes PostgreSQL's lock file if its number is another process's", async () => {
+    await put('pg/PG_VERSION', '15\n');
+    await put('pg/postmaster.pid', `${process.pid}\n/srv/pg\n`);
+    await switchTo((await group.roles()).standby);
+    expect(await get('pg/postmaster.pid')).toBe('404 ENOENT');
+  });
+
+  it('leaves that file to a process that runs in its directory', async () => {
+    const { standby } = await group.roles();
+    const cwd = pathOn(standby, 'pg');
+    await expect.poll(() => fs.existsSync(cwd), WAIT).toBe(true);
+    const server = spawn('cat', { cwd });
+    onTestFinished(() => void server.kill());
+    await put('pg/postmaster.pid', `${server.pid}\n`);
+    await switchTo(standby);
+    expect(await get('pg/postmaster.pid')).toBe(`${server.pid}\n`);
   });
 });
 

@@ -12,6 +12,7 @@ import type { RunSettings } from '../settings.ts';
 import { replicasOf, type RunApp } from '../shared-state.ts';
 import { describeFiles } from './fitness.ts';
 import { findHazards } from './hazards.ts';
+import { removeStaleLocks } from './lock-files.ts';
 import type { ProgramData } from './program-data.ts';
 
 /** The state of the replica, while it gives the program up. */
@@ -58,6 +59,7 @@ export class ActiveData {
       if (data.replica.covers(realpathSync(path)) === 'replicated') continue;
       throw new Error(`${path} leads to another folder than it did: restart this replica`);
     }
+    removeStaleLocks(data.replica);
     if (data.settings.convertsToWal) await data.replica.convertToWal();
     // The changes of a new version count only once it is ready, so a failed migration has no effect.
     if (data.settings.version <= this.#version) follower.start(data.settings.version);
