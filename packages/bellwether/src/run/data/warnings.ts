@@ -72,12 +72,15 @@ export class Warnings {
 
   /** Undefined while the program does not run here. */
   onHazards(hazards: Hazards | undefined): void {
+    // A Redis that starts or stops has no file open for a moment.
+    const volatile = hazards?.volatile.filter((it) => this.#hazards?.volatile.includes(it)) ?? [];
     this.#hazards = hazards;
     const say = ({ what, advice }: Obstacle): void =>
       this.#log.event('dataNotCovered', `this replica ${what}: ${advice}`);
     for (const path of hazards?.mapped ?? []) if (this.#isNew('mapped', path)) say(ofMapped(path));
     for (const path of hazards?.outside ?? [])
       if (this.#isNew('outside', path)) say(ofOutside(path));
+    for (const name of volatile) if (this.#isNew('volatile', name)) say(ofVolatile(name));
     for (const address of hazards?.exposed ?? []) {
       if (!this.#isNew('exposed', address)) continue;
       const risk =
@@ -138,6 +141,15 @@ const ofMapped = (path: string): Obstacle => ({
   name: 'dataNotCovered',
   what: `runs a program that can change ${path} through mapped memory, and a failover can lose or damage it`,
   advice: 'switch that off in the program, or add --exclude if the file is not needed',
+});
+
+/** Not a problem for `health`, because it may be only a cache. */
+const ofVolatile = (name: string): Obstacle => ({
+  name: 'dataNotCovered',
+  what: `runs ${name} without an append-only file in a replicated folder, so a failover loses its writes`,
+  advice:
+    'unless it is a cache, give it "--appendonly yes --appendfsync always", and a --dir inside a --data folder. ' +
+    'If it has data already, send it "CONFIG SET appendonly yes" first, or it starts empty',
 });
 
 const ofOutside = (path: string): Obstacle => ({
