@@ -39,6 +39,7 @@ import { KnownMembers } from './members/known-members.ts';
 import { memberConfigOf } from './members/member-note.ts';
 import { portMismatch } from './members/port-mismatch.ts';
 import { additionAdvice, unaddedPeers } from './members/unadded-nodes.ts';
+import { ignoredEdits } from './members/unlisted-members.ts';
 import type { NodeConfig } from './node-config.ts';
 import { ownAddress } from './own-address.ts';
 import { PeerMessages } from './peer-messages.ts';
@@ -115,6 +116,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
   #unaddedPeers: string | undefined;
   /** The version of the member list that those two describe. */
   #checkedVersion: number | undefined;
+  #hasCheckedEdits = false;
 
   /** @param createService must not use the replica's `service` before it returns */
   constructor(options: ReplicaOptions, createService: (replica: Replica) => S) {
@@ -407,6 +409,7 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.#tickResources();
     this.#leaderless.tick();
     this.#checkSettings();
+    this.#checkEdits();
     this.waits.check();
   }
 
@@ -420,6 +423,16 @@ export class Replica<S extends ProtocolService = ProtocolService> implements Ser
     this.#portMismatch = text;
     this.#unaddedPeers = unaddedPeers(settings, members.newest);
     if (this.#unaddedPeers !== undefined) this.options.log.event('settings', this.#unaddedPeers);
+  }
+
+  /** Waits until the node has caught up or finds no leader, because its own list may be outdated. */
+  #checkEdits(): void {
+    const { settings, members } = this;
+    if (this.#hasCheckedEdits || settings.groupName !== undefined || !this.status) return;
+    if (this.mode === undefined && !this.isIsolated) return;
+    this.#hasCheckedEdits = true;
+    for (const text of ignoredEdits(settings, members.newest))
+      this.options.log.event('settings', text);
   }
 
   /** The default group never rests, because it does the node's work. */

@@ -103,7 +103,11 @@ export function planJoin(
     : 'votes once it has kept up for two seconds and answers at that address';
   const then = learner ? 'is a learner' : asVoter;
   const replaced = replace === undefined ? [] : [replace];
-  const notes = [`node ${id} is a member: it ${then}`, ...nonMemberNotes(replaced, members)];
+  const notes = [
+    `node ${id} is a member: it ${then}`,
+    ...nonMemberNotes(replaced, members),
+    ...clientNotes(replaced, members),
+  ];
   const roles: RoleChange = {
     joining: [{ id, role: learner ? 'learner' : 'voter' }],
     leaving: replaced,
@@ -126,7 +130,8 @@ export function planRemoval(
     members,
   );
   const gone = `removed: ${ids.join(',')}; stop these nodes if they are still running`;
-  const notes = unknown.length === ids.length ? unknown : [gone, ...unknown];
+  const notes =
+    unknown.length === ids.length ? unknown : [gone, ...unknown, ...clientNotes(ids, members)];
   return { change: leavingOf(ids), roles: { leaving: ids }, notes };
 }
 
@@ -139,6 +144,15 @@ function nonMemberNotes(
 ): readonly string[] {
   const unknown = ids.filter((id) => members.every((member) => member.id !== id));
   return unknown.map((id) => `there was no node ${id}`);
+}
+
+/** Clients lose the cluster once all nodes of their connection string are gone. */
+function clientNotes(ids: readonly number[], members: readonly ReportedMember[]): string[] {
+  const gone = members.filter(({ id, isJoining }) => ids.includes(id) && !isJoining);
+  return gone.map(
+    ({ id }) =>
+      `update the connection strings that name node ${id}: clients may not follow the members`,
+  );
 }
 
 export function explainReconfigError(error: Error): string | undefined {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ReportedMember } from '../../src/remote/cluster-check/members-report.ts';
-import { commonClientPort, planJoin } from '../../src/remote/member-change.ts';
+import { commonClientPort, planJoin, planRemoval } from '../../src/remote/member-change.ts';
 
 test.each([
   ['voter', 'stays a voter', undefined],
@@ -18,4 +18,16 @@ test.each([
   [[2281, undefined], undefined],
 ])('members with the client ports %j have %s in common', (ports, common) => {
   expect(commonClientPort(ports.map((clientPort) => ({ clientPort })))).toBe(common);
+});
+
+test('a change names the nodes that clients must no longer depend on', () => {
+  const members = [
+    { id: 3, host: 'a' },
+    { id: 4, host: 'b', isJoining: true },
+  ] as ReportedMember[];
+  const reminder = expect.stringContaining('connection strings that name node 3');
+  const joining = { client: '2181', learner: false, replace: 3 };
+  expect(planJoin(5, 'new:2888', joining, members).notes).toContainEqual(reminder);
+  expect(planRemoval([3], members, []).notes).toContainEqual(reminder);
+  expect(planRemoval([4, 9], members, []).notes.join()).not.toContain('connection strings');
 });
