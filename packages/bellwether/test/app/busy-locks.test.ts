@@ -140,3 +140,20 @@ describe('a call that waits for a holder in its own process', () => {
     await inner;
   });
 });
+
+it('warns of a lost hold only if its holder has no other way to learn of it', async () => {
+  const app = await replicas.join('a');
+  await (await app.lock('released').acquire()).release();
+  const used = app.lock('used').use((hold) => hold.lose('an outage'));
+  await expect(used).rejects.toMatchObject({ code: 'lost' });
+  const watched = await app.lock('watched').acquire();
+  const { signal } = watched;
+  for (const hold of [watched, await app.lock('ignored').acquire()]) {
+    hold.lose('an outage');
+    await hold.release();
+  }
+  expect(signal.aborted).toBe(true);
+  await expect
+    .poll(() => replicas.lines.filter((line) => line.includes('lost before')), PATIENT)
+    .toEqual([expect.stringMatching(/locks\/ignored.*an outage.*`patient`/)]);
+});

@@ -84,6 +84,8 @@ class TransientLock implements AppLock {
   readonly #parents: Parents;
   readonly #keeper: LockParents;
   readonly #watch: SelfWaitWatch | undefined;
+  /** The holds of `acquire` and `tryAcquire`. */
+  readonly #acquired = new WeakSet<Hold>();
   /** Why the servers have refused the latest attempt to create the parents. */
   #refusal: unknown;
 
@@ -120,11 +122,35 @@ class TransientLock implements AppLock {
   }
 
   acquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold> {
-    return this.#wait(options, (given) => this.#recipe.acquire(given)).catch(rethrowPaced);
+    return this.#wait(options, (given) => this.#recipe.acquire(given)).then(
+      this.#onAcquired,
+      rethrowPaced,
+    );
   }
 
   tryAcquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold | undefined> {
-    return this.#wait(options, (given) => this.#recipe.tryAcquire(given)).catch(rethrowPaced);
+    return this.#wait(options, (given) => this.#recipe.tryAcquire(given)).then(
+      this.#onAcquired,
+      rethrowPaced,
+    );
+  }
+
+  /** Unlike `use`, `release` does not reject after a loss, so the holder may never learn of it. */
+  readonly #onAcquired = <Taken extends Hold | undefined>(hold: Taken): Taken => {
+    if (hold !== undefined) this.#acquired.add(hold);
+    return hold;
+  };
+
+  #reportLoss(hold: Hold): void {
+    if (!this.#acquired.has(hold) || this.#activity.isClosed) return;
+    const { loss } = hold;
+    if (loss === undefined || Hold.isNoticed(hold)) return;
+    const { client, patience } = this.#context;
+    const advice = client === patience.opened ? '' : '. To outlast short outages, set `patient`';
+    this.#context.warn?.(
+      `${loss.message}. The lock was lost before its release, and nothing watches its signal, ` +
+        `so the work may overlap with the next holder's${advice}`,
+    );
   }
 
   #wait<Taken extends Hold | undefined>(
@@ -164,6 +190,7 @@ class TransientLock implements AppLock {
     const end = this.#activity.begin(() => Hold.askToStop(hold, 'the application is closing'));
     const endHold = this.#watch?.onHold();
     Hold.onReleased(hold, () => {
+      this.#reportLoss(hold);
       endHold?.();
       this.#keeper.onReleased(this.#parents);
       end();

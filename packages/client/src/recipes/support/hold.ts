@@ -105,6 +105,11 @@ export class Hold {
       hold.lose(hold.#whyLost ?? hold.#notice);
   }
 
+  /** @internal True if the signal has aborted, and the holder has asked for it. */
+  static isNoticed(hold: Hold): boolean {
+    return hold.#stopping.isNoticed;
+  }
+
   /** @internal Like `release`, but waits no longer than a session without a connection lasts. */
   static releaseInTime(hold: Hold): Promise<void> {
     const { runtime, sessionTimeoutMs } = hold.#client;
