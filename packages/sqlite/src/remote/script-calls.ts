@@ -103,6 +103,7 @@ export class ScriptCalls {
   async #read(request: ReadRequest, call: IncomingCall): Promise<void> {
     const { sql, params } = unbound(request);
     if (!classify(sql).isQuery) throw badArgument('the statement is not a query: use run()');
+    this.#replica.machine.cautions.onQuery(sql, params);
     // The reads of one barrier run together, so each result must count before the next is built.
     const answer = ({ reads }: OpenState): boolean | Promise<boolean> => {
       if (!call.hasRoom) return false;
@@ -131,13 +132,12 @@ export class ScriptCalls {
   ): Promise<Outcome> {
     const replica = this.#replica;
     switch (command.kind) {
-      case 'statements':
-        return writeWithCounters(
-          replica,
-          batchCommand(command.statements.map(unbound)),
-          limits,
-          counters,
-        );
+      case 'statements': {
+        const batch = batchCommand(command.statements.map(unbound));
+        const writing = writeWithCounters(replica, batch, limits, counters);
+        replica.machine.cautions.onWrite(batch.statements, writing);
+        return writing;
+      }
       case 'script':
         return writeWithCounters(replica, scriptCommand(command.sql), limits, counters);
       case 'transaction':

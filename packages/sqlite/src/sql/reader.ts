@@ -48,6 +48,7 @@ export class Reader {
   #costsVersion: unknown;
   #counters: SchemaCounters | undefined;
   #hasTimedViews: boolean | undefined;
+  #integerColumns: ReadonlySet<string> | undefined;
   #schemaGeneration: number;
 
   /** @param connection a read-only connection to the writer's file */
@@ -83,6 +84,19 @@ export class Reader {
     return (this.#hasTimedViews ??= this.#connection
       .query("SELECT sql FROM sqlite_schema WHERE type = 'view'")
       .some(([sql]) => mayReadClock([...tokensOf(sql as string)])));
+  }
+
+  /** The names, in lower case, of the columns that are integers in every table that has them. */
+  get integerColumns(): ReadonlySet<string> {
+    this.#followSchema();
+    return (this.#integerColumns ??= new Set(
+      this.#connection
+        .query(
+          `SELECT lower(c.name) FROM sqlite_schema t, pragma_table_xinfo(t.name) c
+          WHERE t.type = 'table' GROUP BY 1 HAVING min(c.type LIKE '%INT%')`,
+        )
+        .map(([name]) => name as string),
+    ));
   }
 
   /**
@@ -167,6 +181,7 @@ export class Reader {
     this.#schemaGeneration = this.#commits.schemaGeneration;
     this.#queries.clear();
     this.#costs = this.#schema = this.#counters = this.#hasTimedViews = undefined;
+    this.#integerColumns = undefined;
     // SQLite would not load the statistics of a later ANALYZE by itself.
     this.#connection.exec('PRAGMA writable_schema = RESET');
   }

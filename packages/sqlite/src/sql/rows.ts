@@ -27,7 +27,9 @@ export class ResultBudget {
   convert(row: SqlValue[]): SqlValue[] {
     for (let at = 0; at < row.length; at++) {
       if (Number.isInteger(row[at])) (this.wholeReals ??= new Set()).add(at);
-      const value = (row[at] = fromNative(row[at] as SqlValue));
+      const native = row[at] as SqlValue;
+      const value = (row[at] = fromNative(native));
+      if (typeof native === 'string' && value !== native) warnOfNul();
       const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
       this.#bytes += hasLength ? VALUE_BYTES + value.length : VALUE_BYTES;
     }
@@ -109,4 +111,17 @@ function assignRowid(this: object, value: unknown): void {
 
 function plainCopy(this: object): object {
   return { ...this };
+}
+
+let hasWarnedOfNul = false;
+
+/** Warns once in a process. A parameter cannot contain a NUL, but SQL can make one, as from JSON. */
+function warnOfNul(): void {
+  if (hasWarnedOfNul) return;
+  hasWarnedOfNul = true;
+  process.emitWarning(
+    'a text in a result contains a NUL character, and is cut off there: select ' +
+      'CAST(... AS BLOB) to get all of it',
+    'DatabaseWarning',
+  );
 }

@@ -1,12 +1,13 @@
 /* Runs a function of the `transactions` option on this replica, and logs only its SQL. */
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
+import type { Cautions } from '../cautions.ts';
 import { isSqlError } from '../errors.ts';
 import { unknownFunction } from '../function-gate.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import { isCostly } from '../machine/rehearsals.ts';
 import type { OpenReplica } from '../open-replica.ts';
-import { type Outbox, statementsWithPuts } from '../outbox/puts.ts';
+import { statementsWithPuts } from '../outbox/puts.ts';
 import { inSteps } from '../replica.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
 import { argumentsCodec, transactionCommand } from '../sql/commands.ts';
@@ -58,7 +59,7 @@ export async function runNamed(
     try {
       attempt = await Attempt.begin(replica, turn, call);
       const beganMs = realTime.nowMs();
-      const outcome = await rehearse(attempt, newCall, caller, replica.outbox);
+      const outcome = await rehearse(attempt, newCall, caller, replica);
       tookMs = Math.ceil(realTime.nowMs() - beganMs);
       await attempt.commit(outcome.ok ? 'keep' : 'undo', call);
       return outcome;
@@ -78,7 +79,7 @@ async function rehearse(
   attempt: Attempt,
   newCall: () => FunctionCall,
   caller: Caller | undefined,
-  outbox: Outbox | undefined,
+  { outbox, machine }: OpenReplica,
 ): Promise<Outcome> {
   /** The texts and positions of the statements that have been tried. */
   const tried = new Set<string | number>();
@@ -87,7 +88,7 @@ async function rehearse(
     try {
       return await attempt.rehearse((rehearsals, job) =>
         rehearsals.runBlocking(job, (run) => {
-          const statements = statementsOn(job.draft, tried, run, countersFor);
+          const statements = statementsOn(job.draft, tried, run, countersFor, machine.cautions);
           const unlimited = statementsWithLargeValues(statements);
           return outcomeOf(newCall(), job.draft, statementsWithPuts(unlimited, outbox));
         }),
@@ -119,10 +120,12 @@ function statementsOn(
   tried: ReadonlySet<string | number>,
   run: (step: Step, isTried: boolean) => StepOutcome,
   countersFor: (step: Step) => Step | undefined,
+  cautions: Cautions,
 ): RunStatement {
   return (mode, sql, args) => {
     const step = stepOf({ sql, params: parametersOf(args) }, mode);
     draft.reserve(step);
+    cautions.onStatement(step);
     const counters = countersFor(step);
     let outcome: StepOutcome;
     try {
@@ -133,6 +136,7 @@ function statementsOn(
       throw new TransactionEnded('the transaction has ended', { cause });
     }
     if (outcome.ok) return outcome.value;
+    cautions.onFailed(step.sql, outcome.error);
     throw outcome.error;
   };
 }

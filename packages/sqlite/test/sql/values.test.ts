@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { commandCodec, statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
+import type * as Rows from '../../src/sql/rows.ts';
 import type { SqlArguments, SqlInput, SqlParameters } from '../../src/types.ts';
 import { codeOf, errorOf, Replica, temporaryFile } from './replica.ts';
 
@@ -128,4 +129,16 @@ describe('the command format', () => {
     expect(() => commandCodec.decode(bytes.subarray(0, -1))).toThrow('truncated');
     expect(() => commandCodec.decode(bytes.fill(3, 0, 1))).toThrow('unknown format 3');
   });
+});
+
+it('warns once of a text that is cut off at a NUL', async () => {
+  // A copy of the module, because an earlier test may have caused the warning.
+  const path = '../../src/sql/rows.ts?unwarned';
+  const { ResultBudget } = (await import(path)) as typeof Rows;
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  onTestFinished(() => warn.mockRestore());
+  new ResultBudget().convert(['a', 1n, Buffer.from([0])]);
+  expect(warn).not.toHaveBeenCalled();
+  expect(new ResultBudget().convert(['a\0b', 'c\0'])).toEqual(['a', 'c']);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('NUL'), 'DatabaseWarning']]);
 });
