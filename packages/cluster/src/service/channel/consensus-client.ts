@@ -32,7 +32,7 @@ import type {
   ToConsensus,
   ToService,
 } from '../../shared/messages.ts';
-import type { ConsensusChannel } from './consensus-channel.ts';
+import type { ChannelHandlers, ConsensusChannel } from './consensus-channel.ts';
 import { startError, withTraits } from '../../shared/traits.ts';
 import { checkRenewal } from '../../shared/transport/key-material.ts';
 import type { PeerAddress } from '../../shared/transport/transport.ts';
@@ -135,7 +135,7 @@ export class ConsensusClient implements Consensus {
       this.#settleStarted = { resolve, reject };
       const dispatch = (message: ToService): void => this.#onMessage(service, message);
       const inbox = service.durable && this.#inboxOf(service.durable, dispatch);
-      this.#channel.open({
+      this.#open({
         onMessage: inbox === undefined ? dispatch : (message) => inbox.take(message),
         onMessageAtExit: (message) => this.#onMessageAtExit(message),
         onError: (error) => this.#onFatal(service, error),
@@ -362,6 +362,17 @@ export class ConsensusClient implements Consensus {
     if (!this.#isStopping) this.#post({ type: 'stop' });
     this.#isStopping = true;
     await this.#stopped;
+  }
+
+  /** Starting a thread can throw, as without `--allow-worker`. There is then nothing to stop. */
+  #open(handlers: ChannelHandlers): void {
+    try {
+      this.#channel.open(handlers);
+    } catch (error) {
+      this.#isStopping = true;
+      this.#onExit();
+      throw error;
+    }
   }
 
   #post(message: ToConsensus, transfer?: readonly ArrayBuffer[]): void {
