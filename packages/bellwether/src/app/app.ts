@@ -68,6 +68,7 @@ import { Queues } from '../objects/queues/queues.ts';
 import { keepSessionMargin } from '../objects/session-margin.ts';
 import { Startup } from '../objects/startup.ts';
 import { openRoot, watchFormat } from '../objects/stored-format.ts';
+import { WindDown } from '../objects/wind-down.ts';
 
 /** Events of an application. */
 export interface AppEvents {
@@ -209,6 +210,13 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       () => this.#singletons.isAnyHeld || !this.#activity.isIdle,
       () => this.#crons.isAnyHeld || this.#queues.isAnyConsuming,
     );
+    if (!this.#hasDisk) return;
+    context.windDown.watch(context, {
+      members,
+      stayingMin: () => this.stayingMin,
+      isBusy: () => this.#crons.isAnyBusy || this.#queues.isAnyBusy,
+      waitMsMax: this.#jointDrainMs,
+    });
   }
 
   /**
@@ -229,7 +237,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.#backend.hasNoMajority === true;
   }
 
-  /** @internal For `bellwether run`: the replicas that must stay for a majority when others stop. */
+  /** @internal The replicas that must stay for a majority when others stop. */
   get stayingMin(): number {
     return this.#backend.stayingMin ?? 1;
   }
@@ -441,6 +449,15 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.close();
   }
 
+  get #hasDisk(): boolean {
+    return this.#backend.groups !== undefined && !this.replica.isScript;
+  }
+
+  get #jointDrainMs(): number {
+    const { drainTimeoutMs, overtimeMs = 0 } = this.#context;
+    return drainTimeoutMs + overtimeMs + LATE_RUNS_MS;
+  }
+
   #streams(call: string): Streams {
     const { streams } = this.#backend;
     if (streams?.isUsable === true) return streams;
@@ -463,13 +480,12 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   async #close(): Promise<void> {
     this.#options.onClosing?.();
     if (!this.hasJoined) await Promise.allSettled([this.client.close(), this.#joining]);
-    const { drainTimeoutMs, overtimeMs = 0, crashGate } = this.#context;
+    const { drainTimeoutMs, crashGate } = this.#context;
     crashGate.onClosing();
     const deadlineMs = realTime.nowMs() + drainTimeoutMs;
-    const hasDisk = this.#backend.groups !== undefined && !this.replica.isScript;
     const untilOthersDrained =
-      hasDisk && this.hasJoined && this.members.size > 1
-        ? beginJointDrain(this.#context, deadlineMs + overtimeMs + LATE_RUNS_MS)
+      this.#hasDisk && this.hasJoined && this.members.size > 1
+        ? beginJointDrain(this.#context, realTime.nowMs() + this.#jointDrainMs, this.stayingMin)
         : undefined;
     // Jobs may still use locks and queues while they finish.
     await Promise.all([this.#singletons.close(), this.#crons.close(), this.#queues.stopWorkers()]);
@@ -532,7 +548,7 @@ export async function openApp<Metadata = unknown>(
     const timed = { ...local, patience, wallMs: () => (clock ?? local).wallMs() };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
-    const context = { ...timed, crashGate, ...drainOf(backend, options) };
+    const context = { ...timed, crashGate, windDown: new WindDown(), ...drainOf(backend, options) };
     const maps = createMaps(context);
     const join = async (): Promise<void> => {
       await openFolders(backend, root);

@@ -5,6 +5,7 @@ import { Receipts } from './data/receipts.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 import type { Patience } from './patience.ts';
 import { Startup } from './startup.ts';
+import type { WindDown } from './wind-down.ts';
 
 /** Identifies one running replica. A restarted process is a new replica. */
 export interface ReplicaIdentity {
@@ -61,6 +62,7 @@ export interface JobContext extends AppContext {
   readonly overtimeMs?: number;
   readonly crashGate: CrashGate;
   readonly patience: Patience;
+  readonly windDown: WindDown;
 }
 
 export type ContextOptions = Omit<

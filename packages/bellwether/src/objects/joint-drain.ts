@@ -6,39 +6,66 @@ import { RELEASE_MS_MAX } from './limits.ts';
 
 /** Replicas that are stopped together have said so within this time. */
 const ANNOUNCE_MS = 150;
+/** A replica that stays has said within this time that it is busy. */
+const ANSWER_MS = 500;
+
+const BRIEF = { timeoutMs: RELEASE_MS_MAX };
+
+const drainingPath = (root: string): string => `${root}/candidates/draining`;
 
 /**
- * Keeps replicas that close together in the cluster until all have finished their work. Those with
- * disks may keep their votes, so the idle ones would otherwise take the majority from a busy one.
+ * Asks the replicas that close to keep their votes in the cluster. Resolves with the function that
+ * withdraws the request, and with whether it is known to have been stored. Neither rejects.
+ */
+export async function announceWork({ client, root }: AppContext, name: string) {
+  const path = `${drainingPath(root)}/${encodeName(name)}`;
+  // In one round trip. The parents usually exist.
+  const [, , own] = await Promise.allSettled([
+    client.create(`${root}/candidates`, '', BRIEF),
+    client.create(drainingPath(root), '', BRIEF),
+    client.create(path, '', { ...BRIEF, kind: 'ephemeral' }),
+  ]);
+  const withdraw = () => client.delete(path, BRIEF).catch(() => undefined);
+  return { isStored: own.status === 'fulfilled', withdraw };
+}
+
+/**
+ * Keeps a replica that closes in the cluster until the others have finished their work: those that
+ * close with it, and those that it leaves without a majority (see `WindDown`). Replicas with disks
+ * may keep their votes, so an idle one would otherwise take the majority from a busy one.
  *
- * Call it when the drain begins, and the returned function when it has ended. That never rejects.
+ * Call it when the drain begins, and the returned function when this replica has left the members.
+ * That never rejects.
+ *
+ * @param stayingMin the number of replicas that a majority needs
  */
 export function beginJointDrain(
-  { client, root, replica }: AppContext,
+  context: AppContext,
   deadlineMs: number,
+  stayingMin: number,
 ): () => Promise<void> {
-  const parent = `${root}/candidates/draining`;
-  const path = `${parent}/${encodeName(replica.id)}`;
-  const brief = { timeoutMs: RELEASE_MS_MAX };
+  const { client, root, replica } = context;
   const othersKnownMs = realTime.nowMs() + ANNOUNCE_MS;
-  // In one round trip. The parents usually exist.
-  const announced = Promise.allSettled([
-    client.create(`${root}/candidates`, '', brief),
-    client.create(parent, '', brief),
-    client.create(path, '', { ...brief, kind: 'ephemeral' }),
-  ]);
+  const announced = announceWork(context, replica.id);
   const alarm = new Alarm();
+  const untilNoneBusy = async (signal: AbortSignal): Promise<void> => {
+    const options = { ...alarm.watch, ...BRIEF, signal };
+    while ((await client.getChildren(drainingPath(root), options)).children.length > 0)
+      await alarm.wait(signal);
+  };
   const untilAllDone = async (signal: AbortSignal): Promise<void> => {
-    const [, , own] = await announced;
-    const withdrawn = client.delete(path, brief).catch(() => undefined);
-    if (own.status === 'rejected') return;
+    const { isStored, withdraw } = await announced;
+    const withdrawn = withdraw();
+    if (!isStored) return;
     await Promise.all([
       withdrawn,
       pause(client, signal, Math.max(0, othersKnownMs - realTime.nowMs())),
     ]);
-    const options = { ...alarm.watch, ...brief, signal };
-    while ((await client.getChildren(parent, options)).children.length > 0)
-      await alarm.wait(signal);
+    await untilNoneBusy(signal);
+    const { children } = await client.getChildren(`${root}/members`, { ...BRIEF, signal });
+    if (children.length === 0 || children.length >= stayingMin) return;
+    await pause(client, signal, ANSWER_MS);
+    await untilNoneBusy(signal);
   };
   return async () => {
     const timeoutMs = deadlineMs - realTime.nowMs();

@@ -6,6 +6,8 @@ export const OVERTIME_MS = 15_000;
 export const RESTART_TIMEOUT_MS = 60_000;
 /** Time after the drain in which other replicas abort their runs, and record that. */
 export const LATE_RUNS_MS = 3_000;
+/** A majority that outlasts a replica's leaving by this long has not depended on that replica. */
+export const EXIT_MS = 10_000;
 /** Time that a holder has to return after the end of the drain has aborted its signal. */
 export const HOLD_CLEAN_UP_MS = 2_000;
 /** Time for which `close` still admits new locks after the earlier ones were released. */

@@ -44,6 +44,7 @@ export interface CronDefinition {
 
 /** The speed of a job that is ahead of the clock, so that it keeps running and the clock catches up. */
 const AHEAD_SPEED = 0.5;
+const WIND_DOWN_POLL_MS = 250;
 
 /** Claims and runs a job's ticks for as long as this replica holds the job's lock. */
 export class CronScheduler {
@@ -213,6 +214,7 @@ export class CronScheduler {
     if (stopping.aborted) return this.#wait(state, Infinity);
     const basis = await this.#store.readControl(this.#alarm);
     if (stopping.aborted) return state;
+    if (this.#context.windDown.isActive) return this.#wait(state, WIND_DOWN_POLL_MS);
     const { isPaused, isRequested } = basis.control;
     if (!isPaused && !hasRoom(state, rules)) {
       return this.#wait(state, this.#reports.checkOverdue(state, this.#nowMs()));

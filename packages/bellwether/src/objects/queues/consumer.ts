@@ -93,6 +93,11 @@ export class Consumer {
     return this.#demands.size > 0 || [...this.#claims.held.values()].some(({ ended }) => !ended);
   }
 
+  /** True from the request for an item until its end is recorded. */
+  get isBusy(): boolean {
+    return this.#claims.reserved.size > 0;
+  }
+
   add(demand: Demand, picker = new Picker()): void {
     this.#demands.set(demand, picker);
     this.wake();
@@ -236,6 +241,7 @@ export class Consumer {
 
   #serve(demand: Demand, picker: Picker, index: QueueIndex, seat: Seat): void {
     if (index.isPaused) return demand.onEmpty?.();
+    if (this.#scope.context.windDown.isActive) return;
     const count = Math.min(demand.room(), QUEUE_LIMITS.batchItemsMax);
     const slots = count === 0 ? [] : this.#freeSlots(demand, index, seat);
     if (slots?.length === 0) return;

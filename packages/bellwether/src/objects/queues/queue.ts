@@ -112,6 +112,11 @@ export class AppQueue<T = unknown> {
     return this.#consumer?.isClosed === false;
   }
 
+  /** @internal */
+  get isBusy(): boolean {
+    return this.#consumer?.isBusy === true;
+  }
+
   /** @internal Finishes this process's writes. */
   async close(): Promise<void> {
     await Promise.allSettled([this.#producer.latest, this.#consumer?.close()]);

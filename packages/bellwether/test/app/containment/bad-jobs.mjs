@@ -60,16 +60,21 @@ if (kind === 'node-cron') {
   const runCoordinator = nodeCronCoordinator(app);
   await createTask(SECONDLY, work, { name: 'bad', distributed: true, runCoordinator }).start();
 }
+/** It outlasts the other members, and then needs their majority. */
+async function outlast({ value, signal }) {
+  print('strikes');
+  FAULTS[value]?.();
+  while (app.members.size > 1) await once(app.members, 'change', { signal });
+  for (let writes = 0; writes < 500; writes++) await app.client.setData('/apps', '', { signal });
+  print('finished');
+}
 if (kind === 'queue') {
   print('works');
-  app.queue('q').work(async ({ value, signal }) => {
-    print('strikes');
-    FAULTS[value]?.();
-    // It outlasts the other members.
-    while (app.members.size > 1) await once(app.members, 'change', { signal });
-    for (let writes = 0; writes < 500; writes++) await app.client.setData('/apps', '', { signal });
-    print('finished');
-  });
+  app.queue('q').work(outlast);
+}
+if (kind === 'long cron') {
+  print('works');
+  app.cron('long', SECONDLY, (run) => flags.has('fault') && outlast(run));
 }
 if (kind === 'bystanders') {
   app.singleton('good', () => print('works'));

@@ -119,6 +119,39 @@ it(
   },
 );
 
+it.each(['queue', 'long cron'])(
+  'replicas that stop one by one keep the majority for a running job, and none follows: %s',
+  { timeout: 120_000 },
+  async (kind) => {
+    const more = { minCopies: 2, drainTimeoutMs: 60_000 };
+    const { app, arm, connect, until, slotsOf, start, terminate } = await deploy(
+      'dataDir',
+      kind,
+      more,
+    );
+    if (kind === 'queue') await app.queue('q').put('slow');
+    else await arm('slow');
+    await until('strikes', 1);
+    const busy = slotsOf('strikes')[0]!;
+    const [first, second] = [0, 1, 2].filter((slot) => slot !== busy) as [number, number];
+    await app.close();
+    await terminate(first);
+    await terminate(second);
+    expect(slotsOf('finished')).toEqual([busy]);
+    expect(slotsOf('strikes')).toEqual([busy]);
+
+    // Its end was recorded, and jobs start again when a majority is back.
+    await start(second);
+    const again = await connect();
+    if (kind === 'queue') {
+      expect(await again.queue('q').status()).toMatchObject({ waiting: 0, running: 0, failed: 0 });
+      await again.queue('q').put('slow');
+    }
+    await until('strikes', 2);
+    expect([...slotsOf('ITEM_FAILED'), ...slotsOf('', 'interrupted')]).toEqual([]);
+  },
+);
+
 it(
   'one error in the context of an item does not take its only attempt',
   { timeout: 120_000 },

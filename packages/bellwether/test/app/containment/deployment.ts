@@ -71,17 +71,26 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
   // With `minCopies`, the first is not ready alone.
   if (more.minCopies === undefined) for (const slot of [0, 1, 2]) await start(slot);
   else await Promise.all([start(0), start(1), start(2), until('ready', 3)]);
-  const app = await connectToCluster({ ...options, log: false, closeOnSignals: false });
-  onTestFinished(() => app.close());
+  const connect = async () => {
+    const script = await connectToCluster({ ...options, log: false, closeOnSignals: false });
+    onTestFinished(() => script.close());
+    return script;
+  };
+  const app = await connect();
   await until('works', 1);
   return {
     app,
+    connect,
     slotsOf,
     until,
     untilEnded,
     start,
     kill,
     command: (slot: number, fault: string) => void children[slot]!.stdin!.write(`${fault}\n`),
+    terminate: async (slot: number) => {
+      children[slot]!.kill('SIGTERM');
+      await untilEnded(slot);
+    },
     terminateAll: () => children.forEach((child) => child.kill('SIGTERM')),
     /** The write's reply may be lost with the replica that it ends. */
     arm: (fault: string) =>
