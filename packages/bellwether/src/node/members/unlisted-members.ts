@@ -1,6 +1,7 @@
 import type { Members } from '@bellwether/cluster';
 import { serverIdOf } from '../../common/server-id.ts';
 import type { NodeConfig } from '../node-config.ts';
+import { addCommand } from './unadded-nodes.ts';
 
 const NO_EFFECT = 'editing the file changes no members';
 
@@ -27,7 +28,7 @@ export function ignoredEdits(
     if (listed.role === role || current.version !== 0) return [];
     return (
       `node ${node} is a ${role}, but the configuration lists it as a ${listed.role}, and ` +
-      `${NO_EFFECT}: change its role with "bellwether members add"`
+      `${NO_EFFECT}: to change its role, run "${addCommand(listed)}"`
     );
   });
 }
