@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { FolderReplica } from '@bellwether/folder';
 import { findFreePortBlock, ServerProcess, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Logger } from '../../src/common/log/logger.ts';
-import { findHazards } from '../../src/run/data/hazards.ts';
-import { Warnings } from '../../src/run/data/warnings.ts';
-import { WHY_NO_RUN } from './supervisors.ts';
+import type { Logger } from '../../../src/common/log/logger.ts';
+import { findHazards } from '../../../src/run/data/hazards.ts';
+import { Warnings } from '../../../src/run/data/warnings.ts';
+import { WHY_NO_RUN } from '../supervisors.ts';
 
 const SERVER = '/usr/bin/redis-server';
 const WHY_NOT =
