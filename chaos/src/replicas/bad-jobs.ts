@@ -11,11 +11,17 @@ const ATTEMPTS = 2;
 /** The first two silent deaths of an item use up no attempt. */
 const EXCUSED_DEATHS = 2;
 
-/** Throws if a replica crashed before another had replaced the previous victim. */
-function describeCrashes({ events }: Deployment, sinceMs: number): string {
+/**
+ * Throws if a replica crashed before another had replaced the previous victim. The first victim
+ * needs no replacement if a redundant cluster is left: see "Held-back work" in reference/crashes.md.
+ *
+ * @param hasSpare as of before the first crash
+ */
+function describeCrashes({ events }: Deployment, sinceMs: number, hasSpare: boolean): string {
   const timesMs = events.find('crashing', sinceMs).map(({ atMs }) => atMs);
   const gapsMs = timesMs.slice(1).map((atMs, at) => {
     const gapMs = Math.round(atMs - timesMs[at]!);
+    if (at === 0 && hasSpare) return gapMs;
     if (events.find('joined', timesMs[at]).some((it) => it.atMs < atMs)) return gapMs;
     throw new Error(`a second replica crashed after ${gapMs} ms, before the first had returned`);
   });
@@ -31,6 +37,7 @@ function badItem(name: string, behaviour: Item['behaviour']): Step {
     async run(deployment, random) {
       if (isHarmful) await untilRedundant(deployment);
       deployment.excuses.disturbance = isHarmful;
+      const hasSpare = deployment.size > deployment.redundantSize;
       const sinceMs = nowMs();
       const id = `${name}-${Math.round(sinceMs)}`;
       // Only a worker has a timeout. The delay lets the put be answered.
@@ -41,7 +48,7 @@ function badItem(name: string, behaviour: Item['behaviour']): Step {
       const { length } = deployment.events.find('run', sinceMs).filter((it) => it.item.id === id);
       const runsMax = ATTEMPTS + (behaviour === 'crashes' ? EXCUSED_DEATHS : 0);
       if (length > runsMax) throw new Error(`${id} ran ${length} times`);
-      return describeCrashes(deployment, sinceMs);
+      return describeCrashes(deployment, sinceMs, hasSpare);
     },
   };
 }
@@ -56,6 +63,7 @@ function crashingJob(kind: 'singleton' | 'cron'): Step {
       await untilRedundant(deployment);
       deployment.excuses.disturbance = true;
       const { events } = deployment;
+      const hasSpare = deployment.size > deployment.redundantSize;
       const [file, sinceMs] = [`${events.file}.crashing-${kind}`, nowMs()];
       writeFileSync(file, '');
       await until(deployment, () => {
@@ -63,7 +71,7 @@ function crashingJob(kind: 'singleton' | 'cron'): Step {
         return length < ATTEMPTS && `the ${kind} has run ${length} times`;
       });
       rmSync(file);
-      return describeCrashes(deployment, sinceMs);
+      return describeCrashes(deployment, sinceMs, hasSpare);
     },
   };
 }
