@@ -19,7 +19,7 @@ const retention = { snapshotAfterBytes: 4096, entriesKept: 0, segmentBytes: 8192
 
 const TITLE = `three replicas agree with plain SQLite through ${KILLS} kills (seed ${SEED})`;
 
-it(TITLE, { timeout: 120_000 + KILLS * 10_000 }, async () => {
+it(TITLE, { timeout: 30_000 + KILLS * 10_000 }, async () => {
   const random = new RandomSql(SEED);
   const plain = new PlainSqlite(temporaryFile());
   const ports = await findFreePorts(3);

@@ -10,6 +10,7 @@ const NODE_VERSION = '26.15.1';
 const PACKAGES = { '@actual-app/sync-server': VERSION, 'better-sqlite3': '13.2.0' };
 /** Each has a database, which the server opens for every request. It creates one at the first. */
 const BUDGETS = 8;
+const WRITES_PER_NEW_BUDGET = 60;
 const [FIRST_MS, NEVER_MS] = [Date.UTC(2026, 0), Date.UTC(9999, 0)];
 
 const timestampOf = (ms: number): string => `${new Date(ms).toISOString()}-0000-0123456789abcdef`;
@@ -50,23 +51,17 @@ async function setUp(address: Address): Promise<Client> {
     return call(via, '/sync/sync', { body, headers });
   };
   let sent = 0;
-  let inUse = 1;
+  // It rises, so that databases are also created under Bellwether.
+  const inUse = (): number => Math.min(BUDGETS, 1 + Math.floor(sent / WRITES_PER_NEW_BUDGET));
   return {
-    // Databases are also created under Bellwether, but not during a fault: Actual creates their
-    // tables without a transaction, and does not recover from any crash between them.
-    async beforeFailover(via) {
-      if (inUse === BUDGETS) return;
-      await sync(via, inUse, NEVER_MS, []);
-      inUse += 1;
-    },
     async write(via, key, value) {
       sent += 1;
       const message = { timestamp: timestampOf(FIRST_MS + sent), content: `${key} ${value}` };
-      await sync(via, sent % inUse, NEVER_MS, [message]);
+      await sync(via, sent % inUse(), NEVER_MS, [message]);
     },
     async readAll(via) {
       const messages: Message[] = [];
-      for (let budget = 0; budget < inUse; budget += 1)
+      for (let budget = 0; budget < inUse(); budget += 1)
         messages.push(...decodeMessages(await sync(via, budget, FIRST_MS, [])));
       return new Map(messages.map(({ content }) => content.split(' ') as [string, string]));
     },
