@@ -58,6 +58,8 @@ export const FOLDER_LIMITS = {
   /** All copies of what stopping programs could not replicate. As much of the disk stays free. */
   unsentCopiesBytesMax: 256 * MIB,
   unsentFileBytesMin: 16 * KIB,
+  /** The times of files advance with the kernel's ticks, and so lag behind the clock by this much. */
+  tickMs: 25,
   /** A replica that may write to its folder records that for this long ahead. */
   stampMs: 20_000,
 

@@ -187,11 +187,21 @@ export class FolderReplica {
     clearInterval(this.#stamping);
     const hasFailed = this.#follower !== undefined && this.#stamping === undefined;
     if (this.#options.isShared || hasFailed) await this.#endMirror();
+    else if (this.#follower) this.#stamp.extend();
     // The files of a folder whose adoption has failed are not the cluster's.
     if (!this.#options.isShared && this.#follower)
       this.#ownUntilMs = hasFailed ? 0 : Date.now() + 1;
     this.#tenure = this.#follower = this.#stamping = undefined;
     if (next === 'mirror' && !this.#options.isShared) this.#startMirror();
+  }
+
+  /**
+   * If this process ends before `deactivate`, the next sets aside the files that have changed since
+   * that time, and that the cluster lacks. Call it when no process of the program is left.
+   */
+  protectUnsent(sinceMs: number): void {
+    clearInterval(this.#stamping);
+    void this.#stamp.end(sinceMs - FOLDER_LIMITS.tickMs);
   }
 
   /**

@@ -47,7 +47,8 @@ export function isAlive(pid: number): boolean {
 export function isFrozen(pid: number): boolean {
   if (process.platform !== 'linux') return true;
   const threads = nodeProcesses(pid).flatMap((each) => readdirSync(`/proc/${each}/task`));
-  return threads.every((thread) => statOf(Number(thread))[STATE_FIELD] === 'T');
+  // A frozen parent does not reap a child that has just ended.
+  return threads.every((thread) => ['T', 'Z'].includes(statOf(Number(thread))[STATE_FIELD]!));
 }
 
 /**

@@ -48,6 +48,7 @@ let c: Supervisor;
 const at = (...names: string[]): string => join(group.directory, ...names);
 const homeOf = ({ name }: Supervisor): string => at('files', name);
 const pathOn = (replica: Supervisor, name = ''): string => join(homeOf(replica), 'data', name);
+const read = (path: string): string => fs.readFileSync(path, 'utf8');
 const startsOn = ({ name }: Supervisor): number => group.executions(`start ${name}`);
 const health = async (): Promise<string> => (await group.command('health')).output;
 const dataOf = (replica: Supervisor): readonly string[] => ['--data', pathOn(replica)];
@@ -141,7 +142,6 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
 
     const [, kept] = await b.process!.waitForOutput(/are kept in (\S+)\. /);
     await untilReady(a, b);
-    const read = (path: string): string => fs.readFileSync(path, 'utf8');
     expect(read(join(kept!, 'data/notes'))).toBe('of b');
     expect(read(join(kept!, 'data/deep/extra'))).toBe('only b has this');
     for (const it of group.all) {
@@ -318,32 +318,66 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
   });
   afterAll(() => group.destroy());
 
-  it('keeps a copy of its last save if another replica takes over first', async () => {
+  /** Cuts b off between two steps of a change, and lets another replica take over. */
+  async function interrupt(removeB: () => Promise<void>): Promise<number> {
     await switchTo(b);
     await untilReady(a, c);
     const { pid } = await b.instance();
+    const socket = connect(b.ports.tcp, '127.0.0.1').on('error', () => undefined);
+    socket.write('begun');
+    await once(socket, 'data');
     const starts = (): number => startsOn(a) + startsOn(c);
     const before = starts();
     try {
       for (const it of [a, c]) it.signal('SIGSTOP');
-      await b.said(/event=programLostLease[^]*event=dataStalled/);
-      b.signal('SIGSTOP');
-      await expect.poll(() => isFrozen(b.pid!), WAIT).toBe(true);
+      await expect.poll(() => isFrozen(a.pid!) && isFrozen(c.pid!), WAIT).toBe(true);
+      socket.write('completed');
+      await expect.poll(() => read(pathOn(b, 'farewell')), WAIT).toBe(`b ${pid}`);
+      await removeB();
       // They have not read what waits in their sockets.
       for (const it of [a, c]) await it.kill();
       for (const it of [a, c]) it.start();
       await expect.poll(starts, WAIT).toBeGreaterThan(before);
     } finally {
-      for (const it of group.all) it.signal('SIGCONT');
+      socket.destroy();
+      for (const it of group.all) if (it.isRunning) it.signal('SIGCONT');
     }
-    const read = (path: string): string => fs.readFileSync(path, 'utf8');
+    expect(await get('tcp')).toBe('begun');
+    return pid;
+  }
+
+  function filesIn(kept: string): Record<string, string> {
+    const names = fs.readdirSync(join(kept, 'data'));
+    return Object.fromEntries(names.map((it) => [it, read(join(kept, 'data', it))]));
+  }
+
+  it('keeps a copy of its unsent changes if another replica takes over first', async () => {
+    const pid = await interrupt(async () => {
+      b.signal('SIGSTOP');
+      await expect.poll(() => isFrozen(b.pid!), WAIT).toBe(true);
+    });
     await expect.poll(() => read(pathOn(b, 'farewell')), WAIT).toMatch(/^a /);
     const warning = /farewell.* kept in (\S+)\. .*event=dataSetAside/;
     await expect.poll(() => b.output, WAIT).toMatch(warning);
-    const kept = join(warning.exec(b.output)![1]!, 'data');
-    expect(fs.readdirSync(kept)).toEqual(['farewell']);
-    expect(read(join(kept, 'farewell'))).toBe(`b ${pid}`);
+    expect(filesIn(warning.exec(b.output)![1]!)).toEqual({
+      farewell: `b ${pid}`,
+      tcp: 'completed',
+    });
     await expect.poll(health, WAIT).toMatch(/^healthy/);
+  });
+
+  it('keeps such files too if the supervisor is killed while it waits for a majority', async () => {
+    const stamp = fs.globSync(at('bellwether/*-b/folders.json'))[0]!;
+    const pid = await interrupt(async () => {
+      const isEnded = () => (JSON.parse(read(stamp)) as { untilMs: number }).untilMs < Date.now();
+      await expect.poll(isEnded, WAIT).toBe(true);
+      await b.kill();
+    });
+    b.start();
+    const [, kept] = await b.process!.waitForOutput(/are kept in (\S+)\. /);
+    await untilReady(b);
+    expect(filesIn(kept!)).toEqual({ farewell: `b ${pid}`, tcp: 'completed' });
+    expect(read(pathOn(b, 'tcp'))).toBe('begun');
   });
 
   it("deletes PostgreSQL's lock file if its number is another process's", async () => {

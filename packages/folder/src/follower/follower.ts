@@ -28,6 +28,8 @@ const MIB = 2 ** 20;
 export class Follower {
   /** Why changes cannot be replicated at present. */
   problem: string | undefined;
+  /** The cluster has every change that caused an event before this time, by the clock of the files. */
+  replicatedMs = Date.now();
   readonly #parts: FollowerParts;
   #session: Session;
   /** The first ones wait for the present pass, and the others for the next. */
@@ -165,7 +167,9 @@ export class Follower {
       this.#isDue = false;
       this.#passSinceMs = performance.now();
       try {
+        const startedMs = Date.now();
         await this.#pass();
+        this.replicatedMs = startedMs;
         this.problem = this.#faultSinceMs = undefined;
         for (const { resolve } of this.#waiters.splice(0, this.#served)) resolve();
       } catch (error) {

@@ -54,9 +54,9 @@ export class Stamp {
     if (now.getTime() < this.#untilMs) utimes(this.#file, now, now, () => undefined);
   }
 
-  /** Nothing more is written. */
-  async end(): Promise<void> {
-    if (this.#untilMs > 0) await this.#write(Math.min(this.#untilMs, Date.now() + 1));
+  /** Changes after that time are somebody else's, until the next `extend`. */
+  async end(untilMs = Date.now() + 1): Promise<void> {
+    await (untilMs < this.#untilMs ? this.#write(untilMs) : this.#written);
   }
 
   /** A failure only means that more is set aside. */

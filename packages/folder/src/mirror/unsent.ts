@@ -1,5 +1,5 @@
 /*
- * Keeps what a program has saved while it stopped, if that could not be replicated. The files are
+ * Keeps what a program has written last, if that could not be replicated. The files are
  * copied, not moved, so the mirror repairs the folders as after any other failover.
  */
 import * as fs from 'node:fs';
@@ -61,9 +61,9 @@ export async function keepUnsent(
   return { kept, directory, dropped };
 }
 
-/** Timestamps advance with the kernel's ticks, and on some file systems only every second or two. */
+/** On some file systems, timestamps advance only every second or two. */
 const isSince = ({ ctimeMs }: fs.Stats, sinceMs: number): boolean =>
-  ctimeMs >= sinceMs - (ctimeMs % 1_000 === 0 ? 2_000 : 25);
+  ctimeMs >= sinceMs - (ctimeMs % 1_000 === 0 ? 2_000 : FOLDER_LIMITS.tickMs);
 
 const isScratch = (path: string, { size }: fs.Stats): boolean =>
   path.endsWith('-shm') || (size === 0 && /-(wal|journal)$/.test(path));

@@ -108,7 +108,7 @@ export class ActiveData {
       () => void (isSent = true),
       () => undefined,
     );
-    while (mayWait() && !(await settlesWithin(sent, DATA_LIMITS.lookMs)));
+    while (mayWait() && !(await settlesWithin(sent, DATA_LIMITS.lookMs))) this.#protectUnsent();
     if (isSent) return;
     const text =
       "the program's last changes could not be replicated; no client has had an answer since";
@@ -129,14 +129,28 @@ export class ActiveData {
     return !hold.signal.aborted && hold.validForMs > 0;
   }
 
-  /** A program may save on its way out what it has acknowledged long before. */
+  /**
+   * Changes from then on are worth keeping. A program that is cut off may still write what it has
+   * acknowledged before, or complete a change of which its successor has only a part.
+   */
+  get #unsentSinceMs(): number | undefined {
+    if (this.#stoppingMs === undefined || this.#parts.data.settings.isShared) return undefined;
+    return Math.min(this.#stoppingMs, this.#follower!.replicatedMs);
+  }
+
+  #protectUnsent(): void {
+    const sinceMs = this.#unsentSinceMs;
+    if (sinceMs !== undefined) this.#parts.data.replica.protectUnsent(sinceMs);
+  }
+
   async #keepUnsent(): Promise<void> {
     const { data, log } = this.#parts;
-    if (this.#stoppingMs === undefined || data.settings.isShared) return;
+    const sinceMs = this.#unsentSinceMs;
+    if (sinceMs === undefined) return;
     try {
-      data.warnings.onUnsent(await data.replica.keepUnsent(this.#stoppingMs));
+      data.warnings.onUnsent(await data.replica.keepUnsent(sinceMs));
     } catch (error) {
-      const text = 'what the program has saved while it stopped cannot be kept';
+      const text = "the program's last changes cannot be kept";
       log.event('dataSetAside', `${text}: ${(error as Error).message}`);
     }
   }

@@ -96,8 +96,8 @@ export class Warnings {
       if (paths.length === 0) return;
       const more = paths.length - DATA_LIMITS.namedFilesMax;
       const names = paths.slice(0, DATA_LIMITS.namedFilesMax).join(', ');
-      const text = `the program wrote ${names}${more > 0 ? ` and ${more} more` : ''} while it stopped`;
-      this.#log.event('dataSetAside', `${text}, too late for the cluster. ${fate}`);
+      const text = `the program wrote ${names}${more > 0 ? ` and ${more} more` : ''}`;
+      this.#log.event('dataSetAside', `${text} too late for the cluster. ${fate}`);
     };
     say(kept, `Copies are kept in ${directory}. See whether you need them, and then delete them`);
     say(
