@@ -281,7 +281,11 @@ export class Supervisor {
       this.#parts.log.event('stopPostponed', text);
     }
     this.#tenure!.start(timeoutMs);
-    void this.#write((record) => afterStart(record, start));
+    let previous: ProgramRecord | undefined;
+    void this.#write((record) => afterStart((previous = record), start)).then(() => {
+      if (previous !== undefined && previous.tenure < tenure && previous.end === undefined)
+        this.#parts.data?.warnings.onInterrupted(previous.replica);
+    });
   }
 
   /**

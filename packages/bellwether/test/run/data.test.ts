@@ -179,6 +179,7 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     await a.instance();
     expect(await get('farewell')).toBe(`a ${pid}`);
     expect(a.output).not.toMatch(/programLostLease|could not be replicated/);
+    for (const it of group.all) expect(it.output).not.toContain('dataInterrupted');
   });
 
   it('keeps it when an outage has ended the lease, and no other replica has taken over', async () => {
@@ -343,6 +344,8 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
       for (const it of group.all) if (it.isRunning) it.signal('SIGCONT');
     }
     expect(await get('tcp')).toBe('begun');
+    const warning = /b was killed, frozen or cut off.*event=dataInterrupted/;
+    await expect.poll(() => a.output + c.output, WAIT).toMatch(warning);
     return pid;
   }
 

@@ -284,6 +284,7 @@ const RUN_EVENTS = {
   dataAdopted: STEP,
   dataConverted: STEP,
   dataSetAside: { level: 'warn', repeats: 'any' },
+  dataInterrupted: { level: 'warn', repeats: 'any' },
   dataMarkerIgnored: { level: 'warn' },
   dataReplaced: { level: 'warn' },
   dataStalled: { level: 'error' },

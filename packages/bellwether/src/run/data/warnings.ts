@@ -90,6 +90,13 @@ export class Warnings {
     }
   }
 
+  /** The tenure before this replica's has not ended in order. */
+  onInterrupted(replica: string): void {
+    const text = `${replica} was killed, frozen or cut off, so the program gets its files as after a crash`;
+    const advice = `If it finds a change incomplete, look for a copy in set-aside/ on ${replica}`;
+    this.#log.event('dataInterrupted', `${text}. ${advice}: see docs/guides/run-data.md`);
+  }
+
   /** Not a problem for `health`, because every partition of the active replica can cause it. */
   onUnsent({ kept, directory, dropped }: Unsent): void {
     const say = (paths: readonly string[], fate: string): void => {
