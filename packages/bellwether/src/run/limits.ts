@@ -121,6 +121,11 @@ export const FORWARD_LIMITS = {
   longPollMs: 1_000,
   /** After the stop signal, the program has this long to end its WebSockets and event streams. */
   endlessMs: 200,
+  /** After the stop signal, a TCP connection is idle when nothing has followed an answer this long. */
+  tcpIdleMs: 1_000,
+  tcpLookMs: 100,
+  /** After this share of the stop's time, a busy TCP client gets no further request through. */
+  tcpLateShare: 0.8,
   /** Responses may be read for this long after their program has stopped. */
   lingerMs: 60_000,
   idleTunnelMs: 30_000,

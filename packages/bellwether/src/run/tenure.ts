@@ -76,7 +76,7 @@ export class Tenure {
 
   async terminate(): Promise<void> {
     this.#stopped.abort();
-    this.#ports?.close();
+    this.#ports?.close(this.#parts.settings.stopTimeoutMs);
     if (this.#instance !== undefined) this.#data?.onStopping();
     const exitCode = (await this.#instance?.stop(this.#parts.settings.stopSignal)) ?? 0;
     this.#instance = undefined;

@@ -5,6 +5,7 @@ import { FORWARD_LIMITS } from '../limits.ts';
 import { connectLocally } from '../process/listening.ts';
 import type { Gate } from '../process/program-socket.ts';
 import type { ForwardedPort, PortKind } from '../settings.ts';
+import { TcpSession } from './tcp-session.ts';
 
 /** The port that a client has reached, as its replica knows it. */
 export interface Destination {
@@ -31,6 +32,7 @@ export class ProgramPorts {
   readonly #finite = new Set<Socket>();
   /** Those that no drain waits for. */
   readonly #endless = new Set<Socket>();
+  readonly #sessions = new Set<TcpSession>();
   #awaited: { readonly sockets: Set<Socket>; readonly onClosed: () => void } | undefined;
   #state: 'open' | 'settling' | 'closed' = 'open';
   #ownAddress: string | undefined;
@@ -62,7 +64,11 @@ export class ProgramPorts {
     socket.gate = this.#gate;
     if (this.#state === 'closed') socket.destroy();
     this.#checkOpen();
-    if (kind !== 'http') return socket;
+    if (kind !== 'http') {
+      const session = new TcpSession(socket);
+      this.#sessions.add(session);
+      return socket.once('close', () => this.#sessions.delete(session));
+    }
     this.#finite.add(socket);
     return socket.once('close', () => {
       this.#bytesOfClosed += socket.bytesRead;
@@ -109,9 +115,10 @@ export class ProgramPorts {
     return this.#untilFiniteClosed();
   }
 
-  /** The program is being stopped. Many would wait for their WebSockets until they are killed. */
-  close(): void {
+  /** The program is being stopped. Many would wait for their clients until they are killed. */
+  close(stopTimeoutMs: number): void {
     this.#state = 'closed';
+    for (const session of this.#sessions) session.onStopping(stopTimeoutMs);
     const closeEndless = (): void => this.#endless.forEach((socket) => socket.destroy());
     setTimeout(closeEndless, FORWARD_LIMITS.endlessMs).unref();
   }

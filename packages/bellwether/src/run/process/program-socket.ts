@@ -17,6 +17,11 @@ export class ProgramSocket extends Socket {
   /** A reset that has come after the output that is being held. */
   #reset: Error | undefined;
 
+  /** True while the gate or a slow client holds output back. */
+  get hasOutputWaiting(): boolean {
+    return this.#heldBytes + this.readableLength > 0;
+  }
+
   override push(chunk: Buffer | null): boolean {
     if (this.gate === undefined) return super.push(chunk);
     this.#held.push(chunk);

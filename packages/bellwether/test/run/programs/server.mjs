@@ -1,6 +1,7 @@
 // An ordinary server, which knows nothing of its supervisor. Its routes provoke what tests need.
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { appendFileSync, existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
@@ -15,6 +16,7 @@ const self = {
 };
 const CHUNK = Buffer.alloc(64 * 1024, 'x');
 const held = [];
+const sessions = [];
 let isHealthy = true;
 let written = 0;
 let streams = 0;
@@ -127,6 +129,7 @@ for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
   createTcpServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => {}).write('hello ');
     socket.pipe(socket);
+    if (process.env.AWAITS_TCP_CLIENTS) sessions.push(once(socket, 'close'));
   })
     .listen(port)
     .unref();
@@ -134,4 +137,9 @@ for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
 
 process.on('SIGHUP', () => console.log('the server got SIGHUP'));
 process.on('SIGUSR2', () => held.shift().end(JSON.stringify(self)));
-process.on('SIGTERM', () => server.close(() => process.exit(Number(process.env.STOP_CODE ?? 0))));
+process.on('SIGTERM', () =>
+  server.close(async () => {
+    await Promise.allSettled(sessions);
+    process.exit(Number(process.env.STOP_CODE ?? 0));
+  }),
+);
