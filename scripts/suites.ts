@@ -129,7 +129,8 @@ export const ISOLATED = [
     `cli/keys cli/server-option condition/systemd config/secured-ensembles dev/screen discovery/*
      e2e/private-files e2e/security-matrix e2e/tls fuzz/* interop/bad-links interop/containers
      interop/discovery interop/single-server log/logger node/*
-     run/idle-connections run/tcp-stop server/failed-reports server/report-costs testing/*`,
+     run/idle-connections run/last-responses run/tcp-stop server/failed-reports
+     server/report-costs testing/*`,
   ),
   ...tests('bellwether', 'app/node/diverged-databases witnesses/options'),
   ...tests('client', 'name-servers node-runtime'),

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { Server as HttpServer } from 'node:http';
+import { Server as HttpServer, type ServerResponse } from 'node:http';
 import { Server, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { sleep } from '@bellwether/basics';
@@ -14,7 +14,7 @@ import { createTcpPort } from './tcp-port.ts';
 
 const BACKLOG = 4_096;
 const CLOSE_POLL_MS = 10;
-/** A busy client sends its next request within this time, and is then told to close that connection. */
+/** A busy client sends its next request this soon after a response, and is then told to close. */
 const QUIET_MS = 250;
 /** Hardly any client connects during a turn of the event loop that is this short. */
 const SHORT_TURN_MS = 0.5;
@@ -61,18 +61,23 @@ export class PublicPorts {
     await this.#acceptBacklog(signal);
     this.#isClosing = true;
     const startMs = performance.now();
-    let requestMs = startMs;
+    let busyMs = startMs;
     for (const { server } of this.#servers) {
       // That of an HTTP server would also close the idle connections, into which requests are running.
       Server.prototype.close.call(server);
-      server.on('request', () => (requestMs = performance.now()));
+      server.on('request', () => (busyMs = performance.now()));
     }
+    let responses = this.#responses();
     while (this.#hasRequests() && performance.now() - startMs < timeoutMs && !signal.aborted) {
       await sleep(CLOSE_POLL_MS);
       const nowMs = performance.now();
       // A connection counts as idle until its request has been read.
       await nextTurn();
-      if (nowMs - requestMs < QUIET_MS) continue;
+      // Node.js also takes a connection for idle while the end of its response waits to be sent.
+      const earlier = responses;
+      responses = this.#responses();
+      if ([...earlier, ...responses].some((it) => it.writableEnded)) busyMs = nowMs;
+      if (nowMs - busyMs < QUIET_MS) continue;
       for (const { server } of this.#servers)
         if (server instanceof HttpServer) server.closeIdleConnections();
     }
@@ -91,6 +96,13 @@ export class PublicPorts {
       await nextTurn();
       isEmpty = this.#accepted === accepted && performance.now() - startMs < SHORT_TURN_MS;
     }
+  }
+
+  /** Those that have not been sent in full. */
+  #responses(): ServerResponse[] {
+    return [...this.#clients.keys()].flatMap(
+      (client) => (Reflect.get(client, '_httpMessage') as ServerResponse | null) ?? [],
+    );
   }
 
   #hasRequests(): boolean {
