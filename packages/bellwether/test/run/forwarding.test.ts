@@ -304,15 +304,11 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       ['h2c', 'Content-Length: 5\r\n\r\nhello'],
       ['websocket', 'Content-Length: 5\r\n\r\nhello'],
       ['h2c', 'Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n'],
-    ])('keep a body that arrives with an upgrade to %s, and the connection', async (to, rest) => {
+    ])('keep a body that arrives with an upgrade to %s', async (to, rest) => {
       const socket = open(ports.http);
-      const answer = received(socket);
-      const digests = () => answer().split(createHash('sha256').update('hello').digest('hex'));
       const head = `POST /digest HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ${to}\r\n`;
       socket.write(head + rest);
-      await expect.poll(digests, WAIT).toHaveLength(2);
-      socket.write(head + rest);
-      await expect.poll(digests, WAIT).toHaveLength(3);
+      expect(await text(socket)).toContain(createHash('sha256').update('hello').digest('hex'));
     });
 
     it('carry TCP in both directions, after one has been closed', async () => {

@@ -65,3 +65,25 @@ it('a port that closes sends the end of a response to a slow client', async () =
   await pass(LONG_MS);
   expect((await text(client.end())).slice(-LAST_CHUNK.length)).toBe(LAST_CHUNK);
 });
+
+const UPGRADE = 'POST / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n';
+
+it.each(['Content-Length: 2\r\n\r\nok', `Transfer-Encoding: chunked\r\n\r\n2\r\nok${LAST_CHUNK}`])(
+  'a client learns that no request is read behind an upgrade with %j',
+  async (body) => {
+    const program = createServer((request, response) => void request.pipe(response));
+    const client = (await forwardTo(program, 'http')).open();
+    client.write(UPGRADE + body + GET);
+    expect(await text(client)).toMatch(/^HTTP\/1.1 200 [^]*Connection: close\r\n[^]*ok/);
+  },
+);
+
+it('an upload with an upgrade is not reset when the program refuses it early', async () => {
+  const program = createServer((_, response) => response.writeHead(413).end());
+  const client = (await forwardTo(program, 'http')).open();
+  const body = Buffer.alloc(16 * 2 ** 20);
+  client.write(`${UPGRADE}Content-Length: ${body.length + 1}\r\n\r\nx`);
+  await once(client, 'readable');
+  await once(client.end(body), 'finish');
+  expect(await text(client)).toMatch(/^HTTP\/1.1 413/);
+});

@@ -36,6 +36,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
     if (!isFramed(request)) return void response.writeHead(400, { Connection: 'close' }).end();
+    if (request.headers.upgrade !== undefined && hasBody(request)) closeAfter(request, response);
     const headers = requestHeaders(request, trustedProxies);
     if (upgrading) headers.push('Connection', 'Upgrade', 'Upgrade', request.headers.upgrade!);
     if (request.headers['x-forwarded-for'] && !isTrusted(request, trustedProxies))
@@ -112,6 +113,22 @@ function oneAtATime(forward: RequestListener): RequestListener {
       count(-1);
       forward(request, response);
     });
+  };
+}
+
+/**
+ * Node.js drops the bytes that arrive together with the end of an upgrade's body. A client sends its
+ * pipelined requests again if the response says that it is the last.
+ */
+function closeAfter(request: IncomingMessage, response: ServerResponse): void {
+  const { socket } = request;
+  const close = socket.destroySoon.bind(socket);
+  response.shouldKeepAlive = false;
+  // Node.js calls this after the response. Unread input would cause a reset, which may discard that.
+  socket.destroySoon = () => {
+    if (request.complete) return close();
+    request.once('end', close);
+    socket.setTimeout(FORWARD_LIMITS.keepAliveMs).end();
   };
 }
 
