@@ -87,3 +87,23 @@ it('an upload with an upgrade is not reset when the program refuses it early', a
   await once(client.end(body), 'finish');
   expect(await text(client)).toMatch(/^HTTP\/1.1 413/);
 });
+
+it('a port that closes does not reset an upload that the program refuses early', async () => {
+  const program = createServer((_, response) =>
+    response.writeHead(413, { 'Content-Length': 0 }).end(),
+  );
+  const { open, publicPorts } = await forwardTo(program, 'http');
+  const client = open();
+  client.write('PUT / HTTP/1.1\r\n');
+  const probe = open();
+  await once(probe, 'connect');
+  const closed = publicPorts.close(3_600_000, new AbortController().signal);
+  const ask = async () => (probe.write(GET), String(await once(probe, 'data')));
+  while (!/^Connection: close/im.test(await ask()));
+  const body = Buffer.alloc(16 * 2 ** 20);
+  client.write(`Host: x\r\nContent-Length: ${body.length + 1}\r\n\r\nx`);
+  await once(client, 'readable');
+  await once(client.end(body), 'finish');
+  expect(await text(client)).toMatch(/^HTTP\/1.1 413 [^]*Connection: close/);
+  await closed;
+});

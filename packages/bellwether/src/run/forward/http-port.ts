@@ -5,7 +5,7 @@ import {
   type Server,
   ServerResponse,
 } from 'node:http';
-import type { BlockList, Socket } from 'node:net';
+import { type BlockList, Socket } from 'node:net';
 import type { Logger } from '../../common/log/logger.ts';
 import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
@@ -36,7 +36,7 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
     if (!isFramed(request)) return void response.writeHead(400, { Connection: 'close' }).end();
-    if (request.headers.upgrade !== undefined && hasBody(request)) closeAfter(request, response);
+    if (hasBody(request)) closeInOrder(request, response);
     const headers = requestHeaders(request, trustedProxies);
     if (upgrading) headers.push('Connection', 'Upgrade', 'Upgrade', request.headers.upgrade!);
     if (request.headers['x-forwarded-for'] && !isTrusted(request, trustedProxies))
@@ -92,13 +92,17 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
     if (NOT_HTTP.includes(error.code!) && socket.bytesWritten === 0)
       hint(`a client does not speak HTTP/1.1: for TLS, gRPC or another protocol, use ${flag}`);
     else if (fault) hint(`a request was refused, because ${fault}: to forward it, use ${flag}`);
-    const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Too Large' : '400 Bad Request';
-    const body = `bellwether: ${fault ?? 'the request is not valid HTTP/1.1'}\n`;
-    if (socket.writable && socket.bytesWritten === 0 && error.code?.startsWith('HPE_'))
-      socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n${body}`);
-    socket.destroy();
+    refuse(socket, error.code, fault);
   });
   return server;
+}
+
+function refuse(socket: Socket, code: string | undefined, fault: string | undefined): void {
+  const status = code === 'HPE_HEADER_OVERFLOW' ? '431 Too Large' : '400 Bad Request';
+  const body = `bellwether: ${fault ?? 'the request is not valid HTTP/1.1'}\n`;
+  if (socket.writable && socket.bytesWritten === 0 && code?.startsWith('HPE_'))
+    socket.write(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n${body}`);
+  socket.destroy();
 }
 
 /** Node.js reads all requests that a client pipelines, and would forward them side by side. */
@@ -116,15 +120,13 @@ function oneAtATime(forward: RequestListener): RequestListener {
   };
 }
 
-/**
- * Node.js drops the bytes that arrive together with the end of an upgrade's body. A client sends its
- * pipelined requests again if the response says that it is the last.
- */
-function closeAfter(request: IncomingMessage, response: ServerResponse): void {
+/** For a request with a body. A close with unread input is a reset, which may discard the response. */
+function closeInOrder(request: IncomingMessage, response: ServerResponse): void {
   const { socket } = request;
-  const close = socket.destroySoon.bind(socket);
-  response.shouldKeepAlive = false;
-  // Node.js calls this after the response. Unread input would cause a reset, which may discard that.
+  const close = (): void => Socket.prototype.destroySoon.call(socket);
+  // Node.js drops a request that arrives with the end of an upgrade's body. This gets it sent again.
+  if (request.headers.upgrade !== undefined) response.shouldKeepAlive = false;
+  // Node.js calls this after a response with `Connection: close`.
   socket.destroySoon = () => {
     if (request.complete) return close();
     request.once('end', close);
