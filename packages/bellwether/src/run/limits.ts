@@ -124,7 +124,7 @@ export const FORWARD_LIMITS = {
   /** After the stop signal, a TCP connection is idle when nothing has followed an answer this long. */
   tcpIdleMs: 1_000,
   tcpLookMs: 100,
-  /** After this share of the stop's time, a busy TCP client gets no further request through. */
+  /** After this share of the stop's time, TCP connections are ended between two requests. */
   tcpLateShare: 0.8,
   /** Responses may be read for this long after their program has stopped. */
   lingerMs: 60_000,

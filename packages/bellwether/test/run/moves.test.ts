@@ -107,13 +107,14 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
   });
 
   it('ends the idle TCP connections for which the program waits', async () => {
-    const flags = ['--stop-timeout', '1h'];
-    const group = await started({ flags, environment: { AWAITS_TCP_CLIENTS: '1' } });
+    const group = await started({ environment: { AWAITS_TCP_CLIENTS: '1' } });
     const { active, standby } = await group.roles();
     const clients = [active.ports.tcp, standby.ports.tcp].map((port) => connect(port, '127.0.0.1'));
     await Promise.all(clients.map((it) => once(it, 'readable')));
     expect((await group.command('switchover', standby.name)).code).toBe(0);
     expect(await Promise.all(clients.map((it) => text(it)))).toEqual(['hello ', 'hello ']);
+    await active.said(/still has TCP clients.*--stop-signal/);
+    expect(active.output).not.toContain('programKilled');
   });
 
   it('cuts off a download that outlasts the drain, and waits for no lost standby', async () => {

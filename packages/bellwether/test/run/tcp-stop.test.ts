@@ -45,7 +45,7 @@ async function stoppingAfter(request: string, kind: PortKind = 'tcp') {
 it('an idle connection is ended, and what the program still sends arrives', async () => {
   const { client, program, answer } = await stoppingAfter('query');
   await answer('notice');
-  vi.advanceTimersByTime(IDLE_MS);
+  vi.advanceTimersByTime(LATE_MS);
   await once(program.resume(), 'end');
   client.write('too late');
   program.end('rows');
@@ -55,7 +55,7 @@ it('an idle connection is ended, and what the program still sends arrives', asyn
 it('a client that sends on without reading learns of the end', async () => {
   const { client, program, answer } = await stoppingAfter('query');
   await answer('rows');
-  vi.advanceTimersByTime(IDLE_MS);
+  vi.advanceTimersByTime(LATE_MS);
   await once(program.resume(), 'end');
   program.end();
   const write = (error?: Error | null) =>
@@ -84,6 +84,7 @@ it('a busy client is served until late, and its last request is answered', async
 });
 
 it.each([
+  ['BEGIN', 'tcp'],
   ['\u0016\u0003\u0001', 'tcp'],
   ['\u0016\u0003\u0001', 'proxy'],
   ['PRI * HTTP/2.0\r\n', 'tcp'],

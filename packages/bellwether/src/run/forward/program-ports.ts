@@ -119,8 +119,19 @@ export class ProgramPorts {
   close(stopTimeoutMs: number): void {
     this.#state = 'closed';
     for (const session of this.#sessions) session.onStopping(stopTimeoutMs);
+    setTimeout(() => this.#reportSessions(), stopTimeoutMs * FORWARD_LIMITS.tcpLateShare).unref();
     const closeEndless = (): void => this.#endless.forEach((socket) => socket.destroy());
     setTimeout(closeEndless, FORWARD_LIMITS.endlessMs).unref();
+  }
+
+  #reportSessions(): void {
+    if (this.#sessions.size === 0) return;
+    const advice =
+      'If another signal stops it sooner, as SIGINT does PostgreSQL, use --stop-signal';
+    this.#log.event(
+      'requestsOpen',
+      `the program still has TCP clients, which are cut off. ${advice}`,
+    );
   }
 
   /** A release may change the program's port, and replicas on one machine differ in the public one. */

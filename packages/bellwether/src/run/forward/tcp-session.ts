@@ -10,8 +10,9 @@ const SNIFFED_BYTES = 32;
 
 /**
  * A TCP connection to the program. A program such as PostgreSQL does not stop until its clients have
- * left, so it is told that they have. That closes only their direction, and never while the client
- * has spoken last: the program may be working, or would take a part of an upload for all of it.
+ * left, so it is told that they have. That happens only shortly before it would be killed, because
+ * an open transaction looks idle too. It closes only their direction, and never while the client has
+ * spoken last: the program may be working, or would take a part of an upload for all of it.
  */
 export class TcpSession {
   readonly #program: ProgramSocket;
@@ -50,8 +51,8 @@ export class TcpSession {
     this.#hasMoved = false;
     this.#quietMs = isQuiet ? this.#quietMs + FORWARD_LIMITS.tcpLookMs : 0;
     this.#isLastAnswer = isLate && !this.#speaksEarly;
-    if (this.#hasOpenInput) return;
-    if (this.#quietMs >= idleMs && (isLate || !this.#speaksEarly)) this.#end();
+    if (!isLate || this.#hasOpenInput) return;
+    if (this.#quietMs >= idleMs) this.#end();
     else if (this.#isLastAnswer) this.#detach();
   }
 
