@@ -214,7 +214,6 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     context.windDown.watch(context, {
       members,
       stayingMin: () => this.stayingMin,
-      isBusy: () => this.#crons.isAnyBusy || this.#queues.isAnyBusy,
       waitMsMax: this.#jointDrainMs,
     });
   }

@@ -1,4 +1,5 @@
 import { realTime } from '@bellwether/basics';
+import { isClientError } from '@bellwether/client';
 import { Alarm, pause, withDeadline } from '@bellwether/client/internal';
 import { encodeName } from './app-znodes.ts';
 import type { AppContext } from './context.ts';
@@ -29,6 +30,22 @@ export async function announceWork({ client, root }: AppContext, name: string) {
   return { isStored: own.status === 'fulfilled', withdraw };
 }
 
+/** Tells the others until when this replica waits for them, by the application's time. */
+async function storeDrainEnd({ client, root, wallMs }: AppContext, endMs: number): Promise<void> {
+  const data = String(Math.round(wallMs() + endMs - realTime.nowMs()));
+  await client.setData(drainingPath(root), data, BRIEF).catch(() => undefined);
+}
+
+/** When the latest replica to close stops waiting. Never rejects. */
+export async function readDrainEnd({ client, root, wallMs }: AppContext): Promise<number> {
+  try {
+    const { data } = await client.getData(drainingPath(root), BRIEF);
+    return realTime.nowMs() + Number(data.toString()) - wallMs();
+  } catch (error) {
+    return isClientError(error, 'noNode') ? -Infinity : Infinity;
+  }
+}
+
 /**
  * Keeps a replica that closes in the cluster until the others have finished their work: those that
  * close with it, and those that it leaves without a majority (see `WindDown`). Replicas with disks
@@ -47,6 +64,7 @@ export function beginJointDrain(
   const { client, root, replica } = context;
   const othersKnownMs = realTime.nowMs() + ANNOUNCE_MS;
   const announced = announceWork(context, replica.id);
+  void storeDrainEnd(context, deadlineMs);
   const alarm = new Alarm();
   const untilNoneBusy = async (signal: AbortSignal): Promise<void> => {
     const options = { ...alarm.watch, ...BRIEF, signal };

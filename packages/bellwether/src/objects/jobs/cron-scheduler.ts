@@ -5,6 +5,7 @@ import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import type { VersionedControl } from './cron-control.ts';
 import type { JobContext } from '../context.ts';
+import type { Job } from '../wind-down.ts';
 import { EXCUSED_DEATHS_MAX } from '../crashes/decision.ts';
 import { causeFor } from '../crashes/exit-notes.ts';
 import { CLOCK_TOLERANCE_MS, CRON_SLEEP_MS_MAX } from '../limits.ts';
@@ -44,7 +45,6 @@ export interface CronDefinition {
 
 /** The speed of a job that is ahead of the clock, so that it keeps running and the clock catches up. */
 const AHEAD_SPEED = 0.5;
-const WIND_DOWN_POLL_MS = 250;
 
 /** Claims and runs a job's ticks for as long as this replica holds the job's lock. */
 export class CronScheduler {
@@ -54,6 +54,8 @@ export class CronScheduler {
   readonly #store: CronStore;
   readonly #alarm = new Alarm();
   readonly #runs = new Set<Promise<void>>();
+  /** Runs whose ends may not be recorded yet. */
+  readonly #ended: Job[] = [];
   /** Aborts the runs, which then count as interrupted. */
   readonly #interrupt = new AbortController();
   readonly #reports: CronReports;
@@ -89,6 +91,7 @@ export class CronScheduler {
       if (state.running.length > 0) await this.#recordStop(state);
     } finally {
       await Promise.all(this.#runs);
+      for (const job of this.#ended.splice(0)) this.#context.windDown.forget(job);
       this.#alarm.close();
       stopListening();
       clearTimer(timer);
@@ -209,12 +212,14 @@ export class CronScheduler {
   /** Stores one change, or waits until there may be one. */
   async #step(state: CronState, stopping: AbortSignal): Promise<CronState> {
     const { rules } = this.#job;
+    const { windDown } = this.#context;
     if (this.#job.unrecorded.length > 0) return this.#saveEnds(state);
+    for (const job of this.#ended.splice(0)) windDown.forget(job);
     this.#hold.signal.throwIfAborted();
     if (stopping.aborted) return this.#wait(state, Infinity);
     const basis = await this.#store.readControl(this.#alarm);
     if (stopping.aborted) return state;
-    if (this.#context.windDown.isActive) return this.#wait(state, WIND_DOWN_POLL_MS);
+    if (windDown.holdsBack(this.#job, this.#alarm.ring)) return this.#wait(state, Infinity);
     const { isPaused, isRequested } = basis.control;
     if (!isPaused && !hasRoom(state, rules)) {
       return this.#wait(state, this.#reports.checkOverdue(state, this.#nowMs()));
@@ -241,19 +246,33 @@ export class CronScheduler {
     claimed: CronState & { readonly lastRun: StoredRun },
     basis: VersionedControl,
   ): Promise<boolean> {
-    const fencingToken = await this.#store.write(claimed, basis);
+    const job = this.#context.windDown.begin(this.#job);
+    let fencingToken: number | undefined;
+    try {
+      fencingToken = await this.#claim(claimed, basis);
+    } finally {
+      if (fencingToken === undefined) this.#context.windDown.forget(job);
+    }
     if (fencingToken === undefined) return false;
-    // After a freeze, another replica may already have recorded this run as interrupted.
-    if (!this.#hold.isHeld) this.#hold.lose('the session may have expired');
-    this.#hold.signal.throwIfAborted();
     // The time that the claim took, as in a failover, must not count as an overrun.
     const started = { ...claimed.lastRun, startedMs: this.#nowMs() };
     const run = this.#perform(started, fencingToken).finally(() => {
       this.#runs.delete(run);
+      this.#context.windDown.end(job);
+      this.#ended.push(job);
       this.#alarm.ring();
     });
     this.#runs.add(run);
     return true;
+  }
+
+  async #claim(claimed: CronState, basis: VersionedControl): Promise<number | undefined> {
+    const fencingToken = await this.#store.write(claimed, basis);
+    if (fencingToken === undefined) return undefined;
+    // After a freeze, another replica may already have recorded this run as interrupted.
+    if (!this.#hold.isHeld) this.#hold.lose('the session may have expired');
+    this.#hold.signal.throwIfAborted();
+    return fencingToken;
   }
 
   async #save(state: CronState): Promise<CronState> {

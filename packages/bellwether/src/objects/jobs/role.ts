@@ -90,10 +90,6 @@ export class Role {
     return this.#hold?.isHeld ?? false;
   }
 
-  get isBusy(): boolean {
-    return this.isHeld && this.#options.isBusy?.() === true;
-  }
-
   get holder(): ReplicaIdentity | undefined {
     return this.#placement.holderOf(this.#options.name);
   }

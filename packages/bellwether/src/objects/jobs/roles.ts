@@ -26,10 +26,6 @@ export class Roles {
     return [...this.#roles.values()].some((role) => role.isHeld);
   }
 
-  get isAnyBusy(): boolean {
-    return [...this.#roles.values()].some((role) => role.isBusy);
-  }
-
   /** Starts to compete for a role. */
   add(options: Omit<RoleOptions, 'kind'>): Role {
     const { name } = options;

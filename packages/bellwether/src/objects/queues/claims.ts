@@ -1,5 +1,6 @@
 import { ClientError, type DataAndStat, isClientError } from '@bellwether/client';
 import { isTransient, pause, retry } from '@bellwether/client/internal';
+import type { Job } from '../wind-down.ts';
 import { priorityOfRank } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import { type Change, isConflict, type Outcome, type Step } from './queue-store.ts';
@@ -55,6 +56,8 @@ export class Claims {
   readonly late: LateEnds;
   readonly #parts: ClaimsParts;
   readonly #ends: PendingEnd[] = [];
+  /** Of the reserved entries. */
+  readonly #jobs = new Map<string, Job>();
   #refusalReportedMs = -Infinity;
 
   constructor(parts: ClaimsParts) {
@@ -70,8 +73,11 @@ export class Claims {
 
   /** Claims all of the entries, or none if another consumer was faster with one. */
   async claim(seat: Seat, policy: RetryPolicy, candidates: readonly Candidate[]): Promise<Claim[]> {
-    const { store } = this.#parts.scope;
-    for (const { name, slot = name } of candidates) this.reserved.add(name).add(slot);
+    const { store, context } = this.#parts.scope;
+    for (const { name, slot = name } of candidates) {
+      this.reserved.add(name).add(slot);
+      if (!this.#jobs.has(name)) this.#jobs.set(name, context.windDown.begin(this));
+    }
     try {
       const [marker, ...entries] = await this.#request(seat, policy, candidates);
       if (marker?.data.toString() !== seat.name) return [];
@@ -95,6 +101,13 @@ export class Claims {
     } finally {
       for (const candidate of candidates) if (!this.held.has(candidate.name)) this.#free(candidate);
     }
+  }
+
+  /** A failure is recorded only a moment after this. */
+  onRunEnded(claim: Claim): void {
+    const { name } = claim.parts.item;
+    const job = this.held.get(name) === claim ? this.#jobs.get(name) : undefined;
+    if (job?.hasEnded === false) this.#parts.scope.context.windDown.end(job);
   }
 
   /** Sends the ends since the last call. Later claims follow them in the log. */
@@ -143,6 +156,9 @@ export class Claims {
   }
 
   #free({ name, slot = name, onOver }: Candidate): void {
+    const job = this.#jobs.get(name);
+    if (job !== undefined) this.#parts.scope.context.windDown.forget(job);
+    this.#jobs.delete(name);
     this.held.delete(name);
     this.reserved.delete(name);
     this.reserved.delete(slot);
@@ -169,6 +185,7 @@ export class Claims {
   #end(claim: Claim, ending: Ending, candidate: Candidate): Promise<Recorded> {
     const { scope, watch, wake } = this.#parts;
     const { item, policy, seat } = claim.parts;
+    if (ending !== 'unused') this.onRunEnded(claim);
     const last = priorityOfRank(watch.index?.waiting.lastRank ?? 0);
     const fate = typeof ending === 'string' ? undefined : fateOf(scope, item, ending, policy, last);
     const entry = { op: 'delete', path: `entries/${item.name}`, isOptional: !fate } as const;

@@ -93,11 +93,6 @@ export class Consumer {
     return this.#demands.size > 0 || [...this.#claims.held.values()].some(({ ended }) => !ended);
   }
 
-  /** True from the request for an item until its end is recorded. */
-  get isBusy(): boolean {
-    return this.#claims.reserved.size > 0;
-  }
-
   add(demand: Demand, picker = new Picker()): void {
     this.#demands.set(demand, picker);
     this.wake();
@@ -105,6 +100,11 @@ export class Consumer {
 
   remove(demand: Demand): void {
     this.#demands.delete(demand);
+  }
+
+  onRunEnded(claim: Claim): void {
+    this.#claims.onRunEnded(claim);
+    this.wake();
   }
 
   /** All events of one turn of the event loop lead to one step. */
@@ -241,7 +241,7 @@ export class Consumer {
 
   #serve(demand: Demand, picker: Picker, index: QueueIndex, seat: Seat): void {
     if (index.isPaused) return demand.onEmpty?.();
-    if (this.#scope.context.windDown.isActive) return;
+    if (this.#scope.context.windDown.holdsBack(this.#claims, this.wake)) return;
     const count = Math.min(demand.room(), QUEUE_LIMITS.batchItemsMax);
     const slots = count === 0 ? [] : this.#freeSlots(demand, index, seat);
     if (slots?.length === 0) return;

@@ -112,11 +112,6 @@ export class AppQueue<T = unknown> {
     return this.#consumer?.isClosed === false;
   }
 
-  /** @internal */
-  get isBusy(): boolean {
-    return this.#consumer?.isBusy === true;
-  }
-
   /** @internal Finishes this process's writes. */
   async close(): Promise<void> {
     await Promise.allSettled([this.#producer.latest, this.#consumer?.close()]);

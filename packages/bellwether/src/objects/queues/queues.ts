@@ -49,10 +49,6 @@ export class Queues implements QueueOwner {
     return [...this.#open.values()].some(({ queue }) => queue.isConsuming);
   }
 
-  get isAnyBusy(): boolean {
-    return [...this.#open.values()].some(({ queue }) => queue.isBusy);
-  }
-
   get<T>(name: string, options?: AppQueueOptions): AppQueue<T> {
     const { queue, settings } = this.#open.get(name) ?? this.#add(name);
     if (options !== undefined) {

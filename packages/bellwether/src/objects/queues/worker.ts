@@ -66,7 +66,7 @@ export class QueueWorker {
     const { scope, consumer, work, settings } = this.#parts;
     const run = new Run(claim, settings, () => {
       if (--this.#running === 0) this.#onIdle?.();
-      consumer.wake();
+      consumer.onRunEnded(claim);
     });
     this.#running++;
     this.#runs.add(run);

@@ -1,6 +1,6 @@
 /* A replica whose job ends its process while the map entry `fault` names a way to do so. */
 import { AsyncResource } from 'node:async_hooks';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { createTask } from 'node-cron';
@@ -71,6 +71,22 @@ async function outlast({ value, signal }) {
 if (kind === 'queue') {
   print('works');
   app.queue('q').work(outlast);
+}
+if (kind === 'two queues') {
+  print('works');
+  app.queue('q').work(async (item) => {
+    await outlast(item);
+    // Short items of this replica, which begin after the other members have left.
+    for (let count = 0; count < 20; count++)
+      await once(shortItems, 'done', { signal: item.signal });
+    print('outlasted');
+  });
+  const shortItems = new EventEmitter();
+  app.queue('short').work(async ({ value }) => {
+    await app.queue('short').put(value + 1, { key: `${value + 1}` });
+    print('short');
+    shortItems.emit('done');
+  });
 }
 if (kind === 'long cron') {
   print('works');

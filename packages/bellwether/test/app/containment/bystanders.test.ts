@@ -153,6 +153,34 @@ it.each(['queue', 'long cron'])(
 );
 
 it(
+  'short items keep starting while a stopping replica waits for a long one, and none repeats',
+  { timeout: 120_000 },
+  async () => {
+    const more = { minCopies: 2, drainTimeoutMs: 60_000 };
+    const { app, until, slotsOf, start, terminate } = await deploy(
+      'dataDir',
+      'two queues',
+      more,
+    );
+    await app.queue('q').put('slow');
+    await until('strikes', 1);
+    await app.queue('short').put(0);
+    const busy = slotsOf('strikes')[0]!;
+    const [first, second] = [0, 1, 2].filter((slot) => slot !== busy) as [number, number];
+    await app.close();
+    await terminate(first);
+    await terminate(second);
+    expect(slotsOf('outlasted')).toEqual([busy]);
+
+    await terminate(busy);
+    await Promise.all([start(busy), start(second)]);
+    await until('short', slotsOf('short').length + 20);
+    expect(slotsOf('strikes')).toEqual([busy]);
+    expect([...slotsOf('ITEM_FAILED'), ...slotsOf('', 'interrupted')]).toEqual([]);
+  },
+);
+
+it(
   'one error in the context of an item does not take its only attempt',
   { timeout: 120_000 },
   async () => {
