@@ -50,8 +50,9 @@ function block(ms) {
 
 /** A singleton that is killed takes two replicas before it is held back. */
 function crash(kind) {
-  record({ kind: 'crashing' });
-  if (kind === 'singleton' || Math.random() < 0.5) process.exit(1);
+  const isSilent = kind !== 'singleton' && Math.random() < 0.5;
+  record({ kind: 'crashing', isSilent });
+  if (!isSilent) process.exit(1);
   process.kill(process.pid, 'SIGKILL');
 }
 
@@ -67,6 +68,7 @@ if (release === 'earlier') for (const name of ['restartTimeoutMs', 'history']) d
 const app = await joinCluster({ name: 'shop', log: 'info', ...options });
 app.on('error', recordError);
 record({ kind: 'joined' });
+setInterval(() => app.hasNoMajority && record({ kind: 'noMajority' }), SAMPLE_MS).unref();
 
 const startSingleton = (name) =>
   app.singleton(name, ({ signal, fencingToken, isHeld }) =>

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { readOptions } from '../src/replicas/options.ts';
 import {
+  type CrashSeries,
+  crashesTooSoon,
   runsBeyondConcurrency,
   surplusRuns,
   ticksClaimedTwice,
@@ -45,6 +47,29 @@ describe('the checks of the replicas proof', () => {
       );
     expect(check(1, 2, 3)).toEqual([]);
     expect(check(1, 1, 4)).toEqual(['x had attempt 1 twice', 'x ran after 2 of 2 attempts']);
+  });
+
+  it('hold a crashing job to the back-off and the majority, if a replica is spare', () => {
+    const eventsOf = <Kind extends string>(kind: Kind, ...timesMs: number[]) =>
+      timesMs.map((atMs) => ({ kind, replica: 'a.1', atMs, isSilent: false }));
+    const check = (changes: Partial<CrashSeries>) =>
+      crashesTooSoon({
+        crashes: eventsOf('crashing', 0, 1_200),
+        joins: eventsOf('joined', 3_000),
+        outages: [],
+        hasSpare: true,
+        hasWrongClocks: false,
+        ...changes,
+      }).join();
+    expect(check({})).toBe('');
+    expect(check({ hasSpare: false })).toContain('before the first had returned');
+    expect(check({ crashes: eventsOf('crashing', 0, 1_200, 2_500) })).toContain('had returned');
+    const early = eventsOf('crashing', 0, 900);
+    expect(check({ crashes: early })).toContain('within the back-off');
+    expect(check({ crashes: early, hasWrongClocks: true })).toBe('');
+    expect(check({ crashes: early.map((it) => ({ ...it, isSilent: true })) })).toBe('');
+    expect(check({ outages: eventsOf('noMajority', 1_600) })).toContain('no majority');
+    expect(check({ outages: eventsOf('noMajority', 3_100) })).toBe('');
   });
 
   it('accept a hand-over, and report two holders', () => {

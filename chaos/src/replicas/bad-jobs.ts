@@ -2,6 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import type { Deployment } from './deployment.ts';
 import { type Item, nowMs } from './events.ts';
 import { untilEnded } from './items.ts';
+import { crashesTooSoon } from './promises.ts';
 import type { Step } from './step.ts';
 import { until, untilRedundant } from './waits.ts';
 
@@ -12,19 +13,31 @@ const ATTEMPTS = 2;
 const EXCUSED_DEATHS = 2;
 
 /**
- * Throws if a replica crashed before another had replaced the previous victim. The first victim
- * needs no replacement if a redundant cluster is left: see "Held-back work" in reference/crashes.md.
+ * Throws if the crashes have broken a rule for held-back work.
  *
  * @param hasSpare as of before the first crash
  */
-function describeCrashes({ events }: Deployment, sinceMs: number, hasSpare: boolean): string {
-  const timesMs = events.find('crashing', sinceMs).map(({ atMs }) => atMs);
-  const gapsMs = timesMs.slice(1).map((atMs, at) => {
-    const gapMs = Math.round(atMs - timesMs[at]!);
-    if (at === 0 && hasSpare) return gapMs;
-    if (events.find('joined', timesMs[at]).some((it) => it.atMs < atMs)) return gapMs;
-    throw new Error(`a second replica crashed after ${gapMs} ms, before the first had returned`);
+async function describeCrashes(
+  deployment: Deployment,
+  sinceMs: number,
+  hasSpare: boolean,
+): Promise<string> {
+  const { events, settings } = deployment;
+  const crashes = events.find('crashing', sinceMs);
+  // The survivors notice a lost majority only after a moment.
+  if (hasSpare && crashes.length > 1) {
+    const isAway = (): boolean => events.find('joined', crashes[1]!.atMs).length === 0;
+    await until(deployment, () => isAway() && 'no crashed replica has returned');
+  }
+  const [problem] = crashesTooSoon({
+    crashes,
+    joins: events.find('joined', sinceMs),
+    outages: events.find('noMajority', sinceMs),
+    hasSpare,
+    hasWrongClocks: settings.hasWrongClocks,
   });
+  if (problem !== undefined) throw new Error(problem);
+  const gapsMs = crashes.slice(1).map(({ atMs }, at) => Math.round(atMs - crashes[at]!.atMs));
   return gapsMs.length === 0 ? '' : `crashes ${gapsMs.join(' and ')} ms apart`;
 }
 

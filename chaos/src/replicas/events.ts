@@ -31,8 +31,10 @@ export type AppEvent = { readonly replica: string; readonly atMs: number } & (
   /** Only a worker reports the attempt. */
   | { readonly kind: 'run'; readonly item: Item; readonly attempt?: number }
   | { readonly kind: 'done'; readonly id: string }
-  /** A bad job is about to kill the process. */
-  | { readonly kind: 'crashing' }
+  /** A bad job is about to kill the process. A silent crash leaves no exit note. */
+  | { readonly kind: 'crashing'; readonly isSilent: boolean }
+  /** Recorded for as long as the replica knows that it has none. */
+  | { readonly kind: 'noMajority' }
   /** `isHeld` was true for the resource, with this fencing token, at that time. */
   | { readonly kind: 'token'; readonly resource: string; readonly token: number }
   /** The replica has lost its lease or its session. */

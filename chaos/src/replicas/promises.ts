@@ -100,3 +100,39 @@ export function describeCoverage(ticks: readonly Tick[], samples: readonly Sampl
   const holds = new Set(samples.map(({ resource, token }) => `${resource} ${token}`));
   return `${ticks.length} cron ticks in ${seconds} s, ${samples.length} samples of ${holds.size} holds`;
 }
+
+/** The wait of blamed work after its first crash. */
+const BACKOFF_MS = 1_000;
+
+export interface CrashSeries {
+  /** Those of one bad job. */
+  readonly crashes: readonly EventOf<'crashing'>[];
+  readonly joins: readonly EventOf<'joined'>[];
+  readonly outages: readonly EventOf<'noMajority'>[];
+  /** The cluster is redundant even without the first victim. */
+  readonly hasSpare: boolean;
+  readonly hasWrongClocks: boolean;
+}
+
+/**
+ * The rules of "Held-back work" in docs/reference/crashes.md. Each victim is replaced before the
+ * next crash. With a spare replica, the first need not be, but the back-off and the majority hold.
+ */
+export function crashesTooSoon(series: CrashSeries): string[] {
+  const { crashes, joins, outages, hasSpare, hasWrongClocks } = series;
+  const joinAfter = (sinceMs: number): number =>
+    joins.find(({ atMs }) => atMs >= sinceMs)?.atMs ?? Infinity;
+  return crashes.slice(1).flatMap(({ atMs }, at) => {
+    const previous = crashes[at]!;
+    const crashed = `a second replica crashed after ${Math.round(atMs - previous.atMs)} ms`;
+    if (at > 0 || !hasSpare)
+      return joinAfter(previous.atMs) < atMs ? [] : `${crashed}, before the first had returned`;
+    // Work is not blamed for its first silent death, and moves at once.
+    if (previous.isSilent) return [];
+    if (!hasWrongClocks && atMs - previous.atMs < BACKOFF_MS)
+      return `${crashed}, within the back-off of ${BACKOFF_MS} ms`;
+    const endMs = Math.min(joinAfter(atMs), crashes[2]?.atMs ?? Infinity);
+    const outage = outages.find((it) => it.atMs > atMs && it.atMs < endMs);
+    return outage === undefined ? [] : `${crashed}, which left ${outage.replica} no majority`;
+  });
+}
