@@ -3,6 +3,7 @@ import { readOptions } from '../src/replicas/options.ts';
 import {
   type CrashSeries,
   crashesTooSoon,
+  reportsRecentKill,
   runsBeyondConcurrency,
   surplusRuns,
   ticksClaimedTwice,
@@ -70,6 +71,20 @@ describe('the checks of the replicas proof', () => {
     expect(check({ crashes: early.map((it) => ({ ...it, isSilent: true })) })).toBe('');
     expect(check({ outages: eventsOf('noMajority', 1_600) })).toContain('no majority');
     expect(check({ outages: eventsOf('noMajority', 3_100) })).toBe('');
+  });
+
+  it('excuse the report of a ticket only while a killed replica may have kept it', () => {
+    const report =
+      'queue "tickets": attempt 1 of item 7 was interrupted and does not count, and it starts ' +
+      'again: its replica "app1" died, was blocked or was cut off';
+    const check = (message: string, afterMs: number) =>
+      reportsRecentKill(message, new Map([['app1', 5_000]]), 5_000 + afterMs);
+    // The default patience, which a new leader may start again once.
+    expect([0, 30_000, 59_999].map((ms) => check(report, ms))).toEqual([true, true, true]);
+    expect(check(report, 60_000)).toBe(false);
+    expect(check(report.replace('app1', 'app2'), 0)).toBe(false);
+    expect(check(report.replace('tickets', 'mixed'), 0)).toBe(false);
+    expect(check(report.replace(/died.*/, 'was stopped'), 0)).toBe(false);
   });
 
   it('accept a hand-over, and report two holders', () => {

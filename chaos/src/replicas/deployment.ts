@@ -11,7 +11,7 @@ import {
   WallClocks,
 } from '@bellwether/testbed';
 import { EventLog, nowMs } from './events.ts';
-import type { Split } from './promises.ts';
+import { reportsRecentKill, type Split } from './promises.ts';
 import { PM2_PROGRAM, type Releases } from './releases.ts';
 import { Replica } from './replica.ts';
 import { Pm2Service, Service, type ServiceOptions } from './service.ts';
@@ -22,9 +22,6 @@ const WATCH_MS = 50;
 const BAD_ITEM_REPORT = /^queue .*(a bad item|did not finish within timeoutMs)/;
 const CRASH_REPORT =
   /is held back|^queue .*(?:its process on \S+ died|was interrupted and does not count)/;
-const INTERRUPTION_REPORT = /^queue "tickets".*was interrupted.*its replica "([^"]+)" died/;
-/** A killed replica keeps its items for `patienceMs`, which a new leader counts from the start. */
-const ITEMS_KEPT_MS = 60_000;
 const DAY_MS = 86_400_000;
 /** Fills up within half an hour. */
 const ENDURED_HISTORY = { bytesMax: 128 * 2 ** 20 };
@@ -275,17 +272,11 @@ export class Deployment {
     else if (code === 'WITNESS_FAILED' && this.excuses.witnessFailure) this.trace(text);
     else if (BAD_ITEM_REPORT.test(message)) this.trace(text);
     else if (CRASH_REPORT.test(message) && this.excuses.heldBack) this.trace(text);
-    else if (this.#reportsRecentKill(message)) this.trace(text);
+    else if (reportsRecentKill(message, this.#killedMs, nowMs())) this.trace(text);
     else if (code === 'CLUSTER_RESTARTED' && !this.excuses.restart) this.onProblem(text);
     else if (code === 'SPLIT_CLUSTER' && this.splits.at(-1)?.toMs !== Infinity)
       this.onProblem(text);
     else this.onFailed(text);
-  }
-
-  /** No step waits for the shop's tickets, so their reports may follow the step of the kill. */
-  #reportsRecentKill(message: string): boolean {
-    const [, host = ''] = INTERRUPTION_REPORT.exec(message) ?? [];
-    return nowMs() - (this.#killedMs.get(host) ?? -Infinity) < ITEMS_KEPT_MS;
   }
 
   #onLost(replica: Replica, reason: string): void {

@@ -136,3 +136,21 @@ export function crashesTooSoon(series: CrashSeries): string[] {
     return outage === undefined ? [] : `${crashed}, which left ${outage.replica} no majority`;
   });
 }
+
+const INTERRUPTION_REPORT = /^queue "tickets".*was interrupted.*its replica "([^"]+)" died/;
+/** A killed replica keeps its items for `patienceMs`, which a new leader counts from the start. */
+const ITEMS_KEPT_MS = 60_000;
+
+/**
+ * No step waits for the shop's tickets, so their reports may follow the step of the kill.
+ *
+ * @param killedMs the time of the latest kill on each host, by its name
+ */
+export function reportsRecentKill(
+  message: string,
+  killedMs: ReadonlyMap<string, number>,
+  nowMs: number,
+): boolean {
+  const [, host = ''] = INTERRUPTION_REPORT.exec(message) ?? [];
+  return nowMs - (killedMs.get(host) ?? -Infinity) < ITEMS_KEPT_MS;
+}
