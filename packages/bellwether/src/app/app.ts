@@ -241,6 +241,12 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.#backend.stayingMin ?? 1;
   }
 
+  /** @internal True if the others would have no majority without this replica, and only then. */
+  get isLastOfMajority(): boolean {
+    const { size } = this.members;
+    return this.#hasDisk && size > 1 && size === this.stayingMin && !this.hasNoMajority;
+  }
+
   /**
    * With `startWaitMs`, resolves when this replica has joined and its databases are open. Without,
    * it resolves at once.

@@ -11,6 +11,7 @@ import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { warnOfDuplicate } from './process/duplicates.ts';
 import { onExit, waitMs } from './process/exit-hooks.ts';
+import { warnOfCutJobsAtExit } from './process/exit-warning.ts';
 import {
   pm2DrainWarning,
   pm2EarlyStartWarning,
@@ -144,6 +145,7 @@ async function start<Metadata>(
         onClosing,
         warnsOfQueues,
       });
+      warnOfCutJobsAtExit(app, settings);
       return app;
     } catch (error) {
       cancel.abort();

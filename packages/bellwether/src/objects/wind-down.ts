@@ -47,6 +47,11 @@ export class WindDown {
   /** Set while the other replica exits. */
   #exitTimer: NodeJS.Timeout | undefined;
 
+  /** The number of jobs that an exit would cut off. */
+  get running(): number {
+    return this.#jobs.size;
+  }
+
   /** Returns true if no job of `source` may start, and then calls `wake` when that may change. */
   holdsBack(source: object, wake: () => void): boolean {
     const settling = this.#settling;

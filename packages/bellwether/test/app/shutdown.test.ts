@@ -101,6 +101,30 @@ describe.concurrent('the hand-over at a signal', { timeout: 60_000 }, () => {
     },
   );
 
+  it.for([
+    ['an item', `await app.queue('q').put(1); app.queue('q').work(job);`],
+    ['a cron run', `app.cron('c', '* * * * * *', job);`],
+  ] as const)('warns if the listener exits during %s', async ([, start], test) => {
+    const program = `
+      process.on('SIGTERM', () => process.exit(143));
+      const app = await open();
+      const job = () => new Promise(() => { ${STOP} });
+      ${start}`;
+    const { log } = await run(test, program);
+    expect(log).toMatch(/^.*cuts off its running .* \(1\): call `await app.close\(\)`.*\n$/);
+  });
+
+  it('does not warn if the listener exits after the jobs have ended', async (test) => {
+    const program = `
+      process.on('SIGTERM', () => process.exit());
+      const app = await open();
+      await app.queue('q').put(1);
+      await app.queue('q').use(() => say('done'));
+      app.queue('q').work(say);
+      ${STOP}`;
+    expect(await run(test, program)).toEqual({ lines: ['done'], end: 0, log: '' });
+  });
+
   it("runs nothing after process.exit(), except the program's listeners, which have their locks", async (test) => {
     const program = `
       const app = await open();

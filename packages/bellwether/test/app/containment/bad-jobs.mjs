@@ -8,7 +8,7 @@ import { connectToCluster, joinCluster, nodeCronCoordinator } from '../../../dis
 
 const { kind, isScript, ...options } = JSON.parse(process.argv[2]);
 const print = (line) => writeSync(1, `${line}\n`);
-const app = await (isScript ? connectToCluster : joinCluster)({ ...options, log: false });
+const app = await (isScript ? connectToCluster : joinCluster)({ log: false, ...options });
 app.on('error', (error, source) => print(`${error.code} ${source}: ${error.message}`));
 
 const kept = [];
@@ -103,5 +103,6 @@ if (kind === 'bystanders') {
   // Like a request, this belongs to no job.
   createInterface(process.stdin).on('line', (fault) => FAULTS[fault]());
 }
+if (options.metadata === 'exits at SIGTERM') process.on('SIGTERM', FAULTS.exitZero);
 if (options.metadata === 'with a good job') app.cron('good', SECONDLY, () => print('good'));
 print('ready');

@@ -157,11 +157,7 @@ it(
   { timeout: 120_000 },
   async () => {
     const more = { minCopies: 2, drainTimeoutMs: 60_000 };
-    const { app, until, slotsOf, start, terminate } = await deploy(
-      'dataDir',
-      'two queues',
-      more,
-    );
+    const { app, until, slotsOf, start, terminate } = await deploy('dataDir', 'two queues', more);
     await app.queue('q').put('slow');
     await until('strikes', 1);
     await app.queue('short').put(0);
@@ -177,6 +173,25 @@ it(
     await until('short', slotsOf('short').length + 20);
     expect(slotsOf('strikes')).toEqual([busy]);
     expect([...slotsOf('ITEM_FAILED'), ...slotsOf('', 'interrupted')]).toEqual([]);
+  },
+);
+
+it(
+  'an exit without app.close() warns if it takes the majority from the jobs of others',
+  { timeout: 120_000 },
+  async () => {
+    const more = { minCopies: 2, log: 'warn', metadata: 'exits at SIGTERM' } as const;
+    const { app, until, slotsOf, terminate } = await deploy('dataDir', 'queue', more);
+    await app.queue('q').put('slow');
+    await until('strikes', 1);
+    const busy = slotsOf('strikes')[0]!;
+    const [first, second] = [0, 1, 2].filter((slot) => slot !== busy) as [number, number];
+    await terminate(first);
+    await expect.poll(() => app.members.size, SLOW).toBe(2);
+    await app.close();
+    await terminate(second);
+    await until('', 1, 'without the majority that their running jobs need');
+    expect(slotsOf('', 'await app.close()')).toEqual([second]);
   },
 );
 

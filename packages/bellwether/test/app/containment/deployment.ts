@@ -49,10 +49,12 @@ export async function deploy(mode: Mode, kind: string, more: JoinOptions = {}) {
     const given = JSON.stringify({ ...options, ...more, ...role, dataDir });
     const child = spawn(process.execPath, ['--max-old-space-size=256', PROGRAM, given], {
       cwd: root,
-      stdio: ['pipe', 'pipe', 'ignore'],
+      stdio: ['pipe', 'pipe', 'pipe'],
     });
     children[slot] = child;
     createInterface(child.stdout).on('line', (line) => lines.push({ slot, line }));
+    if (more.log === undefined) child.stderr.resume();
+    else createInterface(child.stderr).on('line', (line) => lines.push({ slot, line }));
     await until('ready', slotsOf('ready').length + 1);
   };
   const isAlive = (slot: number): boolean =>
