@@ -121,6 +121,8 @@ export class AppQueue<T = unknown> {
    * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. The
    * first value whose contents JSON drops, such as a Set or an Error, causes a warning in the log.
    *
+   * With a `key` that the queue knows, it resolves and adds nothing. `putMany` counts such items.
+   *
    * With `transaction`, the item is added when that commits, and waits in the database while the
    * queue is full. Invalid arguments then throw at once, which rolls a synchronous function back.
    *
