@@ -1,7 +1,7 @@
 import { realTime } from '@bellwether/basics';
 import { isClientError } from '@bellwether/client';
 import { Alarm, pause, withDeadline } from '@bellwether/client/internal';
-import { encodeName } from './app-znodes.ts';
+import { decodeRecord, encodeName } from './app-znodes.ts';
 import type { AppContext } from './context.ts';
 import { RELEASE_MS_MAX } from './limits.ts';
 
@@ -11,6 +11,13 @@ const ANNOUNCE_MS = 150;
 const ANSWER_MS = 500;
 
 const BRIEF = { timeoutMs: RELEASE_MS_MAX };
+
+/** The data of the znode `draining`. Earlier releases leave it empty. */
+interface DrainEnd {
+  readonly format: 1;
+  /** By the application's time. */
+  readonly untilMs: number;
+}
 
 const drainingPath = (root: string): string => `${root}/candidates/draining`;
 
@@ -30,17 +37,19 @@ export async function announceWork({ client, root }: AppContext, name: string) {
   return { isStored: own.status === 'fulfilled', withdraw };
 }
 
-/** Tells the others until when this replica waits for them, by the application's time. */
+/** Tells the others until when this replica waits for them. */
 async function storeDrainEnd({ client, root, wallMs }: AppContext, endMs: number): Promise<void> {
-  const data = String(Math.round(wallMs() + endMs - realTime.nowMs()));
-  await client.setData(drainingPath(root), data, BRIEF).catch(() => undefined);
+  const end: DrainEnd = { format: 1, untilMs: Math.round(wallMs() + endMs - realTime.nowMs()) };
+  await client.setData(drainingPath(root), JSON.stringify(end), BRIEF).catch(() => undefined);
 }
 
 /** When the latest replica to close stops waiting. Never rejects. */
 export async function readDrainEnd({ client, root, wallMs }: AppContext): Promise<number> {
   try {
     const { data } = await client.getData(drainingPath(root), BRIEF);
-    return realTime.nowMs() + Number(data.toString()) - wallMs();
+    const end = decodeRecord<DrainEnd>(data);
+    if (end === undefined) return -Infinity;
+    return end.format === 1 ? realTime.nowMs() + end.untilMs! - wallMs() : Infinity;
   } catch (error) {
     return isClientError(error, 'noNode') ? -Infinity : Infinity;
   }

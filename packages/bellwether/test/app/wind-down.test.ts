@@ -4,6 +4,7 @@ import { realTime } from '@bellwether/basics';
 import { ClientError } from '@bellwether/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AppContext } from '../../src/objects/context.ts';
+import { readDrainEnd } from '../../src/objects/joint-drain.ts';
 import { WindDown, type WindDownParts } from '../../src/objects/wind-down.ts';
 
 const [LONG, SHORT] = [{}, {}];
@@ -17,7 +18,7 @@ function staying(leftMs?: number) {
     delete: async (path: string) => void znodes.delete(path),
     async getData() {
       if (leftMs === undefined) throw new ClientError('noNode');
-      return { data: Buffer.from(String(realTime.wallMs() + leftMs)) };
+      return { data: Buffer.from(`{"format":1,"untilMs":${realTime.wallMs() + leftMs}}`) };
     },
   };
   const context = { client, root: '', replica: { id: 'a' }, wallMs: realTime.wallMs };
@@ -84,4 +85,13 @@ describe('a replica that stays while the majority ends', () => {
     await change('leave');
     expect(windDown.holdsBack(SHORT, ignore)).toBe(false);
   });
+});
+
+it.each([
+  ['an earlier release', '', -Infinity],
+  ['a later format', '{"format":2}', Infinity],
+])('knows no end of the wait from %s', async (_, text, endMs) => {
+  const client = { getData: async () => ({ data: Buffer.from(text) }) };
+  const context = { client, root: '', wallMs: realTime.wallMs };
+  expect(await readDrainEnd(context as unknown as AppContext)).toBe(endMs);
 });
