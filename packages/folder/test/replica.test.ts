@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
@@ -20,6 +20,8 @@ import { describeFolder } from './describe-folder.ts';
 
 const MIB = 2 ** 20;
 const WHY_NOT = whyNoLinux('inotify and /proc') ?? whyNoSymlinks() ?? whyNoFileModes();
+
+const WHY_NO_CACHE = spawnSync('fincore', ['--version']).error && 'needs fincore';
 
 let cluster: TestCluster;
 let [a, b] = [] as unknown as readonly [Member, Member];
@@ -63,6 +65,20 @@ async function moveTo(successor: Member): Promise<void> {
 const untilMirrored = (member: Member, source: Member) =>
   expect.poll(() => describeFolder(member.folder)).toEqual(describeFolder(source.folder));
 
+function createSparse(path: string, size: number): void {
+  fs.writeFileSync(path, '');
+  fs.truncateSync(path, size);
+}
+
+function writeAt(path: string, text: string, offset: number): void {
+  const descriptor = fs.openSync(path, 'r+');
+  fs.writeSync(descriptor, text, offset);
+  fs.closeSync(descriptor);
+}
+
+const cachedBytesOf = (path: string): number =>
+  Number(execFileSync('fincore', ['--bytes', '--noheadings', '--output', 'RES', path]));
+
 function createDatabase(mode: string) {
   const database = new DatabaseSync(a.at('app.db'));
   database.exec(`PRAGMA synchronous = OFF; PRAGMA journal_mode = ${mode};
@@ -89,6 +105,34 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     expect(await costOf(() => fs.truncateSync(file, 50 * MIB))).toBeLessThan(200);
     expect(await costOf(() => fs.renameSync(a.at('old'), a.at('new')))).toBeLessThan(500);
     await expectCopied();
+  });
+
+  test('finds the bytes between the holes of a sparse file, on both sides', async () => {
+    create();
+    await cluster.start();
+    const offsets = [0, MIB / 4, 3 * MIB - 2, 9 * MIB + 4_096, 16 * MIB - 3];
+    createSparse(a.at('sparse'), 16 * MIB + 100);
+    for (const offset of offsets) {
+      await costOf(() => writeAt(a.at('sparse'), 'unflushed', offset));
+      await expectCopied();
+    }
+    await untilMirrored(b, a);
+    await cluster.down(b, 'stop');
+    writeAt(b.at('sparse'), 'in a hole', 6 * MIB);
+    await cluster.up(b);
+    await moveTo(b);
+    expect(fs.readFileSync(b.at('sparse')).equals(fs.readFileSync(a.at('sparse')))).toBe(true);
+  });
+
+  test.skipIf(WHY_NO_CACHE)(titled('keeps holes out of the page cache', WHY_NO_CACHE), async () => {
+    create();
+    await cluster.start();
+    await costOf(() => createSparse(a.at('sparse'), 512 * MIB));
+    await moveTo(b);
+    await cluster.down(a, 'stop');
+    await cluster.up(a);
+    await moveTo(a);
+    expect(cachedBytesOf(a.at('sparse'))).toBeLessThan(64 * MIB);
   });
 
   test('takes the longest names', async () => {

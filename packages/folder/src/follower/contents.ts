@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
+import { ChunkReader } from '../local/chunk-reader.ts';
 import { attributesOf, readAt } from '../local/files.ts';
 import { journalModeOf, OF_WAL } from '../local/sqlite-files.ts';
 import type { EventType } from '../local/watch.ts';
@@ -151,11 +152,16 @@ export class Contents {
   async #update(path: string, descriptor: number, from: number, to: number): Promise<boolean> {
     const { outbox, step } = this.#parts;
     const { writes } = outbox;
-    for (let at = from; at < to;) {
-      const length = Math.min(CHUNK.length - (at % BLOCK_BYTES), to - at);
-      outbox.update(path, at, readAt(descriptor, CHUNK.subarray(0, length), at));
-      at += length;
-      await step(path);
+    const reader = new ChunkReader(descriptor);
+    try {
+      for (let at = from; at < to;) {
+        const length = Math.min(CHUNK.length - (at % BLOCK_BYTES), to - at);
+        outbox.update(path, at, reader.read(CHUNK.subarray(0, length), at));
+        at += length;
+        await step(path);
+      }
+    } finally {
+      reader.close();
     }
     return outbox.writes > writes;
   }

@@ -1,6 +1,7 @@
 /* Between a stored file and one on disk. The caller has pinned the entry. */
 import * as fs from 'node:fs';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
+import { ChunkReader } from '../local/chunk-reader.ts';
 import { readAt, writeAll } from '../local/files.ts';
 import { pace } from '../pace.ts';
 import { blocksIn, changedBlocks, type Entry } from '../state/entry.ts';
@@ -26,11 +27,28 @@ export function differenceAt(store: Store, entry: Entry, file: number | undefine
 
 export async function isEqual(store: Store, entry: Entry, file: number): Promise<boolean> {
   if (fs.fstatSync(file).size !== entry.size) return false;
-  for (let offset = 0; offset < entry.size; offset += chunkBytes) {
-    if (differenceAt(store, entry, file, offset) !== undefined) return false;
-    await pace();
+  return compare(store, entry, file, () => 'stop');
+}
+
+/** Calls back with each stored chunk that the file lacks. Returns false if that has stopped it. */
+async function compare(
+  store: Store,
+  entry: Entry,
+  file: number,
+  onDifference: (bytes: Buffer, offset: number) => 'stop' | void,
+): Promise<boolean> {
+  const reader = new ChunkReader(file);
+  try {
+    for (let offset = 0; offset < entry.size; offset += chunkBytes) {
+      const bytes = stored(store, entry, offset, chunkBytes);
+      const differs = !reader.read(ON_DISK.subarray(0, bytes.length), offset).equals(bytes);
+      if (differs && onDifference(bytes, offset) === 'stop') return false;
+      await pace();
+    }
+    return true;
+  } finally {
+    reader.close();
   }
-  return true;
 }
 
 /** Writes what differs. @param base the entry that the file equals, if that is known */
@@ -45,9 +63,5 @@ export async function update(store: Store, entry: Entry, file: number, base: Ent
     }
     return;
   }
-  for (let offset = 0; offset < entry.size; offset += chunkBytes) {
-    const bytes = differenceAt(store, entry, file, offset);
-    if (bytes !== undefined) writeAll(file, bytes, offset);
-    await pace();
-  }
+  await compare(store, entry, file, (bytes, offset) => writeAll(file, bytes, offset));
 }
