@@ -46,6 +46,8 @@ export const FOLDER_LIMITS = {
   /** A file of this size that has been compared in full this often is reported. */
   slowFileBytes: 8 * MIB,
   slowComparisons: 20,
+  /** So is one whose change takes this long to read and send. */
+  longReadMs: 2_000,
   /** Output waits this long for a file that cannot be read, and is then refused. */
   faultMs: 5_000,
 

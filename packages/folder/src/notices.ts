@@ -14,6 +14,8 @@ export type Notice =
   | { readonly type: 'replaced'; readonly path: string }
   /** Each change makes the supervisor read all of it. */
   | { readonly type: 'slowFile' | 'slowDatabase'; readonly path: string; readonly bytes: number }
+  /** It is still being read and sent, and output waits for that. */
+  | { readonly type: 'longRead'; readonly path: string; readonly bytes: number }
   /** A marker that was created in a folder in use has been deleted. */
   | { readonly type: 'markerIgnored'; readonly path: string }
   | { readonly type: 'converted'; readonly path: string };

@@ -135,6 +135,23 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     expect(cachedBytesOf(a.at('sparse'))).toBeLessThan(64 * MIB);
   });
 
+  test('names a large file while output waits for it', async () => {
+    restore = lowerLimits({ longReadMs: 1 });
+    create();
+    await cluster.start();
+    let release = (): void => undefined;
+    const held = new Promise<void>((resolve) => (release = resolve));
+    cluster.beforeCommit = () => held;
+    fs.writeFileSync(a.at('large'), randomBytes(8 * MIB));
+    const output = replicated();
+    const notice = { type: 'longRead', path: a.at('large'), bytes: 8 * MIB };
+    await expect
+      .poll(() => a.notices)
+      .toEqual([notice])
+      .finally(release);
+    await output;
+  });
+
   test('takes the longest names', async () => {
     create();
     await cluster.start();

@@ -103,7 +103,8 @@ export class Contents {
     if (!hasWal || journalModeOf(descriptor) !== 'wal') {
       this.#dropDatabase(path);
       if (isCurrent && database === undefined) return outbox.put(path, attributesOf(stats));
-      return this.#readPlain(path, descriptor, stats, reason);
+      const timer = this.#noticeIfLong(path, stats.size);
+      return this.#readPlain(path, descriptor, stats, reason).finally(() => clearTimeout(timer));
     }
     if (!isCurrent && reason !== 'doubt') database?.doubtAll();
     if (database === undefined) {
@@ -185,6 +186,16 @@ export class Contents {
     if (size < Math.max(BLOCK_BYTES, FOLDER_LIMITS.largeFileBytes) || stats.size < size)
       return false;
     return isKept(0) && isKept(size - BLOCK_BYTES);
+  }
+
+  #noticeIfLong(path: string, bytes: number): NodeJS.Timeout | undefined {
+    const { local, onNotice, pids } = this.#parts;
+    if (bytes < FOLDER_LIMITS.slowFileBytes) return undefined;
+    const notice = (): void => {
+      // Before the program has started, no answer waits.
+      if (pids().length > 0) onNotice({ type: 'longRead', path: local.describe(path), bytes });
+    };
+    return setTimeout(notice, FOLDER_LIMITS.longReadMs);
   }
 
   #countComparison(path: string, descriptor: number, bytes: number): void {

@@ -52,6 +52,11 @@ export class Warnings {
         'if that is a mistake, put the old one back, or see docs/operating/folder-backups.md';
       return this.#log.event('dataReplaced', `${text}: ${advice}`);
     }
+    if (type === 'longRead') {
+      const text = `answers wait until ${path} (${formatBytes(notice.bytes)}) is read and replicated`;
+      const advice = 'add --exclude if the program can lose this file';
+      return this.#log.event('dataSlow', `${text}: ${advice}`);
+    }
     if (type === 'markerIgnored') {
       const advice = 'stop this replica, put the files and the marker in place, and start it again';
       return this.#log.event(
