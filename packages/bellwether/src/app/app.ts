@@ -247,6 +247,20 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     return this.#hasDisk && size > 1 && size === this.stayingMin && !this.hasNoMajority;
   }
 
+  /** @internal Ends a member's session at once, if it was an earlier process with this `dataDir`. */
+  endPredecessor(memberId: string): void {
+    this.#backend.endEarlierSession?.(this.#memberPath(memberId));
+  }
+
+  /** @internal True if this replica has no link to that member's node. */
+  isOutOfReach(memberId: string): boolean {
+    return this.#backend.isOutOfReach?.(this.#memberPath(memberId)) === true;
+  }
+
+  #memberPath(memberId: string): string {
+    return `${this.context.root}/members/${encodeName(memberId)}`;
+  }
+
   /**
    * With `startWaitMs`, resolves when this replica has joined and its databases are open. Without,
    * it resolves at once.

@@ -65,6 +65,10 @@ export interface Backend extends CrashBackend {
   renewCertificates?(material: Given<KeyMaterial>): void;
   /** Opens the session for jobs, unless `client` has to serve for them too. See `Patience`. */
   connectPatiently?(timeoutMs: number): Client | undefined;
+  /** Ends the session of an ephemeral znode, if an earlier process with this `dataDir` had it. */
+  endEarlierSession?(path: string): void;
+  /** True if the session of an ephemeral znode is on another node, to which there is no link. */
+  isOutOfReach?(path: string): boolean;
   /** Closes the client, then leaves the cluster. */
   close(): Promise<void>;
 }

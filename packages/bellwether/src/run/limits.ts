@@ -17,6 +17,13 @@ export const RUN_DEFAULTS = {
   waitingMax: 5_000,
 } as const;
 
+/** A hold outlasts an outage of about half its session's timeout, which must cover the lease. */
+const SESSION_LEASES = 2.5;
+const SESSION_MS_MIN = 10_000;
+
+export const sessionMsOf = ({ leaseMs }: { readonly leaseMs: number }): number =>
+  Math.max(SESSION_MS_MIN, Math.ceil(SESSION_LEASES * leaseMs));
+
 /** Limits of the decisions on where the program runs. */
 export const DECISION_LIMITS = {
   /** The next candidate steps in if the one before it has not taken the program by then. */

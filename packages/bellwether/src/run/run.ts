@@ -14,6 +14,7 @@ import { ProgramData } from './data/program-data.ts';
 import { listenOn, PublicPorts } from './forward/public-ports.ts';
 import { Router } from './forward/router.ts';
 import { Forwarding } from './forwarding.ts';
+import { sessionMsOf } from './limits.ts';
 import { warningOfCommand } from './process/command.ts';
 import { killOrphans } from './process/orphans.ts';
 import { JOINING, reportOf } from './report.ts';
@@ -21,10 +22,6 @@ import type { RunSettings } from './settings.ts';
 import { holderAmong, type Metadata, type RunApp } from './shared-state.ts';
 import { handleSignals } from './signals.ts';
 import { Supervisor } from './supervisor.ts';
-
-/** A hold outlasts an outage of about half its session's timeout, which must cover the lease. */
-const SESSION_LEASES = 2.5;
-const SESSION_MS_MIN = 10_000;
 
 export class Run {
   readonly #settings: RunSettings;
@@ -116,7 +113,7 @@ export class Run {
       ...cluster,
       leaseMs,
       strictLease: true,
-      sessionTimeoutMs: Math.max(SESSION_MS_MIN, Math.ceil(SESSION_LEASES * leaseMs)),
+      sessionTimeoutMs: sessionMsOf({ leaseMs }),
       dashboard: admin && dashboardAccess(password),
       report: () => this.#report(),
       log: clusterLog(this.#log),

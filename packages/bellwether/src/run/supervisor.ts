@@ -9,10 +9,12 @@ import type { Cause, Effect, RunEvent } from './decisions/events.ts';
 import { isSound, type Obstacle } from './decisions/standing.ts';
 import { blockUntilWritable, HANGING, watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
+import { sessionMsOf } from './limits.ts';
 import type { RunSettings } from './settings.ts';
 import {
   afterStart,
   FORMAT,
+  holderAmong,
   LOCK,
   type Metadata,
   placeOf,
@@ -80,6 +82,7 @@ export class Supervisor {
     recordsOf(app).on('change', () => this.#look());
     app.client.on('state', (state) => this.#onSession(state === 'connected'));
     this.#look();
+    this.#explainLostHolder();
     const { settings, data } = this.#parts;
     const { dataDir: stateDirectory } = settings.cluster;
     if (!stateDirectory) return;
@@ -159,6 +162,7 @@ export class Supervisor {
     const { record, own } = this;
     const { app } = this.#parts;
     const candidates = replicasOf(app);
+    this.#endPredecessors(candidates);
     // The replica whose folder an operator has chosen must have the program to adopt it.
     const chosen = candidates.find((it) => it.data?.isChosen && isSound(it) && !it.stage);
     const switchover = chosen
@@ -178,6 +182,29 @@ export class Supervisor {
         stayingMin: app.stayingMin,
       },
     });
+  }
+
+  /**
+   * A supervisor that has crashed, or has stopped without a majority, has left its session behind,
+   * and perhaps the lock. Its guard, or else `killOrphans`, has killed its program by now.
+   */
+  #endPredecessors(replicas: readonly Replica[]): void {
+    const { app, address } = this.#parts;
+    for (const it of replicas) {
+      if (it.id !== app.replica.id && placeOf(it) === placeOf({ address }))
+        app.endPredecessor(it.id);
+    }
+  }
+
+  /** Voters that have restarted know no lease, so only the holder itself can shorten this wait. */
+  #explainLostHolder(): void {
+    const { app, log, settings } = this.#parts;
+    const holder = holderAmong(replicasOf(app));
+    if (holder === undefined || !app.isOutOfReach(holder.id)) return;
+    const timeout = formatDuration(sessionMsOf(settings));
+    const wait = `it starts when ${holder.name} returns, or its lock times out within ${timeout}`;
+    const text = `the program was last on ${holder.name}, which cannot be reached. If that is down, ${wait}`;
+    log.event('programWaits', text);
   }
 
   #onSession(isConnected: boolean): void {

@@ -29,6 +29,8 @@ import {
 
 const POST = { method: 'POST' };
 const SHORT_LEASE = ['--lease', '2s'];
+/** Its session outlasts `WAIT`. */
+const LONGEST_LEASE = ['--lease', '24s'];
 
 async function started(options?: Options): Promise<Supervisors> {
   const group = await Supervisors.create(options);
@@ -323,5 +325,30 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
     await Promise.all(group.all.map((it) => it.stop()));
     expect(active.exitCode).toBe(7);
     expect(group.all.map(({ output }) => output).join()).not.toMatch(/programKilled|LostLease/);
+  });
+
+  it('starts without a wait for its old lock after a crash of all replicas', async () => {
+    const group = await started({ flags: LONGEST_LEASE });
+    const { instance, active, standby, other } = await group.roles();
+    await Promise.all(group.all.map((it) => it.kill()));
+    for (const it of [standby, other]) it.start();
+    await standby.said(new RegExp(`was last on ${active.name}, which cannot be reached`));
+    const output = () => group.all.map((it) => it.process!.output).join();
+    expect(standby.process!.output + other.process!.output).not.toMatch(/programStarting/);
+    active.start();
+    await expect.poll(output, WAIT).toMatch(/programStarting/);
+    expect(isAlive(instance.pid)).toBe(false);
+    expect((await standby.instance()).token).toBeGreaterThan(instance.token);
+  });
+
+  it('stops in order again right after a stop of all replicas', async () => {
+    const group = await started({ flags: LONGEST_LEASE });
+    const first = await group.roles();
+    for (const it of [first.standby, first.other, first.active]) await it.stop();
+    const { active, standby, other } = await (await group.start()).roles();
+    const isListed = async () => (await standby.metric('app_members')) > 3;
+    await expect.poll(isListed, WAIT).toBe(false);
+    for (const it of [standby, other]) await it.stop();
+    expect(active.process!.output).toMatch(/too few replicas would remain/);
   });
 });

@@ -16,6 +16,7 @@ import {
   type NodeSetup,
   type RunningNode,
 } from '@bellwether/cluster/internal';
+import type { Session } from '@bellwether/coordination';
 import type { Logger } from '../../common/log/logger.ts';
 import { NODE_LIMITS } from '../../node/limits.ts';
 import { isBeingCopied } from '../../node/probes/replica-condition.ts';
@@ -268,6 +269,19 @@ export class EmbeddedBackend implements Backend {
     this.#server?.consensus.pollAtExit();
   }
 
+  /** A node's id is stored in its directory, which only one process can have open. */
+  endEarlierSession(path: string): void {
+    const [session, server] = [this.#sessionOf(path), this.#server!];
+    if (session === undefined || session.id >= this.#firstSessionId) return;
+    if (session.owner === server.consensus.nodeId) server.closeSession(session.id);
+  }
+
+  isOutOfReach(path: string): boolean {
+    const owner = this.#sessionOf(path)?.owner;
+    const peers = this.#server?.replica.status?.peers ?? [];
+    return peers.some(({ nodeId, connected }) => nodeId === owner && !connected);
+  }
+
   connectPatiently(timeoutMs: number): Client | undefined {
     // The only process never loses its session, and its successor should not wait for a longer one.
     if (this.#settings.discovery === undefined) return undefined;
@@ -330,6 +344,13 @@ export class EmbeddedBackend implements Backend {
       return true;
     const { coordinator } = this.#server?.replica.service ?? {};
     return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
+  }
+
+  #sessionOf(path: string): Session | undefined {
+    const znode = this.localTree(this.client)?.getData(path);
+    if (typeof znode !== 'object') return undefined;
+    const id = znode.ephemeralOwnerHigh * 2 ** 32 + (znode.ephemeralOwnerLow >>> 0);
+    return this.#server!.replica.service.coordinator.sessions.get(id);
   }
 
   /** The majority may be lost just after this replica has joined. Its node then logs the reason. */
