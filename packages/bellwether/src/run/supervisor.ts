@@ -26,6 +26,7 @@ import {
   replicasOf,
   withoutPredecessors,
   type RunApp,
+  type Start,
   WITHOUT_DATA,
 } from './shared-state.ts';
 import { Tenure } from './tenure.ts';
@@ -308,11 +309,14 @@ export class Supervisor {
       this.#parts.log.event('stopPostponed', text);
     }
     this.#tenure!.start(timeoutMs);
+    void this.#recordStart(start);
+  }
+
+  async #recordStart(start: Start): Promise<void> {
     let previous: ProgramRecord | undefined;
-    void this.#write((record) => afterStart((previous = record), start)).then(() => {
-      if (previous !== undefined && previous.tenure < tenure && previous.end === undefined)
-        this.#parts.data?.warnings.onInterrupted(previous.replica);
-    });
+    await this.#write((record) => afterStart((previous = record), start));
+    if (previous !== undefined && previous.tenure < start.tenure && previous.end === undefined)
+      this.#parts.data?.warnings.onInterrupted(previous.replica);
   }
 
   /**

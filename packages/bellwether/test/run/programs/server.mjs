@@ -137,9 +137,5 @@ for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
 
 process.on('SIGHUP', () => console.log('the server got SIGHUP'));
 process.on('SIGUSR2', () => held.shift().end(JSON.stringify(self)));
-process.on('SIGTERM', () =>
-  server.close(async () => {
-    await Promise.allSettled(sessions);
-    process.exit(Number(process.env.STOP_CODE ?? 0));
-  }),
-);
+const exit = () => process.exit(Number(process.env.STOP_CODE ?? 0));
+process.on('SIGTERM', () => server.close(() => void Promise.allSettled(sessions).then(exit)));
