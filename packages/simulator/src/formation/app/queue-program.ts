@@ -134,7 +134,8 @@ export class QueueProgram {
         await pause(Infinity, pick([held.signal, undefined]));
       else await pause(pick(RUN_MS), pick([held.signal, undefined]));
       if (behaviour === 'throws' || (behaviour === 'throws-once' && attempt === 1)) {
-        const isAlive = () => !replica.thread.isDead && client.sessionNumber === sessionNumber;
+        const isAlive = () =>
+          !replica.thread.isDead && !process.hasFailed && client.sessionNumber === sessionNumber;
         const isSafe = () => replica.clock.nowMs() < thrownMs + client.sessionTimeoutMs / 2;
         const thrownMs = replica.clock.nowMs();
         if (held.isHeld() && !held.signal.aborted)

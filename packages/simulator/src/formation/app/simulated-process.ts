@@ -8,6 +8,8 @@ export class SimulatedProcess implements HostProcess {
   latest: Work | undefined;
   /** The part of the hand-over that needs no waiting. */
   endSessions: (() => void) | undefined;
+  /** It is about to exit, and records nothing more. */
+  hasFailed = false;
   #onExit: ((end: ProcessEnd) => void) | undefined;
 
   constructor(replica: SimulatedReplica) {
@@ -31,6 +33,7 @@ export class SimulatedProcess implements HostProcess {
   /** An uncaught error. The event loop stops, and only the consensus runs until the exit. */
   fail(culprit: string | undefined): void {
     this.replica.thread.post(0, () => {
+      this.hasFailed = true;
       this.#onExit?.({ what: 'an uncaught error', isOrderly: false, culprit });
       this.endSessions?.();
       this.replica.pause('loop');
