@@ -1,3 +1,5 @@
+import { decodeRecord } from '../../objects/app-znodes.ts';
+import type { CronState } from '../../objects/jobs/cron-state.ts';
 import type { App } from '../app.ts';
 import { loggerFor } from '../log.ts';
 import type { AppSettings } from '../options.ts';
@@ -25,14 +27,24 @@ function harmOf(app: ExitingApp): string | undefined {
   const harms = [
     running > 0 && `cuts off its running queue items and cron runs (${running})`,
     app.isLastOfMajority &&
-      hasJobs(app) &&
+      countJobs(app) > running &&
       'leaves the other replicas without the majority that their running jobs need',
   ];
   return harms.filter(Boolean).join(', and ') || undefined;
 }
 
-/** On any replica. */
-function hasJobs({ client, context, root }: ExitingApp): boolean {
+/** The running queue items and cron runs of all replicas. */
+function countJobs({ client, context, root }: ExitingApp): number {
   const tree = context.localTree?.(client);
-  return ['queues', 'crons'].some((it) => typeof tree?.getData(`${root}/${it}`) === 'object');
+  const at = (path: string) => {
+    const znode = tree?.getData(`${root}/${path}`);
+    return typeof znode === 'object' ? znode : undefined;
+  };
+  let count = 0;
+  for (const name of at('queues')?.childNames() ?? [])
+    count += at(`queues/${name}/taken`)?.numChildren ?? 0;
+  for (const name of at('crons')?.childNames() ?? [])
+    count +=
+      decodeRecord<CronState>(Buffer.from(at(`crons/${name}`)?.data ?? []))?.running?.length ?? 0;
+  return count;
 }

@@ -176,13 +176,25 @@ it(
   },
 );
 
-it(
-  'an exit without app.close() warns if it takes the majority from the jobs of others',
+const EXITING = { minCopies: 2, log: 'warn', metadata: 'exits at SIGTERM' } as const;
+
+it('an exit that takes the majority from no job is silent', { timeout: 120_000 }, async () => {
+  const { app, until, slotsOf, terminate } = await deploy('dataDir', 'queue', EXITING);
+  await terminate(0);
+  await expect.poll(() => app.members.size, SLOW).toBe(2);
+  await app.close();
+  await terminate(1);
+  await until('', 1, 'no majority');
+  expect(slotsOf('', 'await app.close()')).toEqual([]);
+});
+
+it.each(['queue', 'long cron'])(
+  'an exit without app.close() warns if it takes the majority from the jobs of others: %s',
   { timeout: 120_000 },
-  async () => {
-    const more = { minCopies: 2, log: 'warn', metadata: 'exits at SIGTERM' } as const;
-    const { app, until, slotsOf, terminate } = await deploy('dataDir', 'queue', more);
-    await app.queue('q').put('slow');
+  async (kind) => {
+    const { app, arm, until, slotsOf, terminate } = await deploy('dataDir', kind, EXITING);
+    if (kind === 'queue') await app.queue('q').put('slow');
+    else await arm('slow');
     await until('strikes', 1);
     const busy = slotsOf('strikes')[0]!;
     const [first, second] = [0, 1, 2].filter((slot) => slot !== busy) as [number, number];
