@@ -272,6 +272,12 @@ const RUN_EVENTS = {
     advice: 'check --stop-signal and --stop-timeout',
   },
   requestsOpen: { level: 'warn', repeats: 'none', advice: 'raise --drain-timeout' },
+  clientsOpen: {
+    level: 'warn',
+    repeats: 'none',
+    advice:
+      'if another signal stops it sooner, as SIGINT does PostgreSQL, give that as --stop-signal',
+  },
   stopPostponed: {
     level: 'error',
     repeats: 'none',

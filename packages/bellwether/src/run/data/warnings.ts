@@ -122,7 +122,7 @@ export class Warnings {
     const atMs = performance.now();
     if (this.#aside?.kept === kept) return void (this.#aside.count += 1);
     this.#aside = { kept, first: path, count: 1, atMs };
-    const text = `${path} differed from the cluster's data. It and any other such files are kept in ${kept}`;
+    const text = `${path} differed from the cluster's data, by an edit or by a change that was not replicated. It and any other such files are kept in ${kept}`;
     const advice = `To change the data, do that where the program runs, or use ${ADOPT_MARKER}`;
     this.#log.event('dataSetAside', `${text}. ${advice}: see docs/guides/run-data.md`);
   }

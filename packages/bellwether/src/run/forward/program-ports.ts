@@ -125,13 +125,8 @@ export class ProgramPorts {
   }
 
   #reportSessions(): void {
-    if (this.#sessions.size === 0) return;
-    const advice =
-      'If another signal stops it sooner, as SIGINT does PostgreSQL, use --stop-signal';
-    this.#log.event(
-      'requestsOpen',
-      `the program still has TCP clients, which are cut off. ${advice}`,
-    );
+    if (this.#sessions.size > 0)
+      this.#log.event('clientsOpen', 'the program still has TCP clients, which are cut off');
   }
 
   /** A release may change the program's port, and replicas on one machine differ in the public one. */
