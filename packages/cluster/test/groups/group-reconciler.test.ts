@@ -52,6 +52,25 @@ it('proposes the end of a move until the catalogue shows it', () => {
   expect(proposed).toHaveLength(2);
 });
 
+it('lets a single initial voter add members only once it would not bootstrap again', () => {
+  const { catalogue, reconciler, orders } = node();
+  const places = () => orders.filter((it) => it.type === 'place' && it.group === 1).length;
+  const unmarked = catalogue.snapshot();
+  reconciler.onOpened(catalogue.groups.get('a')!);
+  expect(places()).toBe(0);
+
+  catalogue.apply({ type: 'placed', name: 'a', id: 1, version: -1, isFounded: true });
+  reconciler.reconcile();
+  expect(places()).toBe(1);
+
+  // An older release ignores that command, and so its snapshot lacks the mark.
+  const sink = catalogue.restore();
+  for (const chunk of unmarked) sink.write(chunk);
+  sink.end();
+  reconciler.reconcile();
+  expect(places()).toBe(2);
+});
+
 it('erases a removed group only after its replica has closed', () => {
   const { catalogue, reconciler, orders, closes } = node();
   for (const name of ['a', 'b']) {

@@ -62,6 +62,8 @@ export class GroupReconciler {
   readonly #closing = new Set<GroupId>();
   /** What this node has proposed to record, until the catalogue shows it. */
   readonly #unrecorded = new Map<string, Milestone>();
+  /** Remembered, because a snapshot of the catalogue from an older release lacks that mark. */
+  readonly #founded = new Set<GroupId>();
   #statuses = 0;
   /** The newest group id at the time when the catalogue became current. */
   #newestAtStart = Infinity;
@@ -133,6 +135,7 @@ export class GroupReconciler {
     for (const group of removed) onChange(group, undefined);
     for (const [id, group] of this.#known) {
       if (group === before.get(id)) continue;
+      if (group.isFounded === true || group.left.length > 0) this.#founded.add(id);
       if (!livesOn(group, defaultGroup.nodeId)) this.#replicas.close([id], () => {});
       else if (before.has(id)) this.#place(group);
       onChange(before.get(id), group);
@@ -201,7 +204,7 @@ export class GroupReconciler {
 
   #place(group: GroupRecord): void {
     const { defaultGroup, channels, membersOf, votersKept = 1 } = this.#options;
-    if (!this.#replicas.has(group.id)) return;
+    if (!this.#replicas.has(group.id) || this.#mustStayAlone(group)) return;
     const all = defaultGroup.status.members?.members ?? [];
     // A move to a node that has just been added would otherwise complete without it.
     if (this.#isStatusBehind && group.nodes?.some((node) => all.every(({ id }) => id !== node))) {
@@ -220,8 +223,21 @@ export class GroupReconciler {
     channels.order({ type: 'place', group: group.id, place });
   }
 
+  /**
+   * Until the catalogue shows that the group has had a leader, a single initial voter bootstraps it
+   * again after the loss of its disk. No new member may have entries of the first history by then.
+   */
+  #mustStayAlone({ id, founders }: GroupRecord): boolean {
+    const { nodeId } = this.#options.defaultGroup;
+    const isAlone = founders.every((it) => it.role !== 'voter' || it.id === nodeId);
+    return isAlone && !this.#founded.has(id);
+  }
+
   #closeRemoved(ids: readonly GroupId[]): void {
-    for (const id of ids) this.#closing.add(id);
+    for (const id of ids) {
+      this.#closing.add(id);
+      this.#founded.delete(id);
+    }
     this.#replicas.close(ids, () => {
       for (const id of ids) this.#closing.delete(id);
       this.#eraseRemoved();
