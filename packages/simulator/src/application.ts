@@ -68,6 +68,8 @@ export interface Clients {
   press(node: SimulatedNode, count: number): void;
   /** Breaks the node's client connections. */
   evict?(node: SimulatedNode): void;
+  /** True if nothing else shows that one of the node's groups has had a leader. */
+  hasLastTrace?(node: SimulatedNode): boolean;
   /** Injects a fault between clients and nodes. Returns false if there is nothing to break. */
   disturb?(random: RandomSource): boolean;
 }

@@ -191,6 +191,7 @@ class Simulation {
       disturbClients: () => this.#clients.disturb?.(disturbed) ?? false,
       press: (node: SimulatedNode, count: number) => this.#clients.press(node, count),
       evict: (node: SimulatedNode) => this.#clients.evict?.(node),
+      hasLastTrace: (node: SimulatedNode) => this.#clients.hasLastTrace?.(node) ?? false,
       world,
       hasDisasters,
       network: this.#network,

@@ -62,6 +62,20 @@ class CatalogueClients extends RegisterClients {
     for (const { invariants } of this.#groups.values()) invariants.checkEverything(isReadable);
   }
 
+  /** Such a node would rightly bootstrap the group again, and lead its first term twice. */
+  hasLastTrace(node: SimulatedNode): boolean {
+    const { nodes } = this.#stage;
+    const records = nodes.flatMap((it) => [
+      ...(this.#keeperOn(it)?.catalogue.groups.values() ?? []),
+    ]);
+    return records.some(
+      ({ id, founders, isFounded }) =>
+        isFounded !== true &&
+        founders.every((it) => it.role !== 'voter' || it.id === node.id) &&
+        nodes.every((it) => it === node || this.#groups.get(id)?.hasEntriesOn(it) !== true),
+    );
+  }
+
   #startKeepers(): void {
     const { world, nodes } = this.#stage;
     for (const { process } of nodes) {

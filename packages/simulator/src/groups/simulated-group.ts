@@ -96,6 +96,11 @@ export class SimulatedGroup {
     );
   }
 
+  hasEntriesOn(node: SimulatedNode): boolean {
+    const core = this.replicaOn(node)?.group.driver.core;
+    return core !== undefined && core.lastIndex > core.state.bootstrapIndex;
+  }
+
   /** Describes what has not converged on these nodes; empty if everything has. */
   whatIsStuck(nodes: readonly SimulatedNode[], voters: readonly NodeId[]): string[] {
     if (this.awaitsRecovery) return [];

@@ -12,6 +12,8 @@ export interface Victim {
   readonly press: (node: SimulatedNode, count: number) => void;
   /** Breaks the node's client connections. */
   readonly evict: (node: SimulatedNode) => void;
+  /** True if nothing else shows that one of the node's groups has had a leader. */
+  readonly hasLastTrace?: (node: SimulatedNode) => boolean;
   /** Returns true once healing has begun, after which nothing may be broken. */
   readonly isOver: () => boolean;
   readonly world: World;

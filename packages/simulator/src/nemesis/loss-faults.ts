@@ -87,8 +87,9 @@ const latentSectorError = rot('latentSectorError', ({ fileSystem, path, offset }
   fileSystem.makeUnreadable(path, offset);
 });
 
-/** The last trace of the cluster is never wiped; disasters/ covers a second history. */
+/** The last trace of the cluster or of a group is never wiped; disasters/ covers a second history. */
 function isLastTrace(victim: Victim, node: SimulatedNode): boolean {
+  if (victim.hasLastTrace?.(node) === true) return true;
   const others = victim.nodes.filter((other) => other !== node);
   const isNamed = ({ disk }: SimulatedNode): boolean =>
     readIdentity(disk.fileSystem, DATA_DIRECTORY) !== undefined;
