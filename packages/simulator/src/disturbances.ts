@@ -22,5 +22,7 @@ export function disturbancesOf(
     isExchanged: (nodeId) => nodeOf(nodeId)?.disk.isExchanged === true,
     linkDisturbedMs: (one, other) =>
       Math.max(network.link(one, other).disturbedMs, network.link(other, one).disturbedMs),
+    dialLostMs: (one, other) =>
+      Math.max(network.link(one, other).dialLostMs, network.link(other, one).dialLostMs),
   };
 }

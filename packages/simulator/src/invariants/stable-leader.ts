@@ -1,3 +1,4 @@
+import { LIMITS } from '@bellwether/cluster/internal';
 import type { Membership, NodeId, Term } from '@bellwether/raft';
 import { Violation } from './violation.ts';
 
@@ -5,6 +6,8 @@ import { Violation } from './violation.ts';
 const HEALTHY_MS = 1_000;
 /** Round trips needed after a link heals: the handshake and the first heartbeat. */
 const RECONNECT_ROUND_TRIPS = 2;
+/** From a failed dial until the leader is heard again, without the round trips. */
+const REDIAL_MS = LIMITS.reconnectMsMax + 100;
 /** An operator's request may take effect this much later, after waiting at a cut link. */
 const REQUEST_MS = 2_500;
 
@@ -16,6 +19,8 @@ export interface Disturbances {
   /** The last time that the node, or the link in either direction, was faulty; Infinity if now. */
   nodeDisturbedMs(nodeId: NodeId): number;
   linkDisturbedMs(one: NodeId, other: NodeId): number;
+  /** When the latest dial between them that a cut has swallowed is given up. */
+  dialLostMs?(one: NodeId, other: NodeId): number;
   /** Returns true if the node's disk has ever lost or corrupted durable data. */
   isSpoiled?(nodeId: NodeId): boolean;
   /** True if the node may have started on an earlier disk. */
@@ -84,9 +89,15 @@ export class StableLeader {
     const healthyMs = HEALTHY_MS + RECONNECT_ROUND_TRIPS * (this.#disturbances.roundTripMs ?? 0);
     const isHealthy = (sinceMs: number): boolean => this.#disturbances.nowMs - sinceMs >= healthyMs;
     if (!isHealthy(this.#disturbances.nodeDisturbedMs(nodeId))) return undefined;
+    // Such a dial may outlast its cut by a second, and only the next one connects.
+    const hasRedialled = (id: NodeId): boolean =>
+      isHealthy(
+        (this.#disturbances.dialLostMs?.(nodeId, id) ?? -Infinity) + REDIAL_MS - HEALTHY_MS,
+      );
     const followers = voters.filter(
       (id) =>
         id !== nodeId &&
+        hasRedialled(id) &&
         isHealthy(this.#disturbances.nodeDisturbedMs(id)) &&
         isHealthy(this.#disturbances.linkDisturbedMs(nodeId, id)),
     );

@@ -32,6 +32,8 @@ export class Link {
   readonly from: number;
   readonly to: number;
   readonly random: RandomSource;
+  /** When the latest dial that a cut has swallowed is given up. */
+  dialLostMs = -Infinity;
   readonly #nowMs: () => number;
   readonly #distanceMs: number;
   #quality: LinkQuality = GOOD_LINK;

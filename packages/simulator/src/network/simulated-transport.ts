@@ -263,7 +263,9 @@ export class SimulatedTransport implements DirectTransport {
     }
     if (this.#network.isCutBetween(this.nodeId, peer) || target === undefined) {
       const delayMs = this.#random.range(DIAL_MS_MIN, DIAL_MS_MAX);
-      return this.#redial(peer, pauseMs, target === undefined ? 1 : delayMs);
+      if (target === undefined) return this.#redial(peer, pauseMs, 1);
+      this.#network.link(this.nodeId, peer).dialLostMs = this.#network.world.nowMs + delayMs;
+      return this.#redial(peer, pauseMs, delayMs);
     }
     this.#connect(peer, target, pauseMs);
   }
