@@ -42,6 +42,8 @@ const IDENTITIES = [
 ];
 /** The frame before all others, and what clients read. */
 const OTHER_CODECS = [...RESPONSE_CODECS.values(), CONNECT_REQUEST, CONNECT_RESPONSE, EVENT_CODEC];
+/** The types of a restore's step and of a floor for zxids, for which no client waits. */
+const WITHOUT_OUTCOME = [7, 8];
 const SESSIONS_MAX = 20;
 /** This check is slower than all the rest, so it runs on one frame in this many. */
 const TRACE_CHECKED_ONE_IN = 300;
@@ -128,6 +130,8 @@ export class DecoderFuzz {
     let outcome: Outcome | undefined;
     try {
       outcome = coordinator.apply(index, 1_700_000_000_000 + index * 10, payload, 'outcome');
+      if (outcome === undefined && WITHOUT_OUTCOME.includes(payload[0]!))
+        return count(this.#counts, 'applied: no request');
       this.#reply.reset();
       writeOutcomeReply(this.#reply, 1, index, 1, outcome!);
     } catch (error) {
