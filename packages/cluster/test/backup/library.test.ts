@@ -153,6 +153,35 @@ describe('a Cluster', { timeout: 120_000 }, () => {
 });
 
 describe('hosts', { timeout: 120_000 }, () => {
+  it('with one voter start a group on that alone, and then give it to their learner', async () => {
+    const { start, peers, directory } = await site(2);
+    const members = [peers[0]!, { ...peers[1]!, role: 'learner' as const }];
+    const startIn = (place: string) =>
+      Promise.all([1, 2].map((id) => start(id, { peers: members, dataDir: join(place, `${id}`) })));
+    const expectOnBoth = async (hosts: ClusterHost[], count: number): Promise<void> => {
+      const learner = await counterOn(hosts[1]!, 'all');
+      expect(await learner.propose(1)).toBe(count);
+      const raft = () => learner.status.raft;
+      await expect
+        .poll(raft, PATIENTLY)
+        .toMatchObject({ membership: { voters: [1], learners: [2] } });
+      // The initial members have version 0.
+      expect(learner.status.members?.version).toBeGreaterThan(0);
+    };
+    const hosts = await startIn(directory);
+    await hosts[0]!.createGroup('all');
+    await expectOnBoth(hosts, 1);
+    await hosts[0]!.backup(join(directory, 'backup'));
+    await stopAll(hosts);
+
+    const fresh = temporaryDirectory();
+    await restoreBackup(join(directory, 'backup'), { to: [join(fresh, '1'), join(fresh, '2')] });
+    const restored = await startIn(fresh);
+    await expectOnBoth(restored, 2);
+    await stopAll(restored);
+    await expectOnBoth(await startIn(fresh), 3);
+  });
+
   it('are backed up and recovered with their groups, also those on other nodes', async () => {
     const { start, directory } = await site(3);
     const at = (name: string | number): string => join(directory, String(name));

@@ -6,6 +6,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CatalogueCommand, GroupRecord } from '../groups/catalogue.ts';
+import { foundersAmong } from '../groups/group-plans.ts';
 import type { Member } from '../../shared/membership/members.ts';
 import { GROUPS_FOLDER } from './initial-directory.ts';
 
@@ -27,7 +28,7 @@ export function bootstrapCommand(
   membersOf: (group: GroupRecord, members: readonly Member[]) => readonly Member[],
 ): CatalogueCommand {
   const nodes = nodesAmong(group.nodes, members);
-  const founders = membersOf({ ...group, nodes }, members);
+  const founders = foundersAmong(membersOf({ ...group, nodes }, members));
   return { type: 'found', name: group.name, id: group.id, nodes, founders };
 }
 

@@ -11,7 +11,7 @@ import { hasFounders, mayBootstrap } from '../backup/restored-groups.ts';
 import type { CatalogueCommand, GroupPlan, GroupRecord } from './catalogue.ts';
 import { isUnused, moveCommand, useCommand } from './catalogue.ts';
 import type { GroupKeeper } from './group-keeper.ts';
-import { checkGroupNodes } from './group-plans.ts';
+import { checkGroupNodes, foundersAmong } from './group-plans.ts';
 
 /** The default group, as far as it holds the catalogue. */
 export interface CatalogueLog {
@@ -79,7 +79,7 @@ export class GroupChanges {
     if (plan.kind !== undefined && own === undefined) {
       throw new ClusterError('MEMBERS_REFUSED', 'this replica is not a member of the cluster');
     }
-    const founders = plan.kind && own ? [{ ...own, role: 'voter' as const }] : all;
+    const founders = plan.kind && own ? [{ ...own, role: 'voter' as const }] : foundersAmong(all);
     const command: CatalogueCommand = isRestoredHere
       ? { type: 'found', name: plan.name, id: known.id, founders }
       : { type: 'create', plan: { ...plan, founders } };

@@ -52,3 +52,9 @@ export function membersOfGroup(
       return { id, host, port, role, note, priority: priority === 0 ? 0 : finer };
     });
 }
+
+/** A single voter starts without its learners, which join once the group is marked as founded. */
+export function foundersAmong(members: readonly Member[]): readonly Member[] {
+  const voters = members.filter(({ role }) => role === 'voter');
+  return voters.length === 1 ? voters : members;
+}
