@@ -68,7 +68,6 @@ if (release === 'earlier') for (const name of ['restartTimeoutMs', 'history']) d
 const app = await joinCluster({ name: 'shop', log: 'info', ...options });
 app.on('error', recordError);
 record({ kind: 'joined' });
-app.members.on('join', ({ isSelf }) => isSelf || record({ kind: 'memberListed' }));
 setInterval(() => app.hasNoMajority && record({ kind: 'noMajority' }), SAMPLE_MS).unref();
 
 const startSingleton = (name) =>

@@ -57,7 +57,6 @@ describe('the checks of the replicas proof', () => {
       crashesTooSoon({
         crashes: eventsOf('crashing', 0, 1_200),
         joins: eventsOf('joined', 3_000),
-        listings: [],
         outages: [],
         hasSpare: true,
         hasWrongClocks: false,
@@ -66,10 +65,6 @@ describe('the checks of the replicas proof', () => {
     expect(check({})).toBe('');
     expect(check({ hasSpare: false })).toContain('before the first had returned');
     expect(check({ crashes: eventsOf('crashing', 0, 1_200, 2_500) })).toContain('had returned');
-    const listed = { hasSpare: false, listings: eventsOf('memberListed', 1_000) };
-    expect(check(listed)).toBe('');
-    expect(check({ ...listed, outages: eventsOf('noMajority', 3_100) })).toContain('no majority');
-    expect(check({ ...listed, listings: eventsOf('memberListed', 1_300) })).toContain('returned');
     const early = eventsOf('crashing', 0, 900);
     expect(check({ crashes: early })).toContain('within the back-off');
     expect(check({ crashes: early, hasWrongClocks: true })).toBe('');

@@ -25,14 +25,13 @@ async function describeCrashes(
   const { events, settings } = deployment;
   const crashes = events.find('crashing', sinceMs);
   // The survivors notice a lost majority only after a moment.
-  if (crashes.length > 1) {
-    const isAway = (): boolean => events.find('joined', sinceMs).length < crashes.length;
-    await until(deployment, () => isAway() && 'a crashed replica has not returned');
+  if (hasSpare && crashes.length > 1) {
+    const isAway = (): boolean => events.find('joined', crashes[1]!.atMs).length === 0;
+    await until(deployment, () => isAway() && 'no crashed replica has returned');
   }
   const [problem] = crashesTooSoon({
     crashes,
     joins: events.find('joined', sinceMs),
-    listings: events.find('memberListed', sinceMs),
     outages: events.find('noMajority', sinceMs),
     hasSpare,
     hasWrongClocks: settings.hasWrongClocks,

@@ -22,8 +22,6 @@ export type AppEvent = { readonly replica: string; readonly atMs: number } & (
       readonly release: string;
     }
   | { readonly kind: 'joined' }
-  /** Another process has become a member. Its own `joinCluster` resolves a little later. */
-  | { readonly kind: 'memberListed' }
   | { readonly kind: 'listening'; readonly port: number; readonly hasShop: boolean }
   | { readonly kind: 'stopping' }
   | { readonly kind: 'exit'; readonly code: number }

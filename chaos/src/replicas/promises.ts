@@ -108,7 +108,6 @@ export interface CrashSeries {
   /** Those of one bad job. */
   readonly crashes: readonly EventOf<'crashing'>[];
   readonly joins: readonly EventOf<'joined'>[];
-  readonly listings: readonly EventOf<'memberListed'>[];
   readonly outages: readonly EventOf<'noMajority'>[];
   /** The cluster is redundant even without the first victim. */
   readonly hasSpare: boolean;
@@ -120,30 +119,21 @@ export interface CrashSeries {
  * next crash. With a spare replica, the first need not be, but the back-off and the majority hold.
  */
 export function crashesTooSoon(series: CrashSeries): string[] {
-  const { crashes, joins, listings, outages, hasSpare, hasWrongClocks } = series;
+  const { crashes, joins, outages, hasSpare, hasWrongClocks } = series;
   const joinAfter = (sinceMs: number): number =>
     joins.find(({ atMs }) => atMs >= sinceMs)?.atMs ?? Infinity;
   return crashes.slice(1).flatMap(({ atMs }, at) => {
     const previous = crashes[at]!;
     const crashed = `a second replica crashed after ${Math.round(atMs - previous.atMs)} ms`;
-    const outageBefore = (returnMs: number): string | [] => {
-      const endMs = Math.min(returnMs, crashes[at + 2]?.atMs ?? Infinity);
-      const outage = outages.find((it) => it.atMs > atMs && it.atMs < endMs);
-      return outage === undefined ? [] : `${crashed}, which left ${outage.replica} no majority`;
-    };
-    if (at > 0 || !hasSpare) {
-      const joinMs = joinAfter(previous.atMs);
-      if (joinMs < atMs) return [];
-      // A replacement that is a member must have its vote too, which an outage would disprove.
-      const isListed = listings.some((it) => it.atMs > previous.atMs && it.atMs < atMs);
-      if (isListed) return outageBefore(joinAfter(joinMs + 1));
-      return `${crashed}, before the first had returned`;
-    }
+    if (at > 0 || !hasSpare)
+      return joinAfter(previous.atMs) < atMs ? [] : `${crashed}, before the first had returned`;
     // Work is not blamed for its first silent death, and moves at once.
     if (previous.isSilent) return [];
     if (!hasWrongClocks && atMs - previous.atMs < BACKOFF_MS)
       return `${crashed}, within the back-off of ${BACKOFF_MS} ms`;
-    return outageBefore(joinAfter(atMs));
+    const endMs = Math.min(joinAfter(atMs), crashes[2]?.atMs ?? Infinity);
+    const outage = outages.find((it) => it.atMs > atMs && it.atMs < endMs);
+    return outage === undefined ? [] : `${crashed}, which left ${outage.replica} no majority`;
   });
 }
 

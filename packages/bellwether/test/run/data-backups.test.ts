@@ -100,7 +100,7 @@ describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout
     const { active } = await group.roles();
     expect(await copy()).toEqual(first);
     expect(await copy('--from', stateOf(active))).toEqual(first);
-    await expect.poll(() => succeeds('health'), WAIT).toMatch(/^folder +state .*\ndata +healthy/m);
+    expect(await succeeds('health')).toMatch(/^folder +state .*\ndata +healthy/m);
   });
 
   it('has the folder in a backup file, which inspect describes and restore unpacks', async () => {
