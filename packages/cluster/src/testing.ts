@@ -22,7 +22,7 @@ export { GroupHost } from './consensus/groups/group-host.ts';
 export type { HostedGroup, HostedGroupOptions } from './consensus/groups/hosted-group.ts';
 export { raftConfig } from './consensus/channel/raft-config.ts';
 export { GroupReconciler } from './service/groups/group-reconciler.ts';
-export { membersOfGroup } from './service/groups/group-plans.ts';
+export { foundersAmong, membersOfGroup } from './service/groups/group-plans.ts';
 export type { GroupControl } from './shared/groups/control-messages.ts';
 export {
   RoutedTransport,

@@ -1,6 +1,6 @@
 import type { CatalogueCommand, GroupRecord } from '@bellwether/cluster/internal';
 import { livesOn, moveCommand } from '@bellwether/cluster/internal';
-import { membersOfGroup } from '@bellwether/cluster/testing';
+import { foundersAmong, membersOfGroup } from '@bellwether/cluster/testing';
 import type { GroupId } from '@bellwether/storage';
 import type { Application, Stage } from '../application.ts';
 import type { SimulatedNode, SimulatedProcess } from '../node/simulated-node.ts';
@@ -133,7 +133,7 @@ class CatalogueClients extends RegisterClients {
     const nodes = isPinned
       ? random.shuffled(all).slice(0, random.between(1, all.length))
       : undefined;
-    const founders = membersOfGroup({ name, nodes }, members);
+    const founders = foundersAmong(membersOfGroup({ name, nodes }, members));
     if (!founders.some(({ role }) => role === 'voter')) return undefined;
     if (!catalogue.groups.has(name)) return { type: 'create', plan: { name, nodes, founders } };
     if (random.chance(0.3)) return { type: 'remove', name };
