@@ -10,7 +10,7 @@ import {
   type Logger,
   type LogLevel,
 } from '../../common/log/logger.ts';
-import { onReopenLogs } from '../../common/log/reopen.ts';
+import { afterReopenLogs } from '../../common/log/reopen.ts';
 import { setCommandTarget, shellWord } from '../../common/printed-commands.ts';
 import { serverIdOf, withServerIds } from '../../common/server-id.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
@@ -144,7 +144,7 @@ export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): voi
 }
 
 export function logReopenings(log: Logger): void {
-  onReopenLogs((failures) => {
+  afterReopenLogs((failures) => {
     for (const error of failures) log.event('logNotReopened', 'cannot reopen the log', { error });
     if (failures.length === 0)
       log.event('logsReopened', 'reopened the logs', { because: 'SIGHUP' });

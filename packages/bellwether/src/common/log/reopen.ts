@@ -3,14 +3,29 @@ import { closeSync, fstatSync, openSync, readlinkSync, statSync } from 'node:fs'
 import { inspect } from 'node:util';
 
 /** @param failures for each standard stream that stays on its previous file, the system's error */
-type OnReopen = (failures: readonly unknown[]) => void;
+type Reporter = (failures: readonly unknown[]) => void;
 
-const listeners = new Set<OnReopen>();
+const listeners = new Set<() => void>();
+const reporters = new Set<Reporter>();
 
-/** @returns a function that removes the listener */
-export function onReopenLogs(listener: OnReopen): () => void {
+/**
+ * The listener reopens a further file, synchronously.
+ *
+ * @returns a function that removes the listener
+ */
+export function onReopenLogs(listener: () => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
+}
+
+/**
+ * Calls `reporter` after all listeners, so that whoever reads its report finds the new files.
+ *
+ * @returns a function that removes it
+ */
+export function afterReopenLogs(reporter: Reporter): () => void {
+  reporters.add(reporter);
+  return () => void reporters.delete(reporter);
 }
 
 /** True if `path` still leads to the file that is open as `fd`. */
@@ -24,7 +39,7 @@ export function isStillAt(path: string, fd: number): boolean {
  * Remembers the files to which standard output and standard error are redirected. Call it before
  * they can be moved.
  *
- * @returns a function that reopens them, and then calls the listeners
+ * @returns a function that reopens them, and then calls the listeners and the reporters
  */
 export function prepareReopening(): () => void {
   const outputs = (['stdout', 'stderr'] as const).flatMap((name, at) => {
@@ -44,7 +59,8 @@ export function prepareReopening(): () => void {
         failures.push(error);
       }
     }
-    for (const listener of listeners) listener(failures);
+    for (const listener of listeners) listener();
+    for (const reporter of reporters) reporter(failures);
   };
 }
 
