@@ -575,6 +575,7 @@ export async function openApp<Metadata = unknown>(
       clock = await AppClock.start(local, { members, hasServers: backend.hasServers === true });
       await maps.load();
       hasJoined = true;
+      members.onLoaded();
       backend.onJoined?.();
     };
     const joining = join();

@@ -32,9 +32,21 @@ export interface AppMembersEvents<Metadata = unknown> {
   change: [members: readonly AppMember<Metadata>[]];
 }
 
+/** The data of a member's znode. */
+interface MemberRecord<Metadata = unknown> {
+  readonly name: string;
+  readonly metadata: Metadata;
+  /** Set while it compares clocks and loads the maps. Earlier releases do not set it. */
+  readonly isLoading?: true;
+}
+
 interface Entry<Metadata> {
   readonly member: AppMember<Metadata>;
   readonly znode: DataAndStat;
+  /** The metadata as JSON. */
+  readonly published: string | undefined;
+  /** See `lastLoadedMs`. */
+  readonly loadedMs: number;
 }
 
 /**
@@ -56,7 +68,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   constructor(context: AppContext, metadata: unknown) {
     super({ captureRejections: true });
     const { client, root, replica } = context;
-    const data = encodeMember(replica, metadata);
+    const data = encodeMember(replica, metadata, true);
     this.#lossWarning = new JsonLossWarning(context.warn);
     this.#lossWarning.check(metadata, 'metadata');
     this.#context = context;
@@ -77,6 +89,19 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     await this.#own?.ready;
     await this.#untilListed();
     this.#follow().catch((error: unknown) => this.#context.reportError(error, 'members'));
+  }
+
+  /** @internal Tells the others that this replica has finished its join. */
+  onLoaded(): void {
+    const { name, metadata } = decodeRecord<MemberRecord>(this.#latest)!;
+    this.#latest = Buffer.from(JSON.stringify({ name, metadata }));
+    // Not awaited: only held-back work waits for it, and for a limited time.
+    this.#own?.setData(this.#latest).catch(() => undefined);
+  }
+
+  /** @internal When a member last finished its join, by the cluster's clock. Infinity: not yet. */
+  get lastLoadedMs(): number {
+    return Math.max(0, ...Array.from(this.#entries.values(), ({ loadedMs }) => loadedMs));
   }
 
   /** The number of members. */
@@ -142,10 +167,10 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     for (const [name, { member }] of before) {
       if (!this.#entries.has(name)) events.push(['leave', member]);
     }
-    for (const [name, { member, znode }] of this.#entries) {
+    for (const [name, { member, published }] of this.#entries) {
       const old = before.get(name);
       if (old === undefined) events.push(['join', member]);
-      else if (!old.znode.data.equals(znode.data)) events.push(['update', member]);
+      else if (old.published !== published) events.push(['update', member]);
     }
     this.#list = Object.freeze([...this.#entries.values()].map(({ member }) => member));
     for (const [event, member] of events) this.#guard(() => this.emit(event, member));
@@ -156,15 +181,21 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
     const known = this.#entries.get(name);
     if (known?.znode.stat.mzxid === znode.stat.mzxid) return known;
     const id = decodeName(name);
-    const record = decodeRecord<AppMember<Metadata>>(znode.data);
+    const record = decodeRecord<MemberRecord<Metadata>>(znode.data);
+    const published = JSON.stringify(record?.metadata) as string | undefined;
+    const { ctime, mtime, czxid } = znode.stat;
+    const earlier = known?.znode.stat.czxid === czxid ? known : undefined;
+    const loadedMs = earlier?.loadedMs === Infinity ? mtime : (earlier?.loadedMs ?? ctime);
+    const entry = { znode, published, loadedMs: record?.isLoading ? Infinity : loadedMs };
+    if (earlier && earlier.published === published) return { ...entry, member: earlier.member };
     const member = {
       id,
       name: record?.name ?? id,
       metadata: record?.metadata as Metadata,
-      joinedAt: new Date(znode.stat.ctime),
+      joinedAt: new Date(ctime),
       isSelf: id === this.#context.replica.id,
     };
-    return { member, znode };
+    return { ...entry, member };
   }
 
   #guard(emit: () => void): void {
@@ -176,7 +207,7 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   }
 }
 
-function encodeMember({ name }: ReplicaIdentity, metadata: unknown): Buffer {
+function encodeMember({ name }: ReplicaIdentity, metadata: unknown, isLoading?: true): Buffer {
   if (metadata !== undefined) encodeJson(metadata, 'the metadata', METADATA_BYTES_MAX);
-  return Buffer.from(JSON.stringify({ name, metadata }));
+  return Buffer.from(JSON.stringify({ name, metadata, isLoading }));
 }

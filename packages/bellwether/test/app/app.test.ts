@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { AppClock } from '../../src/objects/clock/app-clock.ts';
 import { errorsOf, gate, useReplicas } from './replicas.ts';
 
 const replicas = useReplicas();
@@ -58,6 +59,35 @@ describe('members', () => {
     await b.close();
     await expect.poll(() => events.at(-1)).toBe('leave b 2');
     expect(events[0]).toBe('join b 1');
+  });
+
+  it('holds blamed work back until a replacement has finished its join', async () => {
+    const a = await replicas.join('a');
+    const [first] = a.members.list();
+    const updates: unknown[] = [];
+    a.members.on('update', (member) => updates.push(member));
+    const loading = gate();
+    const start = vi.spyOn(AppClock, 'start').mockImplementationOnce(async (...values) => {
+      await loading.opened;
+      return AppClock.start(...values);
+    });
+    onTestFinished(() => start.mockRestore());
+    const joining = replicas.join('b', { version: 1 });
+    await expect.poll(() => a.members.size).toBe(2);
+    const second = a.members.list()[1]!;
+    const path = `${a.root}/members/${second.id}`;
+    const stored = async () => String((await a.client.getData(path)).data);
+    const suspicion = { count: 1, startedMs: 0, noticedMs: Date.now() - 2_000, trialMs: 5_000 };
+    const whyWait = () => a.context.crashGate.whyWait(suspicion)?.because;
+    expect(await stored()).toBe('{"name":"b","metadata":{"version":1},"isLoading":true}');
+    expect(whyWait()).toBe('replacement');
+
+    loading.open();
+    await joining;
+    await expect.poll(whyWait, { timeout: 10_000 }).toBeUndefined();
+    expect(await stored()).toBe('{"name":"b","metadata":{"version":1}}');
+    expect(a.members.lastLoadedMs).toBe((await a.client.exists(path))!.mtime);
+    expect([updates, a.members.list()]).toEqual([[], [first, second]]);
   });
 
   it('joins again, with the latest metadata, after its session has expired', async () => {

@@ -100,6 +100,7 @@ describe('blamed work', () => {
     nowMs: 10_000,
     restartTimeoutMs: 60_000,
     lastJoinMs: 0,
+    lastLoadedMs: 0,
     hasSpare: false,
     weakness: undefined,
   };
@@ -117,7 +118,10 @@ describe('blamed work', () => {
     [2, { nowMs: 1e9, weakness: 'voterMissing' }, 'majority', Infinity],
     [1, { ...replaced, nowMs: 2_500 }, 'backoff', 3_000],
     [1, { lastJoinMs: 9_500 }, 'backoff', 10_500],
-    [1, { lastJoinMs: 1e9 }],
+    [1, { ...replaced, lastLoadedMs: Infinity }, 'replacement', 62_000],
+    [1, { ...replaced, lastLoadedMs: Infinity, nowMs: 62_000 }],
+    [1, { ...replaced, lastLoadedMs: 9_700 }, 'backoff', 10_700],
+    [1, { lastJoinMs: 1e9, lastLoadedMs: 1e9 }],
     [9, replaced, 'backoff', 32_000],
   ])('after %i crashes and with %o, waits for: %s', (count, change, because, untilMs) => {
     expect(whyWait({ ...stored, count }, { ...calm, ...change })).toEqual(

@@ -24,7 +24,7 @@ export interface CrashBackend {
 
 export interface CrashGateParts {
   readonly context: AppContext & { readonly patience: Patience };
-  readonly members: Pick<AppMembers, 'list' | 'get'>;
+  readonly members: Pick<AppMembers, 'list' | 'get' | 'lastLoadedMs'>;
   readonly backend: CrashBackend;
   readonly restartTimeoutMs: number;
 }
@@ -124,6 +124,7 @@ export class CrashGate {
       nowMs: context.wallMs(),
       restartTimeoutMs,
       lastJoinMs: this.lastJoinMs(runners),
+      lastLoadedMs: members.lastLoadedMs,
       hasSpare: Math.min(runners?.count ?? 0, livingMax) >= redundantSize,
       weakness: isWeak ? (isVoterMissing ? 'voterMissing' : 'voterJoining') : undefined,
     });

@@ -101,6 +101,8 @@ export interface Situation {
   readonly restartTimeoutMs: number;
   /** When the newest process has joined. */
   readonly lastJoinMs: number;
+  /** When a member has last finished loading the state. Infinity while one is loading. */
+  readonly lastLoadedMs: number;
   /** Enough processes can run the work even without the dead one, as after a failed rollout. */
   readonly hasSpare: boolean;
   /** Set if a cluster that should survive a crash would not: a voter is down, or has yet to vote. */
@@ -116,7 +118,7 @@ export interface Wait {
 /** Returns undefined if blamed work may start. */
 export function whyWait(
   { count, startedMs, noticedMs, rolloutMs = -Infinity }: Suspicion,
-  { nowMs, restartTimeoutMs, lastJoinMs, hasSpare, weakness }: Situation,
+  { nowMs, restartTimeoutMs, lastJoinMs, lastLoadedMs, hasSpare, weakness }: Situation,
 ): Wait | undefined {
   if (count > 1 && weakness === 'voterMissing') return { untilMs: Infinity, because: 'majority' };
   const untilMs = noticedMs + restartTimeoutMs * TIMEOUT_FACTOR ** Math.min(count - 1, 2);
@@ -124,11 +126,12 @@ export function whyWait(
   // Nothing replaces the processes of a rollout that was given up. An older one's crash is a loss.
   const isRolledBack = lastJoinMs < rolloutMs;
   const isReplaced = lastJoinMs > startedMs || (hasSpare && (count === 1 || isRolledBack));
-  if (!isReplaced) return { untilMs, because: 'replacement' };
+  if (!isReplaced || lastLoadedMs === Infinity) return { untilMs, because: 'replacement' };
   if (weakness !== undefined) return { untilMs, because: 'majority' };
   const backoffMs = Math.min(BACKOFF_MS * 2 ** (count - 1), BACKOFF_MS_MAX);
   // A process that has just joined does not serve requests yet. The log's clock may be far ahead.
-  const servingMs = lastJoinMs < nowMs + BACKOFF_MS ? lastJoinMs + BACKOFF_MS : 0;
+  const joinedMs = Math.max(lastJoinMs, lastLoadedMs);
+  const servingMs = joinedMs < nowMs + BACKOFF_MS ? joinedMs + BACKOFF_MS : 0;
   const restedMs = Math.max(noticedMs + backoffMs, servingMs);
   return nowMs < restedMs
     ? { untilMs: Math.min(restedMs, untilMs), because: 'backoff' }
