@@ -585,12 +585,14 @@ export async function openApp<Metadata = unknown>(
     return app;
   } catch (error) {
     await local.close();
-    if (signal?.aborted !== true) throw error;
-    const cause: unknown = signal.reason;
-    throw new ClusterError('ABORTED', 'joining the application was aborted', { cause });
+    throw signal?.aborted === true ? abortedJoin(signal.reason) : error;
   } finally {
     stopListening?.();
   }
+}
+
+function abortedJoin(cause: unknown): ClusterError {
+  return new ClusterError('ABORTED', 'joining the application was aborted', { cause });
 }
 
 /** A replica whose state is in its memory must not risk being killed before its hand-over. */
