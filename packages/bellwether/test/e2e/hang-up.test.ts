@@ -201,6 +201,20 @@ describe.skipIf(noLinux)(titled('SIGHUP without a terminal', noLinux), LONG, () 
     expect(server.read('audit.1')).toContain('serverStop');
   });
 
+  test('reports no success if only the audit log cannot be reopened', async () => {
+    const server = startDaemon(
+      'bellwether serve node.yaml',
+      nodeYaml({ audit: { file: 'audit' } }),
+    );
+    await server.logged('serving=true');
+    server.rotate('audit');
+    mkdirSync(server.path('audit'));
+    process.kill(server.pid, 'SIGHUP');
+    await server.logged('event=auditFailed');
+    await server.stop();
+    expect(server.read('log')).not.toContain('event=logsReopened');
+  });
+
   test.for([
     ['before the node needs it', ''],
     ['after the node has written to it', 'readSync(3, Buffer.alloc(1));'],

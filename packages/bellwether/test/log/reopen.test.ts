@@ -4,7 +4,7 @@ import { afterReopenLogs, onReopenLogs, prepareReopening } from '../../src/commo
 it('reports a reopening only after files that were opened later have been reopened too', () => {
   const steps: string[] = [];
   onTestFinished(afterReopenLogs(() => steps.push('report')));
-  onTestFinished(onReopenLogs(() => steps.push('audit log')));
+  onTestFinished(onReopenLogs(() => void steps.push('audit log')));
   prepareReopening()();
   expect(steps).toEqual(['audit log', 'report']);
 });

@@ -144,10 +144,9 @@ export function logFindings({ warnings, notes }: LoadedConfig, log: Logger): voi
 }
 
 export function logReopenings(log: Logger): void {
-  afterReopenLogs((failures) => {
+  afterReopenLogs((failures, isComplete) => {
     for (const error of failures) log.event('logNotReopened', 'cannot reopen the log', { error });
-    if (failures.length === 0)
-      log.event('logsReopened', 'reopened the logs', { because: 'SIGHUP' });
+    if (isComplete) log.event('logsReopened', 'reopened the logs', { because: 'SIGHUP' });
   });
 }
 

@@ -2,10 +2,16 @@
 import { closeSync, fstatSync, openSync, readlinkSync, statSync } from 'node:fs';
 import { inspect } from 'node:util';
 
-/** @param failures for each standard stream that stays on its previous file, the system's error */
-type Reporter = (failures: readonly unknown[]) => void;
+/** Returns false if its file cannot be reopened, which it reports itself. */
+type Listener = () => boolean | void;
 
-const listeners = new Set<() => void>();
+/**
+ * @param failures for each standard stream that stays on its previous file, the system's error
+ * @param isComplete true if all files have been reopened, those of the listeners too
+ */
+type Reporter = (failures: readonly unknown[], isComplete: boolean) => void;
+
+const listeners = new Set<Listener>();
 const reporters = new Set<Reporter>();
 
 /**
@@ -13,7 +19,7 @@ const reporters = new Set<Reporter>();
  *
  * @returns a function that removes the listener
  */
-export function onReopenLogs(listener: () => void): () => void {
+export function onReopenLogs(listener: Listener): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
@@ -59,8 +65,9 @@ export function prepareReopening(): () => void {
         failures.push(error);
       }
     }
-    for (const listener of listeners) listener();
-    for (const reporter of reporters) reporter(failures);
+    const results = Array.from(listeners, (listener) => listener());
+    const isComplete = failures.length === 0 && !results.includes(false);
+    for (const reporter of reporters) reporter(failures, isComplete);
   };
 }
 

@@ -114,18 +114,20 @@ export class AuditFile {
   }
 
   /** Another program may have moved or truncated the file. After a failure, the old one is used. */
-  #followMove(): void {
-    if (this.#file === undefined) return;
+  #followMove(): boolean {
+    if (this.#file === undefined) return true;
     const previous = this.#stream;
     try {
       if (previous !== undefined && isStillAt(this.#options.file, this.#fd)) {
         this.#bytes = fstatSync(this.#fd).size + previous.writableLength;
-        return;
+        return true;
       }
       this.#open();
       previous?.end();
+      return true;
     } catch (error) {
       this.#onError('the audit log cannot be reopened', error);
+      return false;
     }
   }
 
