@@ -8,6 +8,8 @@
 export { FolderError } from './errors.ts';
 export type { Follower } from './follower/follower.ts';
 export type { Program } from './follower/session.ts';
+export * from './linux/processes.ts';
+export * from './linux/sockets.ts';
 export { Descriptor } from './local/descriptors.ts';
 export { ADOPT_MARKER } from './local/exclusions.ts';
 export type { FolderPlace } from './local/local-folders.ts';

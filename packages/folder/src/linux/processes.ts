@@ -1,0 +1,2 @@
+/* Calls on processes that Node.js lacks. */
+export {};

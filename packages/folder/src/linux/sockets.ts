@@ -1,0 +1,2 @@
+/* Calls on sockets that Node.js lacks. */
+export {};
