@@ -184,7 +184,8 @@ export async function withSupervisorsOf<T>(
     const { name, port, directory } = place;
     const own = ['--replica-name', name, '--state-dir', directory];
     const mapping = ['--port', `${HOST}:${port}:${programPort}`];
-    return bellwether('run', ...own, ...mapping, ...argumentsOf(place));
+    // A later --data takes its place.
+    return bellwether('run', '--no-data', ...own, ...mapping, ...argumentsOf(place));
   };
   return withTrio(commandOf, (trio) => body(trio, programPort));
 }

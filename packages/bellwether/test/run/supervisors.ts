@@ -61,6 +61,8 @@ export class Supervisor extends ManagedProcess {
     const mappings = [`${http}:${own}`, `${tcp}:${own + 1}/tcp`, `${proxy}:${own + 2}/proxy`];
     const flags = mappings.flatMap((it) => ['--port', `127.0.0.1:${it}`]);
     flags.push('--admin', `${admin}`, '--replica-name', name, ...(options.flags ?? []));
+    // A later --data takes its place.
+    flags.unshift('--no-data');
     const environment = {
       ...(options.count !== 1 && { ...group.environment, BELLWETHER_PORT: `${cluster}` }),
       XDG_STATE_HOME: directory,

@@ -8,7 +8,8 @@ import { directoryArgument, wholeArgument } from '../arguments.ts';
 import { durationArgument } from './run-arguments.ts';
 
 export interface DataFlags {
-  readonly data?: readonly string[];
+  /** False with `--no-data`. */
+  readonly data?: readonly string[] | false;
   readonly exclude?: readonly string[];
   readonly sqliteWal?: boolean;
   readonly dataVersion?: number;
@@ -26,10 +27,11 @@ export function dataOptions(): readonly Option[] {
     new Option(
       '--data <[name=]dir>',
       'replicate this folder, and hold answers until its changes are safe; repeatable',
-    ).argParser((text, earlier?: readonly string[]) => [
-      ...(earlier ?? []),
+    ).argParser((text, earlier?: DataFlags['data']) => [
+      ...(earlier || []),
       directoryArgument(text),
     ]),
+    new Option('--no-data', 'the program keeps no files that its successor needs'),
     new Option(
       '--exclude <pattern>',
       'leave out names such as "*.log" or cache/; repeatable',
@@ -77,7 +79,7 @@ export function dataSettingsOf(flags: DataFlags, base: string): DataParts {
   } = flags;
   if (backupDir === undefined && (everyMs ?? keep) !== undefined)
     throw new Error('--backup-every and --backup-keep need --backup-dir');
-  if (data === undefined) {
+  if (!data) {
     const given = [flags.exclude, flags.sqliteWal, flags.dataVersion, backupDir, historyGib];
     if (given.every((it) => it === undefined)) return { data: undefined };
     throw new Error(

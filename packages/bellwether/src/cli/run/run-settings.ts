@@ -55,6 +55,7 @@ export function runSettingsOf(
   const cluster = clusterOf(flags, environment);
   const workingDirectory = logicalDirectory(environment);
   const { data, ...recovery } = dataOf(flags, workingDirectory ?? '.');
+  checkDataChoice(flags, cluster.discovery !== undefined);
   // Alone, ending a slow start could only do harm.
   const startTimeoutMs = cluster.discovery === undefined ? Infinity : RUN_DEFAULTS.startTimeoutMs;
   return {
@@ -78,6 +79,15 @@ export function runSettingsOf(
     listedReplicas: listedIn(cluster.discovery),
     cluster: cluster.discovery === undefined ? cluster : { ...cluster, ...recovery },
   };
+}
+
+/** The replicas of `--local` share a machine, and so all files. */
+function checkDataChoice({ data, supervised }: RunFlags, isCluster: boolean): void {
+  if (!isCluster || supervised || data !== undefined) return;
+  throw refusal(
+    'files do not move with the program unless they are replicated: add --data DIR for each folder ' +
+      'in which it keeps a database or uploads, or --no-data if it keeps none',
+  );
 }
 
 function dataOf(flags: DataFlags, base: string): ReturnType<typeof dataSettingsOf> {

@@ -275,6 +275,7 @@ export class Site {
       `--port=${PORTS.public}:${PORTS.program}`,
       `--admin=${this.network.addressOf(host)}:${PORTS.admin}`,
       '--log-level=debug',
+      '--no-data',
       ...this.#options.flags,
       '--',
       PYTHON,
