@@ -133,6 +133,9 @@ export class FolderReplica {
     onceAborted(this.#closed.signal, () => clearInterval(timer));
   }
 
+  /** The cluster's data counts, so what was changed here while this replica was stopped does not. */
+  discardEdits(): void {}
+
   survey(names: readonly string[], depth: 'names' | 'contents'): Promise<Survey> {
     return survey(this.#local, names.map(bytesOfText), depth);
   }

@@ -127,7 +127,7 @@ export class Tenure {
     report({ type: 'started', token });
     const checks = new Checks(settings, instance, signal);
     const warn = (text: string): void => log.event('programNotReady', `the program ${text}`);
-    const failure = await checks.untilReady(timeoutMs, warn);
+    const failure = (await checks.untilReady(timeoutMs, warn)) ?? (await this.#refusal());
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
     this.#data?.onReady();
@@ -135,6 +135,11 @@ export class Tenure {
     log.event('programReady', 'the program is ready');
     report({ type: 'ready' });
     return checks.untilUnhealthy(this.#ports, warn);
+  }
+
+  async #refusal(): Promise<Failure | undefined> {
+    const message = await this.#data?.admit();
+    return message === undefined ? undefined : { message, exitCode: 1 };
   }
 
   /** Resolves with the failure, if there is one. */

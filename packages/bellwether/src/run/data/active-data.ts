@@ -1,4 +1,3 @@
-import { realpathSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Hold } from '@bellwether/client/recipes';
 import { FolderError, type FolderStatus, type Follower, type Program } from '@bellwether/folder';
@@ -11,8 +10,8 @@ import type { Instance } from '../process/instance.ts';
 import type { RunSettings } from '../settings.ts';
 import { replicasOf, type RunApp } from '../shared-state.ts';
 import { describeFiles } from './fitness.ts';
-import { findHazards } from './hazards.ts';
-import { removeStaleLocks } from './lock-files.ts';
+import { Inspection } from './inspection.ts';
+import { prepareFolders } from './preparation.ts';
 import type { ProgramData } from './program-data.ts';
 
 /** The state of the replica, while it gives the program up. */
@@ -36,18 +35,18 @@ export interface ActiveParts {
 export class ActiveData {
   readonly #parts: ActiveParts;
   readonly #timer: NodeJS.Timeout;
+  readonly #inspection: Inspection;
   #activation: Promise<Follower> | undefined;
   #follower: Follower | undefined;
   /** The data's version at the takeover. */
   #version = 0;
-  #mapped: readonly string[] = [];
-  #inspectMs = Infinity;
   #isFlushing = false;
   /** When the program was last asked to stop, by the clock of the files. */
   #stoppingMs: number | undefined;
 
   constructor(parts: ActiveParts) {
     this.#parts = parts;
+    this.#inspection = new Inspection(parts);
     this.#timer = setInterval(() => this.#look(), DATA_LIMITS.lookMs);
   }
 
@@ -55,19 +54,18 @@ export class ActiveData {
   async prepare(): Promise<void> {
     const { data } = this.#parts;
     const follower = await (this.#activation ??= this.#activate());
-    for (const { path } of data.settings.folders) {
-      if (data.replica.covers(realpathSync(path)) === 'replicated') continue;
-      throw new Error(`${path} leads to another folder than it did: restart this replica`);
-    }
-    removeStaleLocks(data.replica);
-    if (data.settings.convertsToWal) await data.replica.convertToWal();
+    await prepareFolders(data);
     // The changes of a new version count only once it is ready, so a failed migration has no effect.
     if (data.settings.version <= this.#version) follower.start(data.settings.version);
   }
 
+  /** Resolves with the reason why the program must get no clients, if there is one. */
+  admit(): Promise<string | undefined> {
+    return this.#inspection.admit();
+  }
+
   onReady(): void {
     this.#follower!.start(this.#parts.data.settings.version);
-    this.#inspectMs = 0;
   }
 
   onStopping(): void {
@@ -93,7 +91,6 @@ export class ActiveData {
   async flush(ending: Ending): Promise<void> {
     const follower = this.#follower;
     if (follower?.isStarted !== true) return;
-    for (const path of this.#mapped) this.#parts.data.replica.doubt(path);
     const { app, hold } = this.#parts;
     const isReplaced = (): boolean => replicasOf(app).some((it) => it.tenure! > hold.fencingToken);
     const mayWait = (): boolean => {
@@ -120,7 +117,7 @@ export class ActiveData {
     const { data } = this.#parts;
     clearInterval(this.#timer);
     this.#follower = data.stall = undefined;
-    data.warnings.onHazards(undefined);
+    this.#inspection.close();
     await data.replica.deactivate(next);
   }
 
@@ -211,7 +208,7 @@ export class ActiveData {
         instance()?.resume();
         data.counts.pausedMs += performance.now() - sinceMs;
       },
-      pids: () => instance()?.knownPids ?? [],
+      pids: () => instance()?.currentPids ?? [],
     };
   }
 
@@ -233,28 +230,6 @@ export class ActiveData {
     const waitMs = data.status?.problem ? DATA_LIMITS.stalledMs : settings.waitTimeoutMs;
     if (isStalled && follower.stalledMs > waitMs && !this.#isFlushing)
       follower.refuse(new Error(`no change was replicated for ${formatDuration(waitMs)}`));
-    if (performance.now() >= this.#inspectMs) void this.#inspectInTurn();
-  }
-
-  async #inspectInTurn(): Promise<void> {
-    const startedMs = performance.now();
-    this.#inspectMs = Infinity;
-    await this.#inspect().catch((error: unknown) =>
-      this.#parts.log.debug('cannot inspect the program', { error }),
-    );
-    const nowMs = performance.now();
-    this.#inspectMs = nowMs + Math.max(DATA_LIMITS.inspectMs, 100 * (nowMs - startedMs));
-  }
-
-  async #inspect(): Promise<void> {
-    const { data, settings, instance } = this.#parts;
-    const ports = data.settings.isShared ? [] : settings.ports.map(({ target }) => target);
-    const hazards = await findHazards(instance()?.pids() ?? [], ports, data.replica);
-    await this.#follower?.scan(DATA_LIMITS.inspectMs / 2);
-    if (this.#follower === undefined) return;
-    data.warnings.onHazards(hazards);
-    // A mapping that has ended since the last look may have changed its file too.
-    for (const path of [...this.#mapped, ...hazards.mapped]) data.replica.doubt(path);
-    this.#mapped = hazards.mapped;
+    this.#inspection.look(follower);
   }
 }

@@ -122,6 +122,7 @@ export class ProgramData {
   readonly #look = (): void => {
     if (this.#closed.signal.aborted) return;
     this.#watchOutage();
+    if (holderAmong(replicasOf(this.#app))?.stage === 'running') this.replica.discardEdits();
     const status = (this.status = this.#currentStatus());
     const hasRival = (): boolean =>
       replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);

@@ -30,6 +30,7 @@ export class Instance {
   #child: ChildProcess | undefined;
   #deadlineMs: number | undefined;
   #isKilled = false;
+  #scanned: { readonly listing: string; readonly pids: readonly number[] } | undefined;
   #paused: readonly number[] | undefined;
 
   constructor({ settings, variables, deadlineMs, onFailed }: InstanceOptions) {
@@ -65,6 +66,13 @@ export class Instance {
   get knownPids(): readonly number[] {
     const known = this.#tree.known().map(({ pid }) => pid);
     return known.length > 0 ? known : this.pids();
+  }
+
+  /** The same as `pids`, but without a scan while no process of the machine has begun or ended. */
+  get currentPids(): readonly number[] {
+    const listing = fs.readdirSync('/proc').join();
+    if (listing !== this.#scanned?.listing) this.#scanned = { listing, pids: this.pids() };
+    return this.#scanned.pids;
   }
 
   pids(): readonly number[] {
