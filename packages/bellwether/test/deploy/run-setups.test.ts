@@ -1,11 +1,13 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { isInstalled, titled } from '@bellwether/testbed';
+import { findFreePorts, isInstalled, poll, ServerProcess, titled } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse, parseAllDocuments, parseDocument } from 'yaml';
 import { blockOf } from '../docs/blocks.ts';
-import { Supervisors, WAIT, WHY_NO_RUN } from '../run/supervisors.ts';
+import { call, Supervisors, WAIT, WHY_NO_RUN } from '../run/supervisors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 import { RUN_PAGE, runFile, runUnit } from './run-setups.ts';
 
@@ -80,6 +82,29 @@ describe('the set-ups of bellwether run', () => {
       execFileSync('haproxy', ['-c', '-f', 'haproxy.cfg'], { cwd });
     }
   });
+
+  it.skipIf(WHY_NO_HAPROXY).each([blockOf(RUN_PAGE, 'defaults\n'), runFile('haproxy.cfg')])(
+    titled('have a load balancer (%#) through which a client claims nothing', WHY_NO_HAPROXY),
+    async (text) => {
+      const [front, back] = (await findFreePorts(2)) as [number, number];
+      const server = createServer(({ headers }, response) => response.end(JSON.stringify(headers)));
+      onTestFinished(() => void server.close());
+      await once(server.listen(back, '127.0.0.1'), 'listening');
+      const local = text
+        .replace(/^ *bind .*/m, `bind 127.0.0.1:${front}`)
+        .replace(/^resolvers .*\n.*/m, '')
+        .replace(/default-server [^]*/, `server replica 127.0.0.1:${back}\n`);
+      const file = join(scratchDirectory({ 'haproxy.cfg': local }), 'haproxy.cfg');
+      const haproxy = new ServerProcess(['haproxy', '-db', '-f', file]);
+      onTestFinished(async () => void (await haproxy.end('SIGKILL')));
+      const names = 'X-Real-IP X-Forwarded-For X-Forwarded-Host X-Forwarded-Proto Forwarded';
+      const headers = Object.fromEntries(names.split(' ').map((name) => [name, 'forged']));
+      const ask = () => call(front, '/', { headers }).catch(() => undefined);
+      const { body } = await poll('HAProxy', WAIT.timeout, ask);
+      expect(body).not.toContain('forged');
+      expect(body).toContain('"x-forwarded-for":"127.0.0.1"');
+    },
+  );
 
   it("import into the first replica's volume", () => {
     expect(IMPORT).toContain(`-v ${compose.name}_${compose.services['shop1']!.volumes[0]} `);

@@ -55,16 +55,22 @@ describe.skipIf(WHY_NO_RUN)(titled('the ports', WHY_NO_RUN), () => {
       },
     );
 
-    it("state the client's address, whatever the client claims", async () => {
-      const claims = ['X-Forwarded-For', 'X_Forwarded_For', 'X-Real-IP', 'Forwarded'];
-      const headers = Object.fromEntries(claims.map((name) => [name, '203.0.113.9']));
+    it("state the client's address, whatever it names in Connection", async () => {
       const seen = await headersOf({
         localAddress: '127.0.0.5',
-        headers: { ...headers, Connection: 'x-forwarded-for, x-real-ip, host', Host: 'shop' },
+        headers: { Connection: 'x-forwarded-for, x-real-ip, host', Host: 'shop' },
       });
-      expect(JSON.stringify(seen)).not.toContain('203.0.113.9');
       expect(seen).toMatchObject({ 'x-forwarded-for': '127.0.0.5', 'x-real-ip': '127.0.0.5' });
       expect(seen['host']).toBe('shop');
+    });
+
+    it('keep what a proxy on loopback states, and do not contradict it', async () => {
+      const both = { 'x-forwarded-for': '203.0.113.9', 'x-real-ip': '203.0.113.9' };
+      for (const [name, value] of Object.entries(both))
+        expect(await headersOf({ headers: { [name]: value } })).toMatchObject(both);
+      const seen = await headersOf({ headers: { Forwarded: 'for=203.0.113.9' } });
+      expect(seen['forwarded']).toBe('for=203.0.113.9');
+      expect(seen).not.toHaveProperty('x-forwarded-for');
     });
 
     it('extend what a trusted proxy states', async () => {

@@ -2,6 +2,7 @@
 import { type IncomingMessage, type OutgoingMessage, validateHeaderValue } from 'node:http';
 import { type BlockList, isIPv6 } from 'node:net';
 import { plainAddress } from '../../common/addresses.ts';
+import { isRemote } from './remote-clients.ts';
 
 /** They describe one connection: RFC 9110, section 7.6.1. */
 const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'upgrade']);
@@ -9,6 +10,13 @@ const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'upg
 const ESSENTIAL = new Set(['host', 'content-length', 'transfer-encoding']);
 /** The fields in which a proxy states the client's address. */
 const OF_ADDRESS = new Set(['x-forwarded-for', 'x-real-ip', 'forwarded']);
+/** All fields that a program may believe because they seem to come from its proxy. */
+const CLAIMS = [
+  /^(x-(original-)?)?forwarded(-|$)/,
+  /(^|-)(real|client|connecting)-ip$/,
+  /^(x-(url-)?scheme|front-end-https|x-envoy-(external-address|internal))$/,
+  /^((x-)?remote-(addr|user|groups?|name|email)$|x-webauth-|x-auth-request-)/,
+];
 /** The client's response has its own. Node.js refuses to announce trailers unless it is chunked. */
 const FRAMING = new Set(['transfer-encoding', 'content-length', 'trailer']);
 /** Node.js would send a chunked body for any other method, which WSGI servers refuse. */
@@ -21,37 +29,54 @@ export const expectsContinue = ({ headers, httpVersion }: IncomingMessage): bool
   httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
 
 /** CGI and WSGI make no difference between a hyphen and an underscore. */
-const statesAddress = (name: string): boolean => OF_ADDRESS.has(name.replaceAll('_', '-'));
+const isClaim = (name: string): boolean => CLAIMS.some((it) => it.test(name.replaceAll('_', '-')));
 
 /** With any other coding, the program would read the body as a further request. */
 export const isFramed = ({ headers }: IncomingMessage): boolean =>
   /(^|,)[ \t]*chunked$/i.test(headers['transfer-encoding'] ?? 'chunked');
 
-export function isTrusted({ socket }: IncomingMessage, proxies: BlockList): boolean {
+/** `trusted`: `--trust-proxy` names the client. `local`: it does not, but the client is on loopback. */
+export type Standing = 'trusted' | 'local' | 'stranger';
+
+export function standingOf({ socket }: IncomingMessage, proxies: BlockList): Standing {
   const address = plainAddress(socket.remoteAddress ?? '');
-  return address !== '' && proxies.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
+  if (address !== '' && proxies.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')) return 'trusted';
+  return isRemote(socket) ? 'stranger' : 'local';
 }
 
-/**
- * States the client's address. What the client itself has stated is dropped, unless it is a trusted
- * proxy. The other `X-Forwarded-` fields pass, as they would without a supervisor.
- */
-export function requestHeaders(request: IncomingMessage, proxies: BlockList): string[] {
-  const { headers, method, socket } = request;
+/** The names that are dropped for each kind of client. */
+const IS_FORGED: Readonly<Record<Standing, (name: string) => boolean>> = {
+  // A proxy that replaces a field overlooks its spelling with underscores.
+  trusted: (name) => OF_ADDRESS.has(name) || (name.includes('_') && isClaim(name)),
+  local: () => false,
+  stranger: isClaim,
+};
+
+/** The fields that are added to state the client's address. */
+function addressFields({ headers, socket }: IncomingMessage, standing: Standing): string[] {
   const client = plainAddress(socket.remoteAddress ?? 'unknown');
+  const stated = standing === 'stranger' ? {} : headers;
+  const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = stated;
+  // A proxy that extends X-Forwarded-For may pass on the X-Real-IP of its client.
+  const earlier = String(chain ?? realIp ?? '');
+  const origin = earlier.slice(earlier.lastIndexOf(',') + 1).trim() || client;
+  if (standing === 'local') {
+    // Loopback in one field would contradict what a proxy has stated in another.
+    if (earlier === '' && Object.keys(headers).some(isClaim)) return [];
+    const ofChain = chain === undefined ? ['X-Forwarded-For', origin] : [];
+    return realIp === undefined ? [...ofChain, 'X-Real-IP', origin] : ofChain;
+  }
+  const list = ['X-Forwarded-For', earlier ? `${earlier}, ${client}` : client, 'X-Real-IP', origin];
+  const node = isIPv6(client) ? `"[${client}]"` : client;
+  return forwarded ? [...list, 'Forwarded', `${forwarded}, for=${node}`] : list;
+}
+
+export function requestHeaders(request: IncomingMessage, standing: Standing): string[] {
+  const { headers, method } = request;
   const isChunked = headers['transfer-encoding'] !== undefined;
   const isDropped = (name: string): boolean =>
-    (name === 'trailer' && !isChunked) || name === 'content-length' || statesAddress(name);
-  const list = endToEnd(request, isDropped);
-  const { 'x-forwarded-for': chain, 'x-real-ip': realIp, forwarded } = headers;
-  const isKept = (chain ?? realIp ?? forwarded) !== undefined && isTrusted(request, proxies);
-  const earlier = isKept ? (chain ?? realIp) : undefined;
-  const origin = String((isKept && realIp) || (earlier ?? client));
-  list.push('X-Forwarded-For', earlier ? `${String(earlier)}, ${client}` : client);
-  list.push('X-Real-IP', origin.slice(origin.lastIndexOf(',') + 1).trim());
-  if (isKept && forwarded) {
-    list.push('Forwarded', `${forwarded}, for=${isIPv6(client) ? `"[${client}]"` : client}`);
-  }
+    (name === 'trailer' && !isChunked) || name === 'content-length' || IS_FORGED[standing](name);
+  const list = [...endToEnd(request, isDropped), ...addressFields(request, standing)];
   if (headers.host === undefined) list.push('Host', 'localhost');
   const isEmpty = !isChunked && !WITHOUT_BODY.has(method!);
   return withLength(list, lengthOf(request) ?? (isEmpty ? '0' : undefined));
@@ -61,7 +86,7 @@ export function requestHeaders(request: IncomingMessage, proxies: BlockList): st
 export function passTrailers(from: IncomingMessage, to: OutgoingMessage): void {
   if (from.rawTrailers.length === 0) return;
   const fields = Object.entries(from.trailers).filter(
-    ([name]) => !HOP_BY_HOP.has(name) && !ESSENTIAL.has(name) && !statesAddress(name),
+    ([name]) => !HOP_BY_HOP.has(name) && !ESSENTIAL.has(name) && !isClaim(name),
   ) as [string, string][];
   try {
     for (const [name, value] of fields) validateHeaderValue(name, value);

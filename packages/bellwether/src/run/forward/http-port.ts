@@ -7,12 +7,12 @@ import {
 } from 'node:http';
 import { type BlockList, Socket } from 'node:net';
 import type { Logger } from '../../common/log/logger.ts';
-import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ForwardedPort } from '../settings.ts';
 import { Exchange } from './exchange.ts';
-import { endToEnd, hasBody, headOf, isFramed, isTrusted, requestHeaders } from './headers.ts';
+import { endToEnd, hasBody, headOf, isFramed, requestHeaders, standingOf } from './headers.ts';
 import { destinationOf } from './program-ports.ts';
+import { isRemote } from './remote-clients.ts';
 import type { Router } from './router.ts';
 
 export interface PortParts {
@@ -25,24 +25,21 @@ export interface PortParts {
 }
 
 const HEADERS_MS_MAX = 60_000;
-const ALL_LOCAL =
-  'the program sees every HTTP client as 127.0.0.1: make sure that it grants that address no ' +
-  'special rights, and reads X-Forwarded-For';
 
 export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   const { router, trustedProxies, log, isClosing, onEndless } = parts;
-  const destination = destinationOf(port);
   const hints = new Set<string>();
   const hint = (text: string): void => void (hints.has(text) || (hints.add(text), log.warn(text)));
   const forward = (request: IncomingMessage, response: ServerResponse, upgrading?: Socket) => {
     if (!isFramed(request)) return void response.writeHead(400, { Connection: 'close' }).end();
     if (hasBody(request)) closeInOrder(request, response);
-    const headers = requestHeaders(request, trustedProxies);
+    const standing = standingOf(request, trustedProxies);
+    const headers = requestHeaders(request, standing);
     if (upgrading) headers.push('Connection', 'Upgrade', 'Upgrade', request.headers.upgrade!);
-    if (request.headers['x-forwarded-for'] && !isTrusted(request, trustedProxies))
-      hint(
-        'a client has sent X-Forwarded-For, which is replaced: name your proxy in --trust-proxy',
-      );
+    const { 'x-forwarded-for': chain, 'x-forwarded-proto': scheme } = request.headers;
+    if (standing === 'stranger' && (chain ?? scheme) !== undefined)
+      hint("a client's X-Forwarded- fields are dropped: name your proxy in --trust-proxy");
+    const destination = { ...destinationOf(port), isRemote: isRemote(request.socket) };
     const exchange = { router, destination, headers, upgrading, isClosing, onEndless };
     router.send(new Exchange(request, response, exchange));
   };
@@ -66,9 +63,6 @@ export function createHttpPort(port: ForwardedPort, parts: PortParts): Server {
   );
   // The program answers an Expect, so that it can refuse an upload before that is sent.
   server.on('checkContinue', onRequest).on('checkExpectation', onRequest);
-  server.on('connection', ({ remoteAddress = '::1' }: Socket) => {
-    if (!isLoopback(remoteAddress)) hint(ALL_LOCAL);
-  });
   // Node.js would drop the fields beyond a count. Their size is limited.
   server.maxHeadersCount = 0;
   // Otherwise Node.js drops a request whose client has closed only its own direction.

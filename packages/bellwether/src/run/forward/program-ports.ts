@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import type { Logger } from '../../common/log/logger.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
-import { connectLocally } from '../process/listening.ts';
+import { connectLocally, isShortage, whyOutOfReach } from '../process/listening.ts';
 import type { Gate } from '../process/program-socket.ts';
 import type { ForwardedPort, PortKind } from '../settings.ts';
+import { remoteSources } from './remote-clients.ts';
 import { TcpSession } from './tcp-session.ts';
 
 /** The port that a client has reached, as its replica knows it. */
@@ -12,7 +12,7 @@ export interface Destination {
   readonly port: number;
   readonly target: number;
   readonly kind: PortKind;
-  /** A TCP client on another machine. */
+  /** The client is on another machine. */
   readonly isRemote?: boolean;
 }
 
@@ -35,7 +35,6 @@ export class ProgramPorts {
   readonly #sessions = new Set<TcpSession>();
   #awaited: { readonly sockets: Set<Socket>; readonly onClosed: () => void } | undefined;
   #state: 'open' | 'settling' | 'closed' = 'open';
-  #ownAddress: string | undefined;
   #heard = { bytes: 0, atMs: 0 };
   #bytesOfClosed = 0;
 
@@ -54,12 +53,16 @@ export class ProgramPorts {
   async connect(destination: Destination, signal: AbortSignal): Promise<Socket> {
     const { kind, target } = this.#find(destination);
     this.#checkOpen();
-    // Programs trust loopback, and plain TCP has no other way to say that a client is not local.
-    const from = destination.isRemote ? (this.#ownAddress ??= externalAddress()) : undefined;
-    const socket = await connectLocally(target, signal, from).catch((error: Error) => {
-      const message = `the program does not accept connections on port ${target}`;
-      if (this.#state !== 'closed' && target !== this.#ports[0]!.target) this.#log.warn(message);
-      throw new Error(message, { cause: error });
+    const sources = destination.isRemote ? remoteSources() : undefined;
+    const socket = await connectLocally(target, signal, sources).catch(async (cause: Error) => {
+      const fault = sources && (await whyOutOfReach(target, signal, sources));
+      const message = isShortage(cause)
+        ? `this replica has run out of ports or open files for connections to port ${target}`
+        : `the program ${fault ?? `does not accept connections on port ${target}`}`;
+      // The checks report a first port that refuses everyone.
+      const isNew = target !== this.#ports[0]!.target || fault !== undefined || isShortage(cause);
+      if (this.#state !== 'closed' && isNew) this.#log.warn(message);
+      throw new Error(message, { cause });
     });
     socket.gate = this.#gate;
     if (this.#state === 'closed') socket.destroy();
@@ -153,14 +156,5 @@ export class ProgramPorts {
     this.#finite.delete(socket);
     if (this.#awaited?.sockets.delete(socket) && this.#awaited.sockets.size === 0)
       this.#awaited.onClosed();
-  }
-}
-
-function externalAddress(): string | undefined {
-  try {
-    const all = Object.values(networkInterfaces()).flat();
-    return all.find((it) => it?.family === 'IPv4' && !it.internal)?.address;
-  } catch {
-    return undefined;
   }
 }

@@ -9,6 +9,7 @@ import { UserError } from '../../common/user-error.ts';
 import type { RunSettings } from '../settings.ts';
 import { ConnectionBudget } from './connection-budget.ts';
 import { createHttpPort } from './http-port.ts';
+import { noteOwnAddress } from './remote-clients.ts';
 import type { Router } from './router.ts';
 import { createTcpPort } from './tcp-port.ts';
 
@@ -111,6 +112,7 @@ export class PublicPorts {
 
   #onClient(client: Socket): void {
     this.#accepted += 1;
+    noteOwnAddress(client);
     if (client.destroyed || this.#clients.has(client) || !this.budget.admit(client)) return;
     this.#clients.set(client, true);
     client.once('close', () => this.#clients.delete(client));

@@ -124,6 +124,7 @@ export class Route {
   }
 }
 
+type RouteOptions = ClientRequestArgs & { readonly destination: Destination };
 type OnConnection = (error: Error | null, connection: Duplex) => void;
 
 class RouteAgent extends Agent {
@@ -136,8 +137,13 @@ class RouteAgent extends Agent {
     this.#mayReuse = mayReuse;
   }
 
-  override createConnection(options: ClientRequestArgs, onConnection?: OnConnection): undefined {
-    this.#route.connect((options as { destination: Destination }).destination).then(
+  /** The key of a pool. The program has seen each connection come from loopback, or not. */
+  override getName({ destination }: RouteOptions): string {
+    return `${destination.target} ${destination.isRemote}`;
+  }
+
+  override createConnection(options: RouteOptions, onConnection?: OnConnection): undefined {
+    this.#route.connect(options.destination).then(
       // Node.js names no encoding when it sends a header with Expect ahead of the body.
       (connection) => onConnection!(null, connection.setDefaultEncoding('latin1')),
       (error: Error) => onConnection!(error, undefined as never),

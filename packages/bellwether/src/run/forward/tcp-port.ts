@@ -1,11 +1,11 @@
 import { createServer, isIPv4, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { plainAddress } from '../../common/addresses.ts';
-import { isLoopback } from '../../node/http/origin-rule.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ForwardedPort } from '../settings.ts';
 import type { ConnectionBudget } from './connection-budget.ts';
 import { destinationOf } from './program-ports.ts';
+import { isRemote } from './remote-clients.ts';
 import type { Router, Traveller } from './router.ts';
 import { reset, splice } from './splice.ts';
 
@@ -20,8 +20,7 @@ export function createTcpPort(
   return createServer(options, (client) => {
     if (!budget.admit(client)) return;
     const preface = port.kind === 'proxy' ? proxyLine(client) : undefined;
-    const isRemote = port.kind === 'tcp' && !isLoopback(client.remoteAddress ?? '');
-    const destination = { ...destinationOf(port), isRemote };
+    const destination = { ...destinationOf(port), isRemote: isRemote(client) };
     const onConnected = (program: Duplex): void => {
       router.forget(traveller);
       if (preface !== undefined) program.write(preface);

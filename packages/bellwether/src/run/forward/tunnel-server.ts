@@ -3,6 +3,7 @@ import { decodeRecord } from '../../objects/app-znodes.ts';
 import { FORWARD_LIMITS } from '../limits.ts';
 import type { ConnectionBudget } from './connection-budget.ts';
 import type { Destination, ProgramPorts } from './program-ports.ts';
+import { noteOwnAddress } from './remote-clients.ts';
 import { splice } from './splice.ts';
 import { FRAME, Tunnel } from './tunnel.ts';
 import type { Network } from './tunnel-pool.ts';
@@ -30,6 +31,7 @@ export class TunnelServer {
   }
 
   accept(socket: Socket): void {
+    noteOwnAddress(socket);
     const tunnel = new Tunnel(socket);
     let markEndless: (() => void) | undefined;
     const refuse = (error: Error): void => void tunnel.send(FRAME.refuse, error.message);
