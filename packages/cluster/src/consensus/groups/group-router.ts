@@ -4,10 +4,11 @@ import { ClusterError } from '../../shared/errors.ts';
 import type { SnapshotSink, TransportHandler } from '../../shared/transport/transport.ts';
 import { readMessage } from '../../shared/wire/message-codec.ts';
 import type { PeerMessage, SnapshotOffer } from '../../shared/wire/peer-message.ts';
-import { Bundle, forEachItem, THE_NODE } from '../../shared/groups/bundle.ts';
+import { forEachItem, THE_NODE } from '../../shared/groups/bundle.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
 import type { HostedGroup } from './hosted-group.ts';
 import { readNotice, type Notice } from './notices.ts';
+import { PacedStream } from './paced-stream.ts';
 import { PeerNode } from './peer-node.ts';
 import type { SharedParts } from './shared-parts.ts';
 
@@ -40,15 +41,11 @@ export class GroupRouter implements TransportHandler {
       }
     }
     if (message.type !== 'Groups') return this.#defaultGroup.onMessage(message);
-    const { peers, groups, health, id } = this.#owner;
+    const { peers, health } = this.#owner;
     const peer = peers.get(message.from);
     if (peer === undefined) return;
     peer.detector.onHeard(health.nowMs);
-    forEachItem(message.bytes, (group, body) => {
-      if (group === THE_NODE) return this.#onNotice(peer, readNotice(body));
-      const inner = readMessage(detached(body), peer.id, id);
-      if (inner !== undefined) groups.get(group)?.driver.onMessage(inner);
-    });
+    this.#onBundle(peer, message.bytes);
     // Counts as life for the default group too, whose heartbeats were queued after this bundle.
     this.#defaultGroup.onPart?.(peer.id);
   }
@@ -59,7 +56,7 @@ export class GroupRouter implements TransportHandler {
   }
 
   onConnected(to: NodeId): void {
-    const { peers, groups, timing, health, transport, planTurn, id: from } = this.#owner;
+    const { peers, groups, timing, health, transport, planTurn, clock, id: from } = this.#owner;
     this.#defaultGroup.onConnected(to);
     this.forget(to);
     const send = (bytes: Uint8Array): void => {
@@ -67,7 +64,8 @@ export class GroupRouter implements TransportHandler {
       transport.flush();
     };
     const bounds = { ...timing, beatMs: timing.heartbeatTicks * timing.tickMs };
-    const peer = new PeerNode(to, new Bundle(send, planTurn), bounds, health.nowMs);
+    const outgoing = new PacedStream({ send, planTurn, nowMs: () => clock.nowMs() });
+    const peer = new PeerNode(to, outgoing, bounds, health.nowMs);
     peers.set(to, peer);
     for (const group of groups.values()) group.transport.introduceTo(peer);
   }
@@ -109,8 +107,21 @@ export class GroupRouter implements TransportHandler {
     for (const group of peer?.groups.keys() ?? []) groups.get(group)?.onDisconnected(id);
   }
 
+  #onBundle(peer: PeerNode, bundle: Uint8Array | undefined): void {
+    if (bundle === undefined) return;
+    const { groups, id } = this.#owner;
+    forEachItem(bundle, (group, body) => {
+      if (group === THE_NODE) return this.#onNotice(peer, readNotice(body));
+      const inner = readMessage(detached(body), peer.id, id);
+      if (inner !== undefined) groups.get(group)?.driver.onMessage(inner);
+    });
+  }
+
   #onNotice(peer: PeerNode, notice: Notice | undefined): void {
     if (notice === undefined) return;
+    if (notice.kind === 'piece') return this.#onBundle(peer, peer.pieces.add(notice));
+    if (notice.kind === 'mark') return peer.notify({ ...notice, kind: 'echo' });
+    if (notice.kind === 'echo') return peer.outgoing.onEcho(notice);
     if (notice.kind === 'beat') return peer.onBeat(notice, this.#owner.health.nowMs);
     if (!('group' in notice)) return this.#onList(peer, notice.kind);
     const group = this.#owner.groups.get(notice.group);
@@ -120,6 +131,7 @@ export class GroupRouter implements TransportHandler {
       if (peer.groups.delete(notice.group)) group?.onDisconnected(peer.id);
       return;
     }
+    peer.outgoing.isPaced = notice.takesPieces;
     const wasOpen = peer.groups.has(notice.group);
     // Removed groups may still be closing while as many new ones open.
     if (peer.groups.set(notice.group, notice.ledTerm).size > 2 * GROUP_LIMITS.groupsMax) {

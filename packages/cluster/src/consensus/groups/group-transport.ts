@@ -1,4 +1,4 @@
-import type { InstallSnapshot, NodeId, Term } from '@bellwether/raft';
+import type { AppendEntries, InstallSnapshot, LogIndex, NodeId, Term } from '@bellwether/raft';
 import type { GroupId } from '@bellwether/storage';
 import type { SnapshotOutcome } from '../../shared/transport/snapshot-stream.ts';
 import type {
@@ -11,8 +11,18 @@ import type {
 import { writeMessage } from '../../shared/wire/message-codec.ts';
 import type { PeerMessage, SnapshotOffer } from '../../shared/wire/peer-message.ts';
 import { GROUP_LIMITS } from '../../shared/groups/limits.ts';
+import { LIMITS } from '../../shared/limits.ts';
+import type { PacedStream } from './paced-stream.ts';
 import type { PeerNode } from './peer-node.ts';
 import type { SharedParts } from './shared-parts.ts';
+
+interface SentAppend {
+  readonly stream: PacedStream;
+  readonly term: Term;
+  readonly prevIndex: LogIndex;
+  /** The number of its bundle in the stream. */
+  readonly bundle: number;
+}
 
 /**
  * One group's view of the node's connections. A peer counts as connected while the group is open at
@@ -22,6 +32,7 @@ export class GroupTransport implements Transport {
   readonly #group: GroupId;
   readonly #node: SharedParts;
   readonly #ledTerm: () => Term;
+  readonly #lastAppends = new Map<NodeId, SentAppend>();
   #announcedTerm: Term | undefined;
   #isClosed = false;
 
@@ -58,7 +69,8 @@ export class GroupTransport implements Transport {
 
   introduceTo(peer: PeerNode): void {
     if (this.#isClosed) return;
-    peer.notify({ kind: 'open', group: this.#group, ledTerm: this.#announcedTerm ?? 0 });
+    const ledTerm = this.#announcedTerm ?? 0;
+    peer.notify({ kind: 'open', group: this.#group, ledTerm, takesPieces: true });
   }
 
   /** Requests a heartbeat from every peer that claims to lead. The response deposes a stale one. */
@@ -76,8 +88,19 @@ export class GroupTransport implements Transport {
   send(message: PeerMessage): void {
     if (this.#isClosed) return;
     this.flush();
-    if (message.type === 'AppendEntries' && this.#isBacklogged(message.to)) return;
-    this.peerOf(message.to)?.outgoing.add(this.#group, writeMessage, message);
+    const { type, to } = message;
+    const stream = this.peerOf(to)?.outgoing;
+    if (stream === undefined) return;
+    const { transport } = this.#node;
+    const backlogBytes = stream.queuedBytes + transport.queuedBytes(to);
+    // The leader keeps its quorum, and its followers their leader, however long an entry takes.
+    if (stream.queuedBytes > 0 && (type === 'Heartbeat' || type === 'HeartbeatResponse'))
+      return stream.addUrgent(this.#group, writeMessage, message);
+    if (type === 'AppendEntries' && backlogBytes > GROUP_LIMITS.backlogBytesMax) return;
+    if (type === 'AppendEntries' && this.#isStillQueued(message, stream)) return;
+    // Forwarded commands are only resent over a new connection.
+    if (backlogBytes > LIMITS.peerQueueBytesMax) transport.breakOff(to, 'its queue is full');
+    else stream.add(this.#group, writeMessage, message);
   }
 
   /** Only announces leadership changes. Messages are sent at the end of the node's turn. */
@@ -128,7 +151,13 @@ export class GroupTransport implements Transport {
       peer.notify({ kind: 'closed', group: this.#group });
   }
 
-  #isBacklogged(peer: NodeId): boolean {
-    return this.#node.transport.queuedBytes(peer) > GROUP_LIMITS.backlogBytesMax;
+  /** Each response to a heartbeat repeats a probe, although that heartbeat may have overtaken it. */
+  #isStillQueued({ to, term, prevIndex, entries }: AppendEntries, stream: PacedStream): boolean {
+    if (entries.length === 0) return false;
+    const last = this.#lastAppends.get(to);
+    const isSame = last?.stream === stream && last.term === term && last.prevIndex === prevIndex;
+    if (isSame && stream.isQueued(last.bundle)) return true;
+    this.#lastAppends.set(to, { stream, term, prevIndex, bundle: stream.bundles });
+    return false;
   }
 }

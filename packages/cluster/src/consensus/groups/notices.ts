@@ -4,10 +4,15 @@
  *     1 | vitals | load f64 | isLeaving u8   beat: one heartbeat for all groups
  *       | stall bounds | part u8
  *     2 | group u32 | ledTerm f64            the group is open here; led in that term, or 0
+ *       | takes pieces u8                    absent in older releases, which know only 1 to 6
  *     3 | group u32                          the group is closed here
  *     4 | group u32                          call: a follower requests a heartbeat
  *     5                                      listBegin: all open groups are announced again
  *     6                                      listEnd: any other group is closed
+ *     7 | position f64 | offset u32          piece: a part of a bundle (see paced-stream.ts)
+ *       | total u32 | bytes
+ *     8 | position f64 | sender's time f64   mark: asks for an echo
+ *     9 | the same                           echo: everything before that mark has arrived
  *
  * A newer build may add fields and kinds; an older one ignores both.
  */
@@ -38,13 +43,47 @@ export interface Beat {
   readonly part: (typeof PARTS)[number];
 }
 
+export interface Piece {
+  /** Where it begins in the sender's stream, and in its bundle of `total` bytes. */
+  readonly position: number;
+  readonly offset: number;
+  readonly total: number;
+  readonly bytes: Uint8Array;
+}
+
+export interface Mark {
+  readonly position: number;
+  readonly atMs: number;
+}
+
+interface Opened {
+  readonly kind: 'open';
+  readonly group: GroupId;
+  readonly ledTerm: Term;
+  readonly takesPieces: boolean;
+}
+
 export type Notice =
   | Beat
-  | { readonly kind: 'open'; readonly group: GroupId; readonly ledTerm: Term }
+  | Opened
+  | ({ readonly kind: 'piece' } & Piece)
+  | ({ readonly kind: 'mark' } & Mark)
+  | ({ readonly kind: 'echo' } & Mark)
   | { readonly kind: 'closed' | 'call'; readonly group: GroupId }
   | { readonly kind: 'listBegin' | 'listEnd' };
 
-const KINDS = [undefined, 'beat', 'open', 'closed', 'call', 'listBegin', 'listEnd'] as const;
+const KINDS = [
+  undefined,
+  'beat',
+  'open',
+  'closed',
+  'call',
+  'listBegin',
+  'listEnd',
+  'piece',
+  'mark',
+  'echo',
+] as const;
 
 export function writeNotice(writer: ByteWriter, notice: Notice): void {
   writer.u8(KINDS.indexOf(notice.kind));
@@ -56,7 +95,16 @@ export function writeNotice(writer: ByteWriter, notice: Notice): void {
     return writer.u8(PARTS.indexOf(notice.part));
   }
   if ('group' in notice) writer.u32(notice.group);
-  if (notice.kind === 'open') writer.f64(notice.ledTerm);
+  if ('position' in notice) writer.f64(notice.position);
+  if ('atMs' in notice) writer.f64(notice.atMs);
+  if (notice.kind === 'open') {
+    writer.f64(notice.ledTerm);
+    writer.u8(notice.takesPieces ? 1 : 0);
+  } else if (notice.kind === 'piece') {
+    writer.u32(notice.offset);
+    writer.u32(notice.total);
+    writer.bytes(notice.bytes);
+  }
 }
 
 /** Returns undefined for a kind that only newer builds know. */
@@ -72,6 +120,14 @@ export function readNotice(body: Uint8Array): Notice | undefined {
     return { ...beat, part: PARTS[reader.remaining === 0 ? 0 : reader.u8()] ?? 'voter' };
   }
   if (kind === 'listBegin' || kind === 'listEnd') return { kind };
+  if (kind === 'mark' || kind === 'echo')
+    return { kind, position: reader.count(), atMs: reader.f64() };
+  if (kind === 'piece') {
+    const [position, offset, total] = [reader.count(), reader.u32(), reader.u32()];
+    return { kind, position, offset, total, bytes: reader.bytes() };
+  }
   const group = reader.u32();
-  return kind === 'open' ? { kind, group, ledTerm: reader.count() } : { kind, group };
+  if (kind !== 'open') return { kind, group };
+  const ledTerm = reader.count();
+  return { kind, group, ledTerm, takesPieces: reader.remaining > 0 && reader.u8() === 1 };
 }

@@ -4,13 +4,15 @@ import { STALL_LIMITS } from '../../shared/detection/limits.ts';
 import { SilenceDetector, type SilenceBounds } from '../../shared/detection/silence-detector.ts';
 import { stallOf } from '../../shared/detection/stall.ts';
 import type { PeerVitals } from '../../shared/detection/vitals.ts';
-import { THE_NODE, type Bundle } from '../../shared/groups/bundle.ts';
+import { THE_NODE } from '../../shared/groups/bundle.ts';
 import { writeNotice, type Beat, type Notice } from './notices.ts';
+import { type PacedStream, PieceJoiner } from './paced-stream.ts';
 
 /** A peer, for the lifetime of one connection. Its health is judged once for all groups. */
 export class PeerNode {
   readonly id: NodeId;
-  readonly outgoing: Bundle;
+  readonly outgoing: PacedStream;
+  readonly pieces = new PieceJoiner();
   /** The groups that are open on the peer, each with the term that it leads, or 0. */
   readonly groups = new Map<GroupId, Term>();
   /** While the peer lists its groups again: those that it has not named yet. */
@@ -27,14 +29,16 @@ export class PeerNode {
   #beatMs = 0;
 
   /** All times in this class are running time (see RunningClock). */
-  constructor(id: NodeId, outgoing: Bundle, bounds: SilenceBounds, nowMs: number) {
+  constructor(id: NodeId, outgoing: PacedStream, bounds: SilenceBounds, nowMs: number) {
     this.id = id;
     this.outgoing = outgoing;
     this.detector = new SilenceDetector(bounds, nowMs);
   }
 
   notify(notice: Notice): void {
-    this.outgoing.add(THE_NODE, writeNotice, notice);
+    const isUrgent = notice.kind === 'beat' || notice.kind === 'echo';
+    if (isUrgent) this.outgoing.addUrgent(THE_NODE, writeNotice, notice);
+    else this.outgoing.add(THE_NODE, writeNotice, notice);
   }
 
   /** Two learners exchange no beats, whose number would grow with the square of theirs. */
@@ -43,6 +47,7 @@ export class PeerNode {
     if (!pauses) this.notify(beat);
     else if (!this.hasPaused) this.notify({ ...beat, part: 'paused' });
     this.hasPaused = pauses;
+    this.outgoing.remind();
   }
 
   onBeat(beat: Beat, nowMs: number): void {

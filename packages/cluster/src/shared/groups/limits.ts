@@ -1,7 +1,8 @@
 import { assert } from '../assert.ts';
 import { LIMITS } from '../limits.ts';
 
-const MIB = 1024 * 1024;
+const KIB = 1024;
+const MIB = 1024 * KIB;
 
 export const GROUP_LIMITS = {
   groupsMax: 10_000,
@@ -12,6 +13,13 @@ export const GROUP_LIMITS = {
   bundleBytesMax: MIB,
   /** Above this send backlog, entries for a peer are dropped. Their leaders resend them. */
   backlogBytesMax: 16 * MIB,
+  /** The time that the groups' messages may add to the queues of a link. */
+  queueDelayMs: 100,
+  /** This much may always be on its way to a peer, in pieces of this size. */
+  windowBytesMin: 32 * KIB,
+  pieceBytesMin: 16 * KIB,
+  /** A peer is asked to confirm what has arrived after this much. */
+  markBytes: 8 * KIB,
   /** Group snapshots that a node sends concurrently. */
   snapshotStreamsMax: 4,
   /** A group with unfinished work that commits nothing for this long receives every tick. */
@@ -55,3 +63,4 @@ export const GROUP_LIMITS = {
 
 assert(GROUP_LIMITS.bundleBytesMax < LIMITS.peerFrameBytesMax / 4, 'a bundle fits a frame');
 assert(GROUP_LIMITS.backlogBytesMax < LIMITS.peerQueueBytesMax / 2, 'entries are dropped first');
+assert(GROUP_LIMITS.markBytes < GROUP_LIMITS.windowBytesMin, 'a full window has a mark');

@@ -1,0 +1,71 @@
+/* Three supervisors on machines of their own, where the active one sends at 5 Mbit/s. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import {
+  BUILT_COMMAND,
+  Network,
+  poll,
+  runToEnd,
+  ServerProcess,
+  titled,
+  whyNoNetworks,
+} from '@bellwether/testbed';
+import { expect, it, onTestFinished } from 'vitest';
+import { scratchDirectory } from '../support/scratch.ts';
+import { call, type Instance, SECRET, WAIT } from './supervisors.ts';
+
+const PROGRAM = fileURLToPath(new URL('programs/file-store.mjs', import.meta.url));
+const [HTTP, ADMIN] = [8080, 9000];
+const SLOW = ['tbf', 'rate', '5mbit', 'burst', '16kb', 'latency', '400ms'];
+const WHY_NOT = whyNoNetworks();
+
+function launch(network: Network, host: number, directory: string): ServerProcess {
+  const [data, state] = [
+    join(directory, 'files', `${host}`, 'data'),
+    join(directory, `state-${host}`),
+  ];
+  mkdirSync(data, { recursive: true });
+  const flags = ['--data', data, '--state-dir', state, '--replica-name', `${host}`];
+  flags.push('--port', `${HTTP}:3000`, '--admin', `0.0.0.0:${ADMIN}`, '--log-level', 'debug');
+  // Shorter than the transfer of what the folder sends at once, wherever its group's leader is.
+  flags.push('--lease', '3s');
+  const run = [BUILT_COMMAND, 'run', ...flags, '--', process.execPath, PROGRAM];
+  return new ServerProcess(network.commandOn(host, [process.execPath, ...run]), {
+    BELLWETHER_DISCOVERY: network.hosts.map((it) => network.addressOf(it)).join(),
+    BELLWETHER_SECRET: SECRET,
+    JOURNAL: join(directory, 'journal'),
+  });
+}
+
+it.skipIf(WHY_NOT)(
+  titled('a large write over a slow link costs neither the lease nor the leader', WHY_NOT),
+  { timeout: 180_000 },
+  async () => {
+    const directory = scratchDirectory();
+    const network = Network.create(3);
+    onTestFinished(() => network.destroy());
+    const supervisors = network.hosts.map((it) => launch(network, it, directory));
+    const instanceVia = async (it: number): Promise<Instance> => {
+      const ask = () => call(HTTP, '/', { host: network.addressOf(it) }).catch(() => undefined);
+      return JSON.parse((await poll('the program', WAIT.timeout, ask)).body) as Instance;
+    };
+    for (const it of network.hosts) {
+      const ready = () => call(ADMIN, '/ready', { host: network.addressOf(it) });
+      await expect.poll(ready, WAIT).toMatchObject({ status: 200 });
+    }
+    const before = await instanceVia(1);
+    const active = Number(before.replica);
+    const slow = ['tc', 'qdisc', 'add', 'dev', 'eth0', 'root', ...SLOW] as const;
+    expect(await runToEnd(network.commandOn(active, slow))).toMatchObject({ code: 0 });
+    const logged = supervisors.map(({ output }) => output.length);
+
+    const put = { host: network.addressOf(active), method: 'PUT' };
+    const answer = await call(HTTP, '/data/large', put, randomBytes(4_000_000));
+    const news = supervisors.map(({ output }, at) => output.slice(logged[at])).join('\n');
+    expect(answer.status, news).toBe(200);
+    expect(await instanceVia(active), news).toEqual(before);
+    expect(news).not.toMatch(/ELECTION|lease/);
+  },
+);
