@@ -8,12 +8,12 @@
 export { FolderError } from './errors.ts';
 export type { Follower } from './follower/follower.ts';
 export type { Program } from './follower/session.ts';
+export { barAio } from './linux/files.ts';
 export * from './linux/processes.ts';
 export * from './linux/sockets.ts';
-export { Descriptor } from './local/descriptors.ts';
-export { ADOPT_MARKER } from './local/exclusions.ts';
+export { Descriptor, ofProcess } from './local/descriptors.ts';
+export { ADOPT_MARKER, exclusionsOf } from './local/exclusions.ts';
 export type { FolderPlace } from './local/local-folders.ts';
-export { journalModeOf } from './local/sqlite-files.ts';
 export type { Survey } from './local/survey.ts';
 export type { Unsent } from './mirror/unsent.ts';
 export type { Notice } from './notices.ts';

@@ -43,6 +43,13 @@ export const FOLDER_LIMITS = {
   chasedPathsMax: 256,
   /** A smaller file is always compared in full, and is sent again when it is renamed. */
   largeFileBytes: 256 * KIB,
+  /** A smaller open file is read again after the clock's next tick, and a larger one waits for that. */
+  awaitedBytesMin: 2 * MIB,
+  /** More changes than this at once, or more batches of any events, count as an overflow. */
+  eventsMax: 16_384,
+  eventBatchesMax: 64,
+  /** Of `fs.inotify.max_user_watches`, for noticing new hard links. The program needs watches too. */
+  spareWatchesShare: 1 / 8,
   /** A file of this size that has been compared in full this often is reported. */
   slowFileBytes: 8 * MIB,
   slowComparisons: 20,

@@ -1,3 +1,5 @@
+import type { Silence } from './local/mappings.ts';
+
 /** Something that the operator should know. Paths are those on this machine. */
 export type Notice =
   /** It was not the cluster's, and has been moved to `kept`. */
@@ -12,8 +14,13 @@ export type Notice =
   | { readonly type: 'cutOff'; readonly path: string }
   /** Another directory has taken the place of one of the folders. */
   | { readonly type: 'replaced'; readonly path: string }
-  /** Each change makes the supervisor read all of it. */
-  | { readonly type: 'slowFile' | 'slowDatabase'; readonly path: string; readonly bytes: number }
+  /** The supervisor reads all of it for each change, or with a `Silence` for each output. */
+  | {
+      readonly type: 'slow';
+      readonly path: string;
+      readonly bytes: number;
+      readonly cause: Silence | 'journal' | 'writes';
+    }
   /** It is still being read and sent, and output waits for that. */
   | { readonly type: 'longRead'; readonly path: string; readonly bytes: number }
   /** A marker that was created in a folder in use has been deleted. */

@@ -5,15 +5,18 @@ import { isClusterError } from '@bellwether/cluster';
 import { FolderError } from './errors.ts';
 import { type Begun, Follower } from './follower/follower.ts';
 import type { Program } from './follower/session.ts';
+import { Transactions } from './follower/transactions.ts';
 import { FOLDER_LIMITS } from './limits.ts';
 import { ADOPT_MARKER } from './local/exclusions.ts';
 import { isSettled } from './local/files.ts';
 import { LocalFolders, type LocalOptions } from './local/local-folders.ts';
-import { convertToWal, mayBeDatabase, withFile } from './local/sqlite-files.ts';
+import { convertToWal, withFile } from './local/sqlite-files.ts';
+import { detachJournals } from './local/super-journals.ts';
 import { survey, type Survey } from './local/survey.ts';
+import { isEdited } from './mirror/edits.ts';
 import { Mirror } from './mirror/mirror.ts';
 import { SetAside } from './mirror/set-aside.ts';
-import { Stamp } from './mirror/stamp.ts';
+import { Stamp, type Stop } from './mirror/stamp.ts';
 import { keepUnsent, type Unsent } from './mirror/unsent.ts';
 import type { OnNotice } from './notices.ts';
 import { bytesOfText, native, rootOf, textOfBytes } from './paths.ts';
@@ -51,6 +54,8 @@ export interface FolderStatus {
   readonly unadopted: readonly string[];
   /** Those that an operator has marked to replace the cluster's. */
   readonly chosen: readonly string[];
+  /** Those that were changed while this replica was stopped. They stay so until `discardEdits`. */
+  readonly edited: readonly string[];
   /** The cluster's folders that have files, and that this replica has not been given. */
   readonly missing: readonly string[];
   readonly version: number;
@@ -74,8 +79,12 @@ export class FolderReplica {
   readonly #local: LocalFolders;
   readonly #stamp: Stamp;
   readonly #closed = new AbortController();
-  #group!: FolderGroup;
+  #group: FolderGroup | undefined;
+  readonly #stop: Stop;
+  readonly #transactions = new Transactions();
   #chosen: readonly string[];
+  /** Until the mirror first starts. */
+  #edited: readonly string[] | 'unknown' | undefined;
   #mirror: Mirror | undefined;
   #follower: Follower | undefined;
   #tenure: { readonly ended: AbortController; readonly started: Promise<unknown> } | undefined;
@@ -89,7 +98,9 @@ export class FolderReplica {
     this.#local = new LocalFolders(options);
     this.#stamp = new Stamp(options.stateDirectory, this.#local);
     this.#chosen = options.isShared ? [] : this.#marked([...this.#local.roots.keys()]);
-    this.#ownUntilMs = options.isShared ? Infinity : this.#stamp.read();
+    this.#stop = this.#stamp.read();
+    this.#ownUntilMs = options.isShared ? Infinity : this.#stop.ownUntilMs;
+    this.#edited = options.isShared ? undefined : 'unknown';
     this.machine.onOpened = (store) => this.#mirror?.follow(store);
   }
 
@@ -104,16 +115,17 @@ export class FolderReplica {
     return {
       unadopted: unadopted.map(textOfBytes),
       chosen: [...new Set([...this.#chosen, ...this.#marked(unadopted)])].map(textOfBytes),
+      edited: typeof this.#edited === 'object' ? this.#edited.map(textOfBytes) : [],
       missing: tree.childrenOf('').filter(isMissing).map(textOfBytes),
       version: tree.version,
       files: tree.files,
       bytes: tree.bytes,
-      isReady: this.#mirror?.isReady ?? true,
+      isReady: this.#mirror?.isReady ?? this.#edited === undefined,
       isActive: this.#tenure !== undefined,
       sentBytes: this.#follower?.sentBytes ?? 0,
       problem:
         this.machine.databaseFacts.problem() ??
-        this.lostVolume ??
+        this.#local.volumes.problem ??
         this.#follower?.problem ??
         this.#mirror?.problem,
     };
@@ -121,20 +133,23 @@ export class FolderReplica {
 
   /** Names a volume of the folders that is no longer mounted. */
   get lostVolume(): string | undefined {
-    return this.#local.volumes.problem;
+    return this.#local.volumes.lost;
   }
 
   /** Call it when the group has applied all that was committed. */
   start(group: FolderGroup): void {
     this.#group = group;
-    if (!this.#options.isShared) this.#startMirror();
+    if (!this.#options.isShared) void this.#findEdits();
     void this.#keepVerifying();
     const timer = setInterval(() => this.#poll(), FOLDER_LIMITS.pollMs).unref();
     onceAborted(this.#closed.signal, () => clearInterval(timer));
   }
 
   /** The cluster's data counts, so what was changed here while this replica was stopped does not. */
-  discardEdits(): void {}
+  discardEdits(): void {
+    if (this.#edited === undefined || this.#group === undefined) return;
+    if (!this.#closed.signal.aborted) this.#startMirror();
+  }
 
   survey(names: readonly string[], depth: 'names' | 'contents'): Promise<Survey> {
     return survey(this.#local, names.map(bytesOfText), depth);
@@ -154,12 +169,6 @@ export class FolderReplica {
     for (const path of this.machine.store?.tree.draft.keys() ?? [])
       if (path.endsWith(ending) && local.roots.has(rootOf(path))) places.push(local.describe(path));
     return places;
-  }
-
-  /** A file of the active replica may have changed without an event. */
-  doubt(place: string): void {
-    if (this.covers(place) === 'replicated')
-      this.#follower?.doubt(this.#local.pathOf(bytesOfText(place))!, 0);
   }
 
   /**
@@ -218,13 +227,20 @@ export class FolderReplica {
     return keepUnsent(this.#local, this.machine.store, aside, sinceMs);
   }
 
-  /** Gives the closed databases in rollback mode a WAL. */
+  /** Lets SQLite roll back an interrupted transaction over several databases. Call it before a start. */
+  detachJournals(): void {
+    const local = this.#local;
+    const paths = [...(this.machine.store?.tree.draft.keys() ?? [])].filter((it) =>
+      local.known.get(it),
+    );
+    for (const path of detachJournals(paths, (it) => local.open(it, fs.constants.O_RDWR)))
+      local.inParent(path, (place) => fs.unlinkSync(place));
+  }
+
+  /** Gives the databases that the program has written a WAL. Call it when no process is left. */
   async convertToWal(): Promise<void> {
-    const { known } = this.#local;
-    const draft = [...(this.machine.store?.tree.draft ?? [])];
-    const isCandidate = ([path, { size }]: (typeof draft)[number]): boolean =>
-      mayBeDatabase(size) && known.get(path) !== undefined;
-    const paths = draft.filter(isCandidate).map(([path]) => path);
+    this.#local.watch.read();
+    const paths = this.#transactions.takeDatabases();
     for (const path of await convertToWal(this.#local, paths))
       this.#options.onNotice({ type: 'converted', path: this.#local.describe(path) });
   }
@@ -239,7 +255,7 @@ export class FolderReplica {
       this.verifiedMs = Date.now();
     } finally {
       // The replicas compare their digests at each command, and a damaged one is then repaired.
-      await this.#group.propose(encode([]), { signal });
+      await this.#group!.propose(encode([]), { signal });
     }
   }
 
@@ -274,8 +290,9 @@ export class FolderReplica {
     this.#mirror = undefined;
     for (const it of local.known.all.values())
       if (!isSettled(it.ctimeMs)) it.ctimeMs = -Math.abs(it.ctimeMs);
-    const propose = (command: Uint8Array) => this.#group.propose(command, { signal });
-    const parts = { local, program, propose, begin, onNotice, signal };
+    const propose = (command: Uint8Array) => this.#group!.propose(command, { signal });
+    const { onChange } = this.#transactions;
+    const parts = { local, program, propose, begin, onNotice, signal, onChange };
     const follower = (this.#follower = new Follower(parts, begun));
     if (adopted.length > 0) {
       // A marker that outlived its adoption would replace the cluster's folder again.
@@ -295,7 +312,7 @@ export class FolderReplica {
   async #begin({ token, replica }: Takeover, signal: AbortSignal): Promise<Begun> {
     const command = encode([{ type: 'begin', token, replica: bytesOfText(replica) }]);
     for (;;) {
-      const outcome = await this.#group.propose(command, { signal }).catch((error: unknown) => {
+      const outcome = await this.#group!.propose(command, { signal }).catch((error: unknown) => {
         if (!isClusterError(error, 'OUTCOME_UNKNOWN')) throw error;
       });
       const { store } = this.machine;
@@ -305,7 +322,20 @@ export class FolderReplica {
     }
   }
 
+  async #findEdits(): Promise<void> {
+    const [local, { store }] = [this.#local, this.machine];
+    const edited: string[] = [];
+    for (const root of this.#chosen.length === 0 ? local.roots.keys() : []) {
+      if (store?.tree.published(root) === undefined) continue;
+      // The mirror reports a fault.
+      if (await isEdited(local, store, root, this.#stop).catch(() => false)) edited.push(root);
+    }
+    if (this.#edited !== undefined) this.#edited = edited;
+    if (edited.length === 0) this.discardEdits();
+  }
+
   #startMirror(): void {
+    this.#edited = undefined;
     if (this.#mirror !== undefined) return;
     const ownUntilMs = this.#ownUntilMs;
     const { stateDirectory, onNotice, isShared } = this.#options;
@@ -326,8 +356,8 @@ export class FolderReplica {
   async #endMirror(): Promise<void> {
     await this.#mirror?.close();
     this.#mirror = undefined;
+    this.#local.watch.close();
     for (const path of this.#local.known.all.keys()) this.#local.forget(path);
-    this.#local.watch.clear();
   }
 
   #marked(roots: readonly string[]): readonly string[] {
@@ -343,10 +373,19 @@ export class FolderReplica {
     this.#stamp.beat();
     try {
       this.#local.checkMounts(this.#tenure === undefined ? 'standby' : 'active');
-      this.#removeLateMarkers();
+      if (this.#edited === undefined) this.#removeLateMarkers();
+      else this.#acceptMarkers();
     } catch {
       // As without a free descriptor. The next poll tries again.
     }
+  }
+
+  /** Folders that are still as the operator has left them need no restart to be chosen. */
+  #acceptMarkers(): void {
+    const edited = this.#edited;
+    if (typeof edited !== 'object' || this.#marked(edited).length < edited.length) return;
+    this.#chosen = this.#marked([...this.#local.roots.keys()]);
+    this.#startMirror();
   }
 
   /** At the next start, such a marker would make an outdated folder the cluster's. */

@@ -60,7 +60,7 @@ export class Member {
 }
 
 export class TestCluster {
-  readonly directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'bellwether-folder-')));
+  readonly directory: string;
   readonly members: readonly [Member, Member];
   readonly log: Uint8Array[] = [];
   /** Awaited before a command is committed. If it returns 'unknown', its result is lost. */
@@ -70,7 +70,8 @@ export class TestCluster {
   #token = 0;
   #copies = 0;
 
-  constructor(options: Partial<ReplicaOptions> = {}) {
+  constructor(options: Partial<ReplicaOptions> = {}, base = tmpdir()) {
+    this.directory = fs.realpathSync(fs.mkdtempSync(join(base, 'bellwether-folder-')));
     this.#options = options;
     this.members = [new Member(join(this.directory, 'a')), new Member(join(this.directory, 'b'))];
   }
@@ -102,6 +103,7 @@ export class TestCluster {
       await this.#catchUp(member);
     });
     replica.start({ propose: (command) => this.#propose(member, Buffer.from(command)) });
+    if (this.members.some((it) => it.follower !== undefined)) replica.discardEdits();
   }
 
   /** With 'crash', its store goes back to the last checkpoint. */
@@ -122,6 +124,7 @@ export class TestCluster {
     const takeover = { token: ++this.#token, replica: 'one', version, program, approve() {} };
     member.follower = await member.replica.activate(takeover);
     member.follower.start(version);
+    for (const it of this.members) if (it.isUp && it !== member) it.replica.discardEdits();
     return member.follower;
   }
 

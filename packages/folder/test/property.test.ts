@@ -77,7 +77,6 @@ class Run {
       steps += 1;
     }
     await passed;
-    if (this.#states.length === 1) program.onReplicated();
     const copy = await this.#cluster.copy();
     this.#expectKnown(describeFolder(copy));
     removeDirectory(dirname(copy));
@@ -141,6 +140,7 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('random operations', WHY_NO_FOLDERS), () 
       commandBytes: 10_000,
       unsentBytesMax: 30_000,
       largeFileBytes: 8_192,
+      awaitedBytesMin: 8_192,
       sweepBytesMin: 200_000,
       tableGrowthBytesMin: 10_000,
       backgroundMs: 2,

@@ -1,7 +1,10 @@
 /* Seeded random operations on the files and databases of a folder. Each is one step of a program. */
 import * as fs from 'node:fs';
+import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { RandomSql } from '@bellwether/testbed';
+import { withFile } from '../src/local/sqlite-files.ts';
+import { Aio, giveName, Mapping, openUnnamed, waysToWrite } from './ways-to-write.ts';
 
 const NAMES = ['a', 'b', 'c', 'x-wal', '\u00ff\n'];
 const DATABASES = ['one.db', 'two.db'];
@@ -25,10 +28,13 @@ export class RandomProgram {
   readonly steps: string[] = [];
   readonly #random: RandomSql;
   readonly #connections = new Map<string, DatabaseSync>();
-  /** Files that stay open, and so may only grow. */
+  /** Descriptors for appending, by their inodes. */
   readonly #logs = new Map<number, number>();
-  /** A write through a name that is gone before it was ever seen causes no usable event. */
-  readonly #justLinked = new Set<number>();
+  /** Those for reading and writing. Their files may have lost the name under which they were opened. */
+  readonly #files: number[] = [];
+  /** The files of these stay large enough. */
+  readonly #mappings = new Map<number, Mapping>();
+  #aio: Aio | undefined;
   #folder = '';
 
   constructor(seed: number) {
@@ -44,20 +50,16 @@ export class RandomProgram {
     this.steps.push(`start in ${folder}`);
   }
 
-  /** All earlier steps have been replicated. */
-  onReplicated(): void {
-    this.#justLinked.clear();
-  }
-
   stop(): void {
     for (const name of DATABASES) this.#close(name);
-    for (const descriptor of this.#logs.values()) fs.closeSync(descriptor);
-    this.#logs.clear();
+    this.#closeFiles();
+    this.#endMappings();
   }
 
   /** An operation that its files do not allow has no effect, or only a part of it. */
   step(): void {
-    const operations = this.below(2) === 0 ? this.#fileOperations() : this.#databaseOperations();
+    const kinds = [this.#fileOperations, this.#writeOperations, this.#databaseOperations];
+    const operations = this.#pick(kinds).call(this);
     const [name, perform] = this.#pick(Object.entries(operations));
     try {
       this.steps.push(JSON.stringify(name));
@@ -75,12 +77,11 @@ export class RandomProgram {
     const change = (action: (file: number, size: number) => unknown) => (): void => {
       const file = fs.openSync(path, O_RDWR | O_CREAT | O_NOFOLLOW);
       const { ino, size } = fs.fstatSync(file);
-      if (!this.#logs.has(ino) && !this.#justLinked.has(ino)) action(file, size);
+      if (!this.#mappings.has(ino)) action(file, size);
       fs.closeSync(file);
     };
     const write = (file: number, at: number) => fs.writeSync(file, this.#bytes(), 0, undefined, at);
     const isReal = (): boolean => !fs.lstatSync(path).isSymbolicLink();
-    const isSeen = (): boolean => !this.#justLinked.has(fs.lstatSync(path).ino);
     return {
       [`overwrite ${name}`]: change((file, size) => write(file, this.below(size + 1))),
       [`append to ${name}`]: change(write),
@@ -88,14 +89,11 @@ export class RandomProgram {
       [`resize ${name}`]: change((file, size) => fs.ftruncateSync(file, this.below(2 * size))),
       [`keep ${name} open`]: change((file) => {
         const { ino, nlink } = fs.fstatSync(file);
-        if (nlink === 1) this.#logs.set(ino, fs.openSync(path, 'a'));
+        if (nlink === 1 && !this.#logs.has(ino)) this.#logs.set(ino, fs.openSync(path, 'a'));
       }),
       'extend the open files': () =>
         this.#logs.forEach((file) => fs.writeSync(file, this.#bytes())),
-      'close the open files': () => {
-        this.#logs.forEach((file) => fs.closeSync(file));
-        this.#logs.clear();
-      },
+      'close the open files': () => this.#closeFiles(),
       [`replace ${name}`]: () => {
         fs.writeFileSync(this.#place('new'), this.#bytes());
         fs.renameSync(this.#place('new'), path);
@@ -108,16 +106,65 @@ export class RandomProgram {
         fs.mkdirSync(path);
       },
       [`symlink ${name}`]: () => fs.symlinkSync(this.#pick(['nowhere', '/no/such/\u00e9']), path),
-      [`link ${name} as ${otherName}`]: () => {
-        const { ino } = fs.lstatSync(path);
-        if (!isReal() || this.#logs.has(ino)) return;
-        fs.linkSync(path, other);
-        this.#justLinked.add(ino);
-      },
-      [`chmod ${name}`]: () =>
-        isReal() && isSeen() && fs.chmodSync(path, this.#pick([0o700, 0o755, 0o770])),
-      [`touch ${name}`]: () => isSeen() && fs.lutimesSync(path, 1, 1e9 + this.below(1e6) / 1e3),
+      [`link ${name} as ${otherName}`]: () => isReal() && fs.linkSync(path, other),
+      [`chmod ${name}`]: () => isReal() && fs.chmodSync(path, this.#pick([0o700, 0o755, 0o770])),
+      [`touch ${name}`]: () => fs.lutimesSync(path, 1, 1e9 + this.below(1e6) / 1e3),
     };
+  }
+
+  /** Each way to write, through a descriptor that is new or old, and through lasting mappings. */
+  #writeOperations(): Record<string, () => void> {
+    const name = this.#name();
+    const [path, scratch] = [this.#place(name), dirname(this.#folder)];
+    const outside = `${scratch}/outside-${this.below(2)}`;
+    const { O_RDWR, O_CREAT, O_NOFOLLOW } = fs.constants;
+    const open = (at: fs.PathLike = path): number => fs.openSync(at, O_RDWR | O_CREAT | O_NOFOLLOW);
+    const ways = waysToWrite(scratch, () => (this.#aio ??= new Aio()));
+    const [way, write] = this.#pick(Object.entries(ways));
+    const writeTo = (file: number): void => {
+      const { size, ino } = fs.fstatSync(file);
+      if (size === 0) fs.writeSync(file, this.#bytes(), 0, undefined, 0);
+      else if (way !== 'a reflink' || !this.#mappings.has(ino))
+        write(file, this.#bytes(), this.below(size));
+    };
+    const map = (file: number): void => {
+      const { size, ino } = fs.fstatSync(file);
+      if (size > 0 && !this.#mappings.has(ino)) this.#mappings.set(ino, new Mapping(file, size));
+    };
+    const writeMapped = (it: Mapping) => it.write(this.#bytes(), this.below(it.bytes.length));
+    return this.#pick<Record<string, () => void>>([
+      { [`${way} to ${name}`]: () => withFile(open(), writeTo) },
+      { [`${way} to the open files`]: () => this.#files.forEach(writeTo) },
+      { 'write to the mappings': () => this.#mappings.forEach(writeMapped) },
+      {
+        [`open ${name}`]: () => this.#files.push(open()),
+        [`map ${name}, and close it`]: () => withFile(open(), map),
+        'map the open files': () => this.#files.forEach(map),
+      },
+      {
+        'end the mappings, and AIO': () => this.#endMappings(),
+        [`open a file, and name it ${name} later`]: () => {
+          this.#files.push(openUnnamed(scratch));
+          giveName(this.#files.at(-1)!, path);
+        },
+        [`link ${name} from outside`]: () => {
+          fs.rmSync(outside, { force: true });
+          if (fs.lstatSync(path).isFile()) fs.linkSync(path, outside);
+        },
+        [`${way} to an outside name`]: () => withFile(open(outside), writeTo),
+      },
+    ]);
+  }
+
+  #closeFiles(): void {
+    for (const file of [...this.#logs.values(), ...this.#files.splice(0)]) fs.closeSync(file);
+    this.#logs.clear();
+  }
+
+  #endMappings(): void {
+    for (const it of [...this.#mappings.values(), this.#aio]) it?.close();
+    this.#mappings.clear();
+    this.#aio = undefined;
   }
 
   #databaseOperations(): Record<string, () => void> {

@@ -161,7 +161,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     await untilMirrored(b, a);
   });
 
-  test('reads only the ends of a log that stays open, and all of it when it is closed', async () => {
+  test('reads only the ends of a log that stays open, and all of it when it gets another writer', async () => {
     create();
     await cluster.start();
     const log = fs.openSync(a.at('log'), 'a');
@@ -170,9 +170,8 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     const other = fs.openSync(a.at('log'), 'r+');
     fs.writeSync(other, 'in the middle', MIB);
     fs.writeSync(log, 'at the same moment');
-    await replicated();
-    for (const it of [log, other]) fs.closeSync(it);
     await expectCopied();
+    for (const it of [log, other]) fs.closeSync(it);
   });
 
   test.each(['a', 'w'])(
@@ -231,7 +230,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     for (let round = 0; round < 3; round++) expect(await costOf(insert)).toBeLessThan(3 * 4_096);
     database.close();
     await a.replica.convertToWal();
-    expect(a.notices.map(({ type }) => type)).toEqual(['slowDatabase', 'converted']);
+    expect(a.notices).toMatchObject([{ type: 'slow', cause: 'journal' }, { type: 'converted' }]);
     const converted = new DatabaseSync(a.at('app.db'));
     expect(converted.prepare('PRAGMA journal_mode').all()).toEqual([{ journal_mode: 'wal' }]);
     converted.exec("INSERT INTO t (v) VALUES ('more')");
@@ -255,11 +254,12 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     ['its contents', () => a.replica.verify()],
     ['its time', () => a.follower!.scan(0)],
   ])('finds a change without an event by %s, and says so', async (_, look) => {
+    restore = lowerLimits({ spareWatchesShare: 0 });
     create();
     fs.writeFileSync(a.at('file'), 'before');
-    fs.linkSync(a.at('file'), join(cluster.directory, 'outside'));
     await cluster.start();
     await replicated();
+    fs.linkSync(a.at('file'), join(cluster.directory, 'outside'));
     const edit = () => (fs.writeFileSync(join(cluster.directory, 'outside'), 'after!'), timeOf());
     const timeOf = (): number => fs.statSync(a.at('file')).ctimeMs;
     const beforeMs = timeOf();
@@ -454,6 +454,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     fs.utimesSync(file, new Date(), new Date(Date.now() - 2_000));
     fs.writeFileSync(a.at('file'), 'by hand');
     await cluster.up(a);
+    a.replica.discardEdits();
     await expect.poll(() => a.setAside()).toEqual({ file: 'by hand' });
   });
 
@@ -533,7 +534,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
 
   test('lets the program continue if another process keeps a file changing', async () => {
     create();
-    restore = lowerLimits({ faultMs: 0, retryMs: 5, pausedWaitMsMax: 0 });
+    restore = lowerLimits({ faultMs: 0, retryMs: 5, pausedWaitMsMax: 0, sliceMs: 0 });
     let isPaused = false;
     await cluster.start({
       pause: () => (isPaused = true),

@@ -25,6 +25,8 @@ export interface ReadyCheck {
 export interface DataSettings {
   readonly folders: readonly FolderPlace[];
   readonly exclude: readonly string[];
+  /** The same patterns for files outside the folders, from the root of the file system. */
+  readonly excludeOutside: readonly string[];
   readonly convertsToWal: boolean;
   readonly version: number;
   /** With `--local`, all replicas use the same folders. */

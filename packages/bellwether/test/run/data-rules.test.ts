@@ -1,5 +1,5 @@
 /* The rules of `bellwether run --data` that need no process: who may run, and which flags fit. */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FolderStatus } from '@bellwether/folder';
@@ -12,6 +12,7 @@ import { type Circumstances, obstacleOf, type Peer } from '../../src/run/data/fi
 const ADOPTED: FolderStatus = {
   unadopted: [],
   chosen: [],
+  edited: [],
   missing: [],
   version: 0,
   files: 0,
@@ -107,6 +108,12 @@ describe('obstacleOf, later', () => {
     expect(verdict({ isReady: false, problem: 'ENOSPC' })).toMatch(/^dataFailed: .*ENOSPC/);
   });
 
+  it('asks which data counts after an edit to a stopped replica', () => {
+    expect(verdict({ edited: ['data'] })).toMatch(
+      /^dataEdited: .*touch .*\.bellwether-adopt.*empty/,
+    );
+  });
+
   it('names the flags for missing folders, even with the marker', () => {
     expect(verdict({ missing: ['db', 'my files'], chosen: ['data'] })).toMatch(
       /^dataFolderMissing: .*--data db=DIR --data 'my files=DIR'$/,
@@ -150,6 +157,7 @@ describe.skipIf(WHY_NOT)(titled('the flags for folders', WHY_NOT), () => {
         { name: 'up', path: join(base, 'a/data') },
       ],
       exclude: ['/logs', '*.log'],
+      excludeOutside: [join(realpathSync(base), 'data/logs'), '*.log'],
       version: 2,
     });
   });
@@ -162,6 +170,7 @@ describe.skipIf(WHY_NOT)(titled('the flags for folders', WHY_NOT), () => {
     ['--history-gib 0', /need --data$/],
     ['--data data --backup-every 1h', /need --backup-dir$/],
     ['--data data --backup-keep 3', /need --backup-dir$/],
+    ['--data data --backup-dir backups', /--backup-dir needs a cluster/],
     ['--data /', /name a folder of the program/],
     ['--data ..=data', /name a folder of the program/],
     ['--data app.db', /is a file: name its folder/],

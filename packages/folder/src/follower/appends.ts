@@ -1,34 +1,33 @@
 /*
- * An event does not say which part of a file has changed, so a file is compared in full. For a large
- * log or upload that would take too long. So while the program keeps it open only for appending, or
- * only for writing and at its end, just its ends are compared, as long as each write makes it grow.
+ * An event does not say which part of a file has changed, so a file is compared in full. That is
+ * spared only where the kernel puts every write at the end: while the program has the file open for
+ * nothing but appending. Opening it once more causes an event, after which that is checked again.
  */
+import { closeSync } from 'node:fs';
+import { duplicate } from '../linux/files.ts';
 import { Descriptor } from '../local/descriptors.ts';
 
-/** The program's descriptors for writing to one file. */
-export class Appenders {
-  readonly #place: string;
-  readonly #descriptors: readonly Descriptor[];
+/** True if some of these processes append to the file, and none has it open for more than that. */
+export function onlyAppend(pids: readonly number[], place: string): boolean {
+  const states = pids
+    .flatMap((it) => Descriptor.of(it))
+    .filter((it) => it.target('latin1') === place)
+    .map((it) => it.state())
+    .filter(({ access }) => access !== 'read');
+  // A descriptor that can also read can be mapped.
+  return states.length > 0 && states.every((it) => it.isAppending && it.access === 'write');
+}
+
+/** A large file that can only be appended to. */
+export class AppendOnly {
+  /** It stays open, so that each later event of an opening is another process's. */
+  readonly descriptor: number;
+  wasOpened = false;
   /** With 'read', events of writes from before the last read may still arrive. */
   #phase: 'read' | 'drained' | 'written' = 'read';
 
-  private constructor(place: string, descriptors: readonly Descriptor[]) {
-    this.#place = place;
-    this.#descriptors = descriptors;
-  }
-
-  /** Undefined unless there are some, and all have only added to the first `size` bytes. */
-  static find(pids: readonly number[], place: string, size: number): Appenders | undefined {
-    const open = pids
-      .flatMap((it) => Descriptor.of(it))
-      .filter((it) => it.target('latin1') === place);
-    const writers = open.filter((it) => roleOf(it, size) !== 'reader');
-    const found = new Appenders(place, writers);
-    return writers.length > 0 && found.#areBeyond(size) ? found : undefined;
-  }
-
-  get areOpen(): boolean {
-    return this.#descriptors.every((it) => it.target('latin1') === this.#place);
+  constructor(descriptor: number) {
+    this.descriptor = duplicate(descriptor);
   }
 
   onEvent(): void {
@@ -39,22 +38,14 @@ export class Appenders {
     if (this.#phase === 'read') this.#phase = 'drained';
   }
 
-  /** Call it at each read. False if they cannot account for the writes since the last one. */
-  explain(oldSize: number, size: number): boolean {
+  /** Call it at each read. False after a change that is not an append, such as a punched hole. */
+  explains(oldSize: number, size: number): boolean {
     const isOverwritten = this.#phase === 'written' && size === oldSize;
     this.#phase = 'read';
-    return !isOverwritten && this.#areBeyond(oldSize);
+    return !isOverwritten;
   }
 
-  #areBeyond(size: number): boolean {
-    return this.areOpen && this.#descriptors.every((it) => roleOf(it, size) === 'appender');
+  close(): void {
+    closeSync(this.descriptor);
   }
-}
-
-function roleOf(descriptor: Descriptor, size: number): 'reader' | 'appender' | 'writer' {
-  const { access, isAppending, position } = descriptor.state();
-  if (access === 'read') return 'reader';
-  // A database reads its file too, and `pwrite` does not move the position.
-  const isAtEnd = access === 'write' && position >= Math.max(1, size);
-  return isAppending || isAtEnd ? 'appender' : 'writer';
 }

@@ -145,7 +145,7 @@ export class Capture {
     if (ino && ino !== stats.ino)
       this.#parts.onNotice({ type: 'replaced', path: local.describe(path) });
     this.#add(path);
-    const isUnwatched = local.watch.add(path, local.placeOf(path), stats);
+    const isUnwatched = local.watch.add(path, local.placeOf(path));
     outbox.put(path, attributesOf(stats));
     local.remember(path, { ino: stats.ino, ctimeMs: NaN, entry: undefined }, 'other');
     if (!isUnwatched) return;
@@ -215,7 +215,8 @@ export class Capture {
     // Its database may have been recognized in this round.
     if (OF_WAL.test(path) && this.contents.isDatabase(path.replace(OF_WAL, ''))) return;
     if (outbox.get(path)?.kind === 'directory') await this.#remove(path);
-    const descriptor = local.stat(path)?.isFile() ? local.open(path) : undefined;
+    const found = local.stat(path);
+    const descriptor = found?.isFile() ? this.contents.open(path, found.ino) : undefined;
     if (descriptor === undefined) return this.#readLink(path);
     try {
       const stats = fs.fstatSync(descriptor);
@@ -230,10 +231,14 @@ export class Capture {
       this.#add(path);
       this.#links.set(path, undefined);
       local.remember(path, known, 'file');
+      if (reason !== 'wal' || stats.nlink > 1)
+        local.watchFile(path, () => fs.fstatSync(descriptor));
       await this.contents.read(path, descriptor, reason, isKept);
       const isLog = this.contents.isLog(path);
-      known.ctimeMs = isTimed && !isLog && reason !== 'wal' ? stats.ctimeMs : -stats.ctimeMs;
-      if (reason === 'doubt' && !wasLog && !isLog && outbox.writes > writes) this.missed.push(path);
+      const isOpen = isLog || this.contents.openFiles.isUntimed(path);
+      known.ctimeMs = isTimed && !isOpen && reason !== 'wal' ? stats.ctimeMs : -stats.ctimeMs;
+      if (reason === 'doubt' && !wasLog && !isOpen && outbox.writes > writes)
+        this.missed.push(path);
     } finally {
       fs.closeSync(descriptor);
       await step();

@@ -1,12 +1,15 @@
 import * as fs from 'node:fs';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
+import { duplicate } from '../linux/files.ts';
 import { ChunkReader } from '../local/chunk-reader.ts';
 import { attributesOf, readAt } from '../local/files.ts';
 import { journalModeOf, OF_WAL } from '../local/sqlite-files.ts';
 import type { EventType } from '../local/watch.ts';
 import type { OnNotice } from '../notices.ts';
-import { Appenders } from './appends.ts';
+import { isSame } from '../state/entry.ts';
+import { AppendOnly, onlyAppend } from './appends.ts';
 import type { Changes, Reason } from './changes.ts';
+import { OpenFiles, type Verdict } from './open-files.ts';
 import { type DatabaseParts, WalDatabase } from './wal-database.ts';
 
 export interface ContentsParts extends DatabaseParts {
@@ -19,21 +22,24 @@ const CHUNK = Buffer.allocUnsafe(FOLDER_LIMITS.chunkBytes);
 
 /** Reads the bytes of changed files into the draft, in the cheapest way that is safe for each. */
 export class Contents {
+  readonly openFiles: OpenFiles;
   readonly #parts: ContentsParts;
   readonly #databases = new Map<string, WalDatabase>();
-  readonly #appended = new Map<string, Appenders>();
-  /** The large files that have been written in the middle, and so never count as logs. */
-  readonly #overwritten = new Set<string>();
+  readonly #appendOnly = new Map<string, AppendOnly>();
+  /** The open files that had only grown at their latest comparison. */
+  readonly #growing = new Set<string>();
   /** How often each large file has been compared in full. */
   readonly #comparisons = new Map<string, number>();
 
   constructor(parts: ContentsParts) {
     this.#parts = parts;
+    this.openFiles = new OpenFiles(parts);
   }
 
   /** A log can be read while it grows: what has been read is a state that it had. */
   isLog(path: string): boolean {
-    return this.#databases.get(path)?.isExact ?? this.#appended.has(path);
+    const log = this.#appendOnly.get(path);
+    return this.#databases.get(path)?.isExact ?? (log ? !log.wasOpened : this.#growing.has(path));
   }
 
   isDatabase(path: string): boolean {
@@ -47,8 +53,8 @@ export class Contents {
     const database = this.#databases.get(base);
     if (database === undefined) {
       changes.add(path, type);
-      this.#appended.get(path)?.onEvent();
-      return path.endsWith('-wal') || this.#appended.has(path) ? 'now' : 'later';
+      this.#appendOnly.get(path)?.onEvent();
+      return path.endsWith('-wal') || this.#appendOnly.has(path) ? 'now' : 'later';
     }
     if (path === base) database.onDatabaseEvent(type);
     else if (path.endsWith('-wal')) database.onWalEvent(type);
@@ -59,17 +65,44 @@ export class Contents {
 
   onDrained(): void {
     for (const database of this.#databases.values()) database.onDrained();
-    for (const appenders of this.#appended.values()) appenders.onDrained();
+    for (const log of this.#appendOnly.values()) log.onDrained();
   }
 
-  /** No event tells that a file has been closed. */
-  findClosed(): void {
-    for (const [path, appenders] of this.#appended)
-      if (!appenders.areOpen) this.doubt(path, 0, 'change');
+  onAccess(path: string, type: 'opened' | 'closed'): void {
+    // SQLite maps only the index of a WAL, which is not replicated.
+    if (this.#databases.has(path.replace(OF_WAL, ''))) return;
+    const log = this.#appendOnly.get(path);
+    if (log === undefined) return this.openFiles.onAccess(path, type);
+    if (type === 'closed') return this.doubt(path, 0, 'change');
+    log.wasOpened = true;
+    this.#parts.changes.add(path, 'change');
+  }
+
+  /** As `LocalFolders.open`, but without an event for a log. */
+  open(path: string, ino: number): number | undefined {
+    const descriptor = this.#appendOnly.get(path)?.descriptor;
+    const isKept = descriptor !== undefined && fs.fstatSync(descriptor).ino === ino;
+    return isKept ? duplicate(descriptor) : this.#parts.local.open(path);
+  }
+
+  /** True if the draft still equals a file that can change without an event. */
+  async isUnchanged(path: string): Promise<boolean> {
+    const { local, outbox } = this.#parts;
+    const entry = outbox.get(path);
+    const descriptor = local.stat(path)?.isFile() ? local.open(path) : undefined;
+    if (descriptor === undefined) return false;
+    try {
+      if (entry === undefined || !isSame(entry, attributesOf(fs.fstatSync(descriptor))))
+        return false;
+      const { size } = entry;
+      return await this.#inChunks(path, descriptor, 0, size, (at, it) => outbox.has(path, at, it));
+    } finally {
+      fs.closeSync(descriptor);
+    }
   }
 
   doubt(path: string, offset: number, reason: Reason): void {
-    this.#appended.delete(path);
+    this.#dropLog(path);
     this.#databases.get(path)?.doubt(offset);
     this.#parts.changes.add(path, reason);
   }
@@ -83,14 +116,15 @@ export class Contents {
   }
 
   forget(path: string): void {
-    this.#appended.delete(path);
-    this.#overwritten.delete(path);
+    this.#dropLog(path);
+    this.openFiles.forget(path);
     this.#comparisons.delete(path);
     this.#dropDatabase(path);
   }
 
   close(): void {
     for (const database of this.#databases.values()) database.close();
+    for (const path of this.#appendOnly.keys()) this.#dropLog(path);
   }
 
   /** @param isCurrent the draft is known to equal the file itself */
@@ -102,17 +136,25 @@ export class Contents {
     const hasWal = database !== undefined || local.stat(`${path}-wal`)?.isFile() === true;
     if (!hasWal || journalModeOf(descriptor) !== 'wal') {
       this.#dropDatabase(path);
-      if (isCurrent && database === undefined) return outbox.put(path, attributesOf(stats));
+      if (isCurrent && database === undefined) {
+        // A time that it has not been read with is a change.
+        this.openFiles.onAccess(path, 'closed');
+        return outbox.put(path, attributesOf(stats));
+      }
       const timer = this.#noticeIfLong(path, stats.size);
       return this.#readPlain(path, descriptor, stats, reason).finally(() => clearTimeout(timer));
     }
     if (!isCurrent && reason !== 'doubt') database?.doubtAll();
     if (database === undefined) {
-      this.#appended.delete(path);
+      this.#dropLog(path);
+      this.openFiles.forget(path);
+      local.watch.remove(path);
+      local.watchFile(path, () => fs.fstatSync(descriptor));
       this.#databases.set(path, (database = new WalDatabase(path, this.#parts)));
       if (!isCurrent) database.doubtAll();
       for (const suffix of ['-wal', '-shm']) {
         outbox.remove(path + suffix);
+        this.forget(path + suffix);
         local.forget(path + suffix);
       }
     }
@@ -131,50 +173,72 @@ export class Contents {
     for (const suffix of ['-wal', '-shm']) this.#parts.changes.add(path + suffix, 'scan');
   }
 
-  async #readPlain(path: string, descriptor: number, stats: fs.Stats, reason: Reason) {
-    const { outbox } = this.#parts;
-    const oldSize = Math.min(stats.size, outbox.get(path)?.size ?? 0);
-    const hasSameEnds = this.#hasSameEnds(path, descriptor, stats);
-    const appenders = reason === 'change' && hasSameEnds ? this.#appended.get(path) : undefined;
-    if (!hasSameEnds) this.#overwritten.delete(path);
-    outbox.put(path, attributesOf(stats));
-    if (appenders?.explain(oldSize, stats.size) !== true) {
-      this.#findAppenders(path, oldSize, stats.size);
-      if (!this.#appended.has(path)) this.#countComparison(path, descriptor, oldSize);
-      if ((await this.#update(path, descriptor, 0, oldSize)) && hasSameEnds) {
-        this.#overwritten.add(path);
-        this.#appended.delete(path);
-      }
-    }
-    await this.#update(path, descriptor, oldSize, stats.size);
+  #dropLog(path: string): void {
+    this.#appendOnly.get(path)?.close();
+    this.#appendOnly.delete(path);
+    this.#growing.delete(path);
   }
 
-  /** Returns false if the draft had these bytes. */
-  async #update(path: string, descriptor: number, from: number, to: number): Promise<boolean> {
-    const { outbox, step } = this.#parts;
+  async #readPlain(path: string, descriptor: number, stats: fs.Stats, reason: Reason) {
+    const { outbox } = this.#parts;
+    const { size } = stats;
+    const oldSize = Math.min(size, outbox.get(path)?.size ?? 0);
+    const hasSameEnds = this.#hasSameEnds(path, descriptor, stats);
+    const log = this.#appendOnly.get(path);
+    const mayBeLog =
+      size >= FOLDER_LIMITS.largeFileBytes &&
+      (size > oldSize || log !== undefined || this.#growing.has(path));
+    const isAppended = reason === 'change' && hasSameEnds && log?.explains(oldSize, size) === true;
+    outbox.put(path, attributesOf(stats));
+    if (isAppended && !log.wasOpened) return this.#update(path, descriptor, oldSize, size);
+    const verdict = await this.openFiles.examine(path, descriptor, stats);
+    const isStillAppended = isAppended && this.#appendOnly.has(path);
+    this.#dropLog(path);
+    if (mayBeLog && verdict === 'timed' && this.#isAppendOnly(path, stats)) {
+      this.openFiles.forget(path);
+      this.#appendOnly.set(path, new AppendOnly(descriptor));
+      return this.#update(path, descriptor, isStillAppended ? oldSize : 0, size);
+    }
+    this.#countComparison(path, descriptor, oldSize, verdict);
+    const isGrowing = mayBeLog && verdict !== 'closed' && (hasSameEnds || oldSize === 0);
+    if (isGrowing) await this.#update(path, descriptor, oldSize, size);
     const { writes } = outbox;
+    await this.#update(path, descriptor, 0, size);
+    // All of it is unchanged after its end was read, so that is a state which it has had.
+    if (isGrowing && outbox.writes === writes) this.#growing.add(path);
+  }
+
+  #isAppendOnly(path: string, stats: fs.Stats): boolean {
+    const { local, pids } = this.#parts;
+    if (stats.nlink > 1 || this.openFiles.isMapped(path, stats)) return false;
+    return onlyAppend(pids(), local.placeOf(path));
+  }
+
+  async #update(path: string, descriptor: number, from: number, to: number): Promise<void> {
+    const { outbox } = this.#parts;
+    await this.#inChunks(path, descriptor, from, to, (at, bytes) => outbox.update(path, at, bytes));
+  }
+
+  /** Stops, and returns false, when `onChunk` does. */
+  async #inChunks(
+    path: string,
+    descriptor: number,
+    from: number,
+    to: number,
+    onChunk: (offset: number, bytes: Buffer) => boolean | void,
+  ): Promise<boolean> {
     const reader = new ChunkReader(descriptor);
     try {
       for (let at = from; at < to;) {
         const length = Math.min(CHUNK.length - (at % BLOCK_BYTES), to - at);
-        outbox.update(path, at, reader.read(CHUNK.subarray(0, length), at));
+        if (onChunk(at, reader.read(CHUNK.subarray(0, length), at)) === false) return false;
         at += length;
-        await step(path);
+        await this.#parts.step(path);
       }
+      return true;
     } finally {
       reader.close();
     }
-    return outbox.writes > writes;
-  }
-
-  #findAppenders(path: string, oldSize: number, size: number): void {
-    const { local, pids } = this.#parts;
-    const isGrowing = size > oldSize || this.#appended.has(path);
-    const mayBeLog =
-      size >= FOLDER_LIMITS.largeFileBytes && isGrowing && !this.#overwritten.has(path);
-    const found = mayBeLog && Appenders.find(pids(), local.placeOf(path), oldSize);
-    if (found) this.#appended.set(path, found);
-    else this.#appended.delete(path);
   }
 
   /** True for a large file that still has the draft's first and last bytes. */
@@ -198,12 +262,19 @@ export class Contents {
     return setTimeout(notice, FOLDER_LIMITS.longReadMs);
   }
 
-  #countComparison(path: string, descriptor: number, bytes: number): void {
+  #countComparison(path: string, descriptor: number, bytes: number, verdict: Verdict): void {
     if (bytes < FOLDER_LIMITS.slowFileBytes) return;
     const count = (this.#comparisons.get(path) ?? 0) + 1;
     this.#comparisons.set(path, count);
     if (count !== FOLDER_LIMITS.slowComparisons) return;
-    const type = journalModeOf(descriptor) === 'rollback' ? 'slowDatabase' : 'slowFile';
-    this.#parts.onNotice({ type, path: this.#parts.local.describe(path), bytes });
+    const { local, onNotice } = this.#parts;
+    const isSilent = verdict !== 'closed' && verdict !== 'timed' && verdict !== 'recent';
+    const ofEvents = journalModeOf(descriptor) === 'rollback' ? 'journal' : 'writes';
+    onNotice({
+      type: 'slow',
+      path: local.describe(path),
+      bytes,
+      cause: isSilent ? verdict : ofEvents,
+    });
   }
 }

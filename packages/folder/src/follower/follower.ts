@@ -15,6 +15,7 @@ export interface Begun {
 export interface FollowerParts extends SessionParts {
   /** Discards the draft. @throws FolderError if another replica has taken over */
   readonly begin: () => Promise<Begun>;
+  readonly onChange: (path: string, type: EventType) => void;
 }
 
 interface Waiter {
@@ -107,10 +108,16 @@ export class Follower {
   }
 
   onEvent(path: string, type: EventType): void {
+    this.#parts.onChange(path, type);
     const urgency = this.#session.onEvent(path, type);
     // A WAL that is read soon is not overwritten first, and a commit overlaps the program's flush.
     if (urgency === 'now') this.#run();
     else if (urgency === 'later') this.#runLater();
+  }
+
+  onAccess(path: string, type: 'opened' | 'closed'): void {
+    this.#session.onAccess(path, type);
+    if (type === 'closed') this.#runLater();
   }
 
   onOverflow(): void {
@@ -131,7 +138,7 @@ export class Follower {
    */
   async scan(ageMsMin: number): Promise<void> {
     await this.#session.scan(ageMsMin).catch(() => undefined);
-    if (this.#session.hasChanges) this.#runLater();
+    this.#runLater();
   }
 
   /** Call it after the signal has aborted. */
@@ -184,10 +191,8 @@ export class Follower {
     const session = this.#session;
     const { outbox } = session;
     const { comparedBytes, sentBytes } = outbox;
-    const { volumes } = this.#parts.local;
-    volumes.check();
     await session.read(() => (this.#served = this.#waiters.length));
-    volumes.check();
+    this.#parts.local.volumes.check();
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const { backgroundMs, backgroundMsPerMib, backgroundMsMax } = FOLDER_LIMITS;

@@ -23,6 +23,7 @@ export class Outbox implements EditableFiles {
   /** Since its creation. */
   sentBytes = 0;
   comparedBytes = 0;
+  edits = 0;
   writes = 0;
   readonly #store: Store;
   readonly #propose: Propose;
@@ -171,6 +172,7 @@ export class Outbox implements EditableFiles {
     this.#unsent.push(change);
     this.#unsentBytes += sizeOf(change);
     this.#hasDraft = true;
+    this.edits += 1;
     if (change.type === 'write') this.writes += 1;
   }
 

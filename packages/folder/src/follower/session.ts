@@ -5,7 +5,7 @@ import type { LocalFolders } from '../local/local-folders.ts';
 import type { EventType } from '../local/watch.ts';
 import type { OnNotice } from '../notices.ts';
 import { pace } from '../pace.ts';
-import { rootOf } from '../paths.ts';
+import { parentOf, rootOf } from '../paths.ts';
 import type { Store } from '../state/store.ts';
 import { Capture } from './capture.ts';
 import { Changes } from './changes.ts';
@@ -54,6 +54,11 @@ export class Session {
     const outbox = (this.outbox = new Outbox(store, propose, id));
     const [changes, step, pids] = [this.#changes, this.#step, () => this.#writers()];
     this.#capture = new Capture({ local, outbox, changes, step, pids, onNotice }, store.tree);
+    // The mirror has had to leave these directories, although the cluster may lack them.
+    for (let top of local.readOnly) {
+      while (parentOf(top) !== '' && !local.known.get(parentOf(top))) top = parentOf(top);
+      if (!local.isExcluded(top)) changes.add(top, 'scan');
+    }
   }
 
   get hasChanges(): boolean {
@@ -75,13 +80,20 @@ export class Session {
 
   onEvent(path: string, type: EventType): 'now' | 'later' | 'never' {
     const urgency = this.#capture.contents.onEvent(path, type);
-    if (urgency === 'now') this.#busiest = path.replace(/-wal$/, '');
+    if (urgency === 'now' || this.#capture.contents.isLog(path))
+      this.#busiest = path.replace(/-wal$/, '');
     return urgency;
+  }
+
+  onAccess(path: string, type: 'opened' | 'closed'): void {
+    this.#capture.contents.onAccess(path, type);
   }
 
   onOverflow(): void {
     this.#hasOverflowed = true;
     this.#capture.contents.doubtAll();
+    for (const path of this.#parts.local.known.all.keys())
+      if (this.#store.get(path)?.kind !== 'directory') this.onAccess(path, 'closed');
     for (const root of this.#parts.local.roots.keys()) this.#changes.add(root, 'scan');
   }
 
@@ -89,13 +101,15 @@ export class Session {
     this.#capture.contents.doubt(path, offset, 'doubt');
   }
 
-  /** A write through mapped memory or an outside name causes no event, but changes a file's time. */
+  /** A write that has escaped the gate, such as another machine's, has changed a file's time. */
   async scan(ageMsMin: number): Promise<void> {
     const { local, signal } = this.#parts;
+    const { contents } = this.#capture;
     for (const path of Array.from(local.known.all.keys())) {
       await pace();
       signal.throwIfAborted();
-      if (this.#store.get(path)?.kind !== 'file' || this.#capture.contents.isLog(path)) continue;
+      if (this.#store.get(path)?.kind !== 'file' || contents.isLog(path)) continue;
+      if (contents.openFiles.has(path)) continue;
       const [knownMs, ctimeMs] = [local.known.get(path)?.ctimeMs ?? NaN, local.stat(path)?.ctimeMs];
       if (ctimeMs === undefined || Number.isNaN(knownMs) || ctimeMs === Math.abs(knownMs)) continue;
       if (ageMsMin === 0 || Date.now() - ctimeMs >= ageMsMin) this.doubt(path, 0);
@@ -111,7 +125,8 @@ export class Session {
     const { local, onNotice } = this.#parts;
     const { contents, missed } = this.#capture;
     await local.watch.drain();
-    contents.findClosed();
+    await this.#lookBeyondEvents();
+    for (const path of contents.openFiles.untimed) this.#changes.add(path, 'change');
     if (this.hasChanges) onReading();
     this.#startedMs = performance.now();
     try {
@@ -121,9 +136,12 @@ export class Session {
         // The round in which it happened may have watched only some directories again.
         if (this.#hasOverflowed) local.watch.clear();
         this.#hasOverflowed = false;
+        const { edits } = this.outbox;
         const last = await this.#capture.round(this.#busiest);
-        await local.watch.drain();
+        if (this.outbox.edits > edits) await this.#compareUntimed();
+        local.watch.read();
         contents.onDrained();
+        await this.#lookBeyondEvents();
         for (const path of this.#hasOverflowed ? [] : missed)
           if (!this.#changes.get(path)) onNotice({ type: 'missed', path: local.describe(path) });
         if (last !== undefined && this.#hasOnlyGrown(last)) return;
@@ -135,6 +153,23 @@ export class Session {
 
   close(): void {
     this.#capture.contents.close();
+  }
+
+  /** @throws FolderError */
+  async #lookBeyondEvents(): Promise<void> {
+    const { local } = this.#parts;
+    local.checkMounts('active');
+    local.volumes.check();
+    for (const path of await this.#capture.contents.openFiles.findChanged())
+      this.#changes.add(path, 'change');
+  }
+
+  /** No event shows whether they have stayed as they were read. */
+  async #compareUntimed(): Promise<void> {
+    const { contents } = this.#capture;
+    for (const path of contents.openFiles.untimed)
+      if (!this.#changes.get(path) && !(await contents.isUnchanged(path)))
+        this.#changes.add(path, 'change');
   }
 
   /** All other files were as they had been read at the moment up to which this log was read. */

@@ -6,9 +6,7 @@ const { chunkBytes } = FOLDER_LIMITS;
 const SECTOR_BYTES = 512;
 const ZEROS = Buffer.alloc(chunkBytes);
 /** Direct I/O needs aligned memory, and V8 gives a resizable buffer whole pages. */
-const ALIGNED = Buffer.from(
-  Reflect.construct(ArrayBuffer, [chunkBytes, { maxByteLength: chunkBytes }]) as ArrayBuffer,
-);
+const ALIGNED = Buffer.from(new ArrayBuffer(chunkBytes, { maxByteLength: chunkBytes }));
 
 /**
  * Reads a file in order, and its holes with direct I/O. Otherwise the kernel would fill the page

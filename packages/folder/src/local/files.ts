@@ -74,6 +74,10 @@ export function readAt(descriptor: number, into: Buffer, position: number): Buff
   return length === into.length ? into : into.subarray(0, length);
 }
 
+/** True if a change from `clockMs` on, by the clock of the files, would get a later time. */
+export const hasPassed = (timeMs: number, clockMs: number): boolean =>
+  clockMs > timeMs + (timeMs % 1_000 === 0 ? 2_000 : 0);
+
 /**
  * True if any further change would get a later time. Timestamps advance with the kernel's ticks, and
  * on some file systems only every second or two.

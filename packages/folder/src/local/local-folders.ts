@@ -1,11 +1,13 @@
 import * as fs from 'node:fs';
+import { resolve } from 'node:path';
 import { codeOf, FolderError, unlessGone } from '../errors.ts';
+import { mountGeneration } from '../linux/files.ts';
 import { pace } from '../pace.ts';
 import { bytesOfText, nameOf, native, parentOf, PathMap, rootOf, textOfBytes } from '../paths.ts';
 import type { Entry } from '../state/entry.ts';
 import { COMPANION, exclusionsOf } from './exclusions.ts';
 import { canSetOwners } from './files.ts';
-import { readMounts, Volumes } from './volumes.ts';
+import { readMounts, realPathAvoiding, Volumes } from './volumes.ts';
 import { Watch, type WatchListener } from './watch.ts';
 
 export interface FolderPlace {
@@ -17,7 +19,7 @@ export interface FolderPlace {
 export interface LocalOptions {
   readonly folders: readonly FolderPlace[];
   readonly exclude: readonly string[];
-  /** Bellwether's own directories, which are left out if they lie in a folder. */
+  /** Bellwether's own directories, which are left out if they lie in a folder. Their mounts may hang. */
   readonly ownDirectories: readonly string[];
   /** For tests; see `Watch`. */
   readonly eventsMax?: number | undefined;
@@ -34,6 +36,8 @@ export interface Known {
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_DIRECTORY } = fs.constants;
 
+const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(`${top}/`);
+
 /** The program's folders on this machine. No method follows a link out of them. */
 export class LocalFolders {
   readonly watch: Watch;
@@ -42,37 +46,53 @@ export class LocalFolders {
   /** The real path of each folder, by its name. */
   readonly roots: ReadonlyMap<string, string>;
   readonly exclude: readonly string[];
+  /** What is mounted read-only inside a folder, as a ConfigMap is, belongs to this machine. */
+  readOnly: ReadonlySet<string> = new Set();
   readonly #exclusions: RegExp;
   readonly #own: readonly string[];
   readonly #byInode = new Map<number, string>();
   #mounts: string | undefined;
+  #mountGeneration = 0;
 
-  /** Creates the folders that are missing. */
+  /** Creates the folders that are missing. @throws FolderError; system errors */
   constructor({ folders, exclude, ownDirectories, eventsMax }: LocalOptions) {
-    const real = (path: string, mode = 0o777): string => {
-      fs.mkdirSync(path, { recursive: true, mode });
+    const real = (path: string): string => {
+      fs.mkdirSync(path, { recursive: true });
       return fs.realpathSync.native(path, 'latin1');
     };
     this.roots = new Map(folders.map(({ name, path }) => [bytesOfText(name), real(path)]));
     this.exclude = exclude;
     this.#exclusions = exclusionsOf(exclude);
-    this.#own = ownDirectories.flatMap((path) => this.pathOf(real(path, 0o700)) ?? []);
+    const mounts = readMounts().map(({ place }) => place);
+    const avoided = new Set(mounts.filter((it) => !this.#isAbove(it)));
+    this.#own = ownDirectories.flatMap(
+      (path) => this.pathOf(realPathAvoiding(bytesOfText(resolve(path)), avoided)) ?? [],
+    );
     this.watch = new Watch(eventsMax);
     this.checkMounts('standby');
+    this.volumes.check();
   }
 
   /** Passes on the events of names that are replicated. */
   listen(listener: WatchListener | undefined): void {
     this.watch.listener = listener && {
       onOverflow: () => listener.onOverflow(),
-      onEvent: (path, type) => {
-        const parent = parentOf(path);
-        // An event of a watched directory itself has that directory's name.
-        const root = this.roots.get(parent);
-        if (root !== undefined && nameOf(root) === nameOf(path)) listener.onEvent(parent, 'rename');
-        if (!this.isExcluded(path)) listener.onEvent(path, type);
-      },
+      onEvent: (path, type) => void (this.isExcluded(path) || listener.onEvent(path, type)),
+      // An excluded name is not known.
+      onAccess: (path, type) => this.known.get(path) && listener.onAccess?.(path, type),
     };
+  }
+
+  /**
+   * A directory's watch misses the writes through any other name of a file.
+   *
+   * @param statOf is asked after a new name would have caused an event
+   * @throws FolderError
+   */
+  watchFile(path: string, statOf: () => fs.Stats): void {
+    const place = this.placeOf(path);
+    this.watch.addLinks(path, place);
+    if (statOf().nlink > 1) this.watch.addFile(path, place);
   }
 
   /**
@@ -82,17 +102,26 @@ export class LocalFolders {
    *   must not continue on another one
    */
   checkMounts(role: 'active' | 'standby'): void {
-    const isAbove = (place: string): boolean =>
-      place !== '' && [...this.roots.values()].some((root) => root.startsWith(`${place}/`));
+    const generation = mountGeneration();
+    if (role === 'active' && generation === this.#mountGeneration) return;
     const isInside = (place: string): boolean => {
       const path = this.pathOf(place);
-      return path !== undefined && !this.isExcluded(path);
+      return path !== undefined && !this.#isLeftOut(path);
     };
-    const mounts = readMounts().filter(({ place }) => isAbove(place) || isInside(place));
+    const mounts = readMounts().filter(({ place }) => this.#isAbove(place) || isInside(place));
+    const readOnly = mounts.filter((it) => it.isReadOnly && !this.#isAbove(it.place));
+    this.readOnly = new Set(readOnly.map(({ place }) => this.pathOf(place)!));
+    const volumes = mounts.filter((it) => !readOnly.includes(it)).map(({ place }) => place);
+    this.volumes.update(volumes, role === 'standby');
     const lines = mounts.map(({ line }) => line).join();
-    if (role === 'standby') this.volumes.accept(mounts.map(({ place }) => place));
     if (lines !== (this.#mounts ?? lines)) this.watch.overflow();
     this.#mounts = lines;
+    this.#mountGeneration = generation;
+  }
+
+  /** True for a directory that cannot be removed, because something read-only is mounted below it. */
+  leadsToReadOnly(path: string): boolean {
+    return this.readOnly.values().some((it) => isWithin(it, path));
   }
 
   /** True if a symbolic link leads to something writable outside the folders. */
@@ -123,9 +152,14 @@ export class LocalFolders {
     return textOfBytes(this.placeOf(path));
   }
 
-  /** A database and its journal are only useful together. */
   isExcluded(path: string): boolean {
-    if (this.#own.some((it) => path === it || path.startsWith(`${it}/`))) return true;
+    for (const it of this.readOnly) if (isWithin(path, it)) return true;
+    return this.#isLeftOut(path);
+  }
+
+  /** A database and its journal are only useful together. */
+  #isLeftOut(path: string): boolean {
+    if (this.#own.some((it) => isWithin(path, it))) return true;
     const isMatch = this.#exclusions.test(path);
     const database = path.replace(COMPANION, '');
     if (database === path) return isMatch;
@@ -232,6 +266,11 @@ export class LocalFolders {
     this.#release(path);
     this.known.set(path, undefined);
     this.watch.remove(path);
+  }
+
+  /** True for a folder itself too. */
+  #isAbove(place: string): boolean {
+    return this.roots.values().some((root) => isWithin(root, place));
   }
 
   #exists(path: string): boolean {

@@ -8,9 +8,6 @@ const MAGIC = 'SQLite format 3\0';
 /** The versions needed to write and to read the file. Both are 2 in WAL mode. */
 const VERSIONS_AT = 18;
 const WAL_VERSIONS = Buffer.of(2, 2);
-const PAGE_BYTES_MIN = 512;
-
-export const mayBeDatabase = (size: number): boolean => size > 0 && size % PAGE_BYTES_MIN === 0;
 
 /** Undefined for any other file. */
 export function journalModeOf(descriptor: number): 'wal' | 'rollback' | undefined {

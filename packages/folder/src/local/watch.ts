@@ -1,54 +1,95 @@
-import * as fs from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codeOf, FolderError, unlessGone } from '../errors.ts';
-import { native } from '../paths.ts';
-import { isSettled } from './files.ts';
+import { FOLDER_LIMITS } from '../limits.ts';
+import { IN, Inotify } from '../linux/inotify.ts';
+import { textOfBytes } from '../paths.ts';
 
 /** 'change' is a write or a new attribute, and 'rename' is anything that adds or removes the name. */
 export type EventType = 'change' | 'rename';
 
 export interface WatchListener {
   onEvent(path: string, type: EventType): void;
-  /** Events may have been lost, and nothing is watched any more. */
+  /** Any process has opened the file, or has closed one that it had open for writing. */
+  onAccess?(path: string, type: 'opened' | 'closed'): void;
+  /** Events may have been lost, and no directory is watched any more. */
   onOverflow(): void;
 }
 
-interface Watched {
-  readonly watcher: fs.FSWatcher;
-  readonly ino: number;
-  /** A new directory may get the number of a deleted one. NaN if this time would not tell. */
-  readonly birthtimeMs: number;
-}
-
-const QUEUE_SETTING = '/proc/sys/fs/inotify/max_queued_events';
-const QUEUE_DEFAULT = 16_384;
+const OF_CONTENTS = IN.MODIFY | IN.ATTRIB | IN.OPEN | IN.CLOSE_WRITE;
+const OF_DIRECTORY = OF_CONTENTS | IN.NAMES | IN.SELF | IN.ONLYDIR | IN.DONT_FOLLOW;
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  ENOSPC: 'raise the sysctl fs.inotify.max_user_watches, which allows one for each directory',
+  ENOSPC:
+    'raise the sysctl fs.inotify.max_user_watches, which must allow one for each directory, ' +
+    'open file and file with several names',
   EMFILE: 'raise the sysctl fs.inotify.max_user_instances, or the limit on open files',
 };
 
+/** One queue, and the paths that its watches stand for. Two paths of one inode share a watch. */
+class Queue {
+  readonly watches = new Map<string, number>();
+  readonly paths = new Map<number, readonly string[]>();
+  inotify: Inotify | undefined;
+
+  /** Returns false if the path had this watch. */
+  set(path: string, watch: number | undefined): boolean {
+    const old = this.watches.get(path);
+    if (old !== undefined && old === watch) return false;
+    if (watch === undefined) this.watches.delete(path);
+    else {
+      this.watches.set(path, watch);
+      this.paths.set(watch, [...(this.paths.get(watch) ?? []), path]);
+    }
+    if (old === undefined) return true;
+    const others = this.paths.get(old)!.filter((it) => it !== path);
+    if (others.length > 0) this.paths.set(old, others);
+    else if (this.paths.delete(old)) this.inotify!.remove(old);
+    return true;
+  }
+
+  clear(): void {
+    for (const path of this.watches.keys()) this.set(path, undefined);
+  }
+}
+
 /**
- * The changes in a set of directories, in the order in which they happened. It relies on Linux,
- * where a process's watches share one queue, which has an event before the call that caused it
- * returns.
+ * The changes in a set of directories, in the order in which they happened. A directory's watch
+ * misses a write through another name of the file, so files can have their own. Those are in a
+ * second queue, because the kernel merges equal events only if nothing lies between them.
  */
 export class Watch {
   listener: WatchListener | undefined;
-  readonly #watched = new Map<string, Watched>();
+  readonly #directories = new Queue();
+  readonly #files = new Queue();
+  readonly #spareWatches = watchesMax() * FOLDER_LIMITS.spareWatchesShare;
   readonly #eventsMax: number;
   #events = 0;
 
-  /** @param eventsMax the events in one turn of the event loop that count as an overflow */
-  constructor(eventsMax = queueLength() / 4) {
+  /** @param eventsMax the changes at once that count as an overflow, so that reading a flood ends */
+  constructor(eventsMax: number = FOLDER_LIMITS.eventsMax) {
     this.#eventsMax = eventsMax;
   }
 
-  /** Resolves when the listener has had the events of everything that happened before the call. */
+  /** Passes on the events of everything that has happened before the call. */
+  readonly read = (): void => {
+    this.#events = 0;
+    for (const queue of [this.#directories, this.#files]) {
+      const onEvent = (watch: number, mask: number, name: string): void => {
+        if (mask & IN.Q_OVERFLOW) return this.overflow();
+        for (const path of queue.paths.get(watch) ?? []) this.#pass(path, mask, name);
+      };
+      for (let batches = 1; ; batches++) {
+        if (!queue.inotify?.read(onEvent)) break;
+        if (batches > FOLDER_LIMITS.eventBatchesMax) return this.overflow();
+      }
+    }
+  };
+
+  /** The same after a turn of the event loop, in which further callers may arrive. */
   async drain(): Promise<void> {
-    // The first may come before the event loop next polls.
     await nextTurn();
-    await nextTurn();
+    this.read();
   }
 
   /**
@@ -56,30 +97,34 @@ export class Watch {
    *
    * @throws FolderError
    */
-  add(path: string, place: string, { ino, birthtimeMs }: fs.Stats): boolean {
-    const old = this.#watched.get(path);
-    if (old?.ino === ino && old.birthtimeMs === birthtimeMs) return false;
-    const onEvent = (type: EventType, name: string | null): void => {
-      if (this.#count()) this.listener?.onEvent(`${path}/${name}`, type);
-    };
-    const watcher = this.#start(place, onEvent);
-    this.remove(path);
-    if (watcher !== undefined)
-      this.#watched.set(path, {
-        watcher,
-        ino,
-        birthtimeMs: isSettled(birthtimeMs) ? birthtimeMs : NaN,
-      });
-    return true;
+  add(path: string, place: string): boolean {
+    return this.#directories.set(path, this.#start(this.#directories, place, OF_DIRECTORY));
+  }
+
+  /** Reports writes to the file through any name. @throws FolderError */
+  addFile(path: string, place: string): void {
+    this.#files.set(path, this.#start(this.#files, place, OF_CONTENTS | IN.DONT_FOLLOW));
+  }
+
+  /** Reports that the file gets a further name, if watches can be spared. */
+  addLinks(path: string, place: string): void {
+    const files = this.#files;
+    if (files.watches.size >= this.#spareWatches && !files.watches.has(path)) return;
+    try {
+      files.set(path, this.#start(files, place, IN.ATTRIB | IN.DONT_FOLLOW));
+    } catch {
+      files.set(path, undefined);
+    }
   }
 
   remove(path: string): void {
-    this.#watched.get(path)?.watcher.close();
-    this.#watched.delete(path);
+    this.#directories.set(path, undefined);
+    this.#files.set(path, undefined);
   }
 
+  /** Makes `add` ask for each directory to be read. */
   clear(): void {
-    for (const path of this.#watched.keys()) this.remove(path);
+    this.#directories.clear();
   }
 
   /** Something may have changed without an event. */
@@ -88,32 +133,40 @@ export class Watch {
     this.listener?.onOverflow();
   }
 
-  #start(place: string, onEvent: fs.WatchListener<string>): fs.FSWatcher | undefined {
-    try {
-      const watcher = unlessGone(() => fs.watch(native(place), { encoding: 'latin1' }, onEvent));
-      return watcher?.on('error', () => this.overflow());
-    } catch (error) {
-      const remedy = REMEDIES[codeOf(error) ?? ''];
-      throw remedy ? new FolderError(`${place} cannot be watched: ${remedy}`) : error;
+  /** A later `add` begins anew. */
+  close(): void {
+    for (const queue of [this.#directories, this.#files]) {
+      queue.inotify?.close();
+      queue.inotify = undefined;
+      queue.watches.clear();
+      queue.paths.clear();
     }
   }
 
-  /**
-   * Node.js drops the kernel's notice of an overflow. But it reads a full queue in one turn. Ending
-   * the watches also ends a flood that would keep the event loop from turning.
-   */
-  #count(): boolean {
-    if (this.#events === 0) setImmediate(() => (this.#events = 0));
-    if (++this.#events <= this.#eventsMax) return true;
-    this.overflow();
-    return false;
+  #pass(watched: string, mask: number, name: string): void {
+    const path = name === '' ? watched : `${watched}/${name}`;
+    if (mask & (IN.OPEN | IN.CLOSE_WRITE)) {
+      if (!(mask & IN.ISDIR)) this.listener?.onAccess?.(path, mask & IN.OPEN ? 'opened' : 'closed');
+    } else if (++this.#events === this.#eventsMax) this.overflow();
+    else if (!(mask & IN.IGNORED))
+      this.listener?.onEvent(path, mask & ~(IN.MODIFY | IN.ATTRIB) ? 'rename' : 'change');
+  }
+
+  #start(queue: Queue, place: string, mask: number): number | undefined {
+    try {
+      return unlessGone(() => (queue.inotify ??= new Inotify(this.read)).add(place, mask));
+    } catch (error) {
+      const [code = '', what] = [codeOf(error), `${textOfBytes(place)} cannot be watched`];
+      if (code in REMEDIES) throw new FolderError(`${what}: ${REMEDIES[code]}`);
+      throw Object.assign(new Error(`${what}: ${code}`), { code });
+    }
   }
 }
 
-function queueLength(): number {
+function watchesMax(): number {
   try {
-    return Number(fs.readFileSync(QUEUE_SETTING, 'latin1')) || QUEUE_DEFAULT;
+    return Number(readFileSync('/proc/sys/fs/inotify/max_user_watches', 'latin1'));
   } catch {
-    return QUEUE_DEFAULT;
+    return 0;
   }
 }

@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { ChunkReader } from '../local/chunk-reader.ts';
 import { readAt, writeAll } from '../local/files.ts';
+import type { LocalFolders } from '../local/local-folders.ts';
 import { pace } from '../pace.ts';
 import { blocksIn, changedBlocks, type Entry } from '../state/entry.ts';
 import type { Store } from '../state/store.ts';
@@ -28,6 +29,21 @@ export function differenceAt(store: Store, entry: Entry, file: number | undefine
 export async function isEqual(store: Store, entry: Entry, file: number): Promise<boolean> {
   if (fs.fstatSync(file).size !== entry.size) return false;
   return compare(store, entry, file, () => 'stop');
+}
+
+/** True if the file has the bytes that the store has published. It pins the entry itself. */
+export async function isPublished(local: LocalFolders, store: Store | undefined, path: string) {
+  const entry = store?.tree.published(path);
+  if (store === undefined || entry?.kind !== 'file') return false;
+  const unpin = store.pin([entry]);
+  let file: number | undefined;
+  try {
+    file = local.open(path);
+    return file !== undefined && (await isEqual(store, entry, file));
+  } finally {
+    if (file !== undefined) fs.closeSync(file);
+    unpin();
+  }
 }
 
 /** Calls back with each stored chunk that the file lacks. Returns false if that has stopped it. */

@@ -1,4 +1,4 @@
-import { isDiskFull } from '../errors.ts';
+import { FolderError, isDiskFull } from '../errors.ts';
 import { limitGarbage } from '../garbage.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
@@ -141,6 +141,7 @@ export class Mirror {
     const store = this.#store;
     if (store === undefined || store.isClosed) throw new StoreClosed();
     this.#parts.local.volumes.check();
+    this.#checkReadOnly(store);
     const roots = this.#roots();
     const isFirst = roots.some((it) => !this.#complete.has(it));
     const isAll = roots.length === this.#parts.local.roots.size;
@@ -156,7 +157,7 @@ export class Mirror {
       await pace();
     }
     if (store !== this.#store) return;
-    this.#writer.finishDirectories(store);
+    await this.#writer.finishDirectories(store);
     this.#parts.aside.endBatch();
     for (const root of roots) this.#complete.add(root);
     if (isAll) this.#parts.onWriting();
@@ -181,6 +182,17 @@ export class Mirror {
       this.#markAgain(parent, path);
       throw error;
     }
+  }
+
+  /** A volume that has been made read-only must not pass for this machine's own, with old data. */
+  #checkReadOnly({ tree }: Store): void {
+    const { local } = this.#parts;
+    const path = [...local.readOnly].find((it) => tree.hasChildren(it));
+    if (path === undefined) return;
+    const remedy = 'mount it writable, or leave it out with --exclude';
+    throw new FolderError(
+      `${local.describe(path)} is read-only, but the cluster has files in it: ${remedy}`,
+    );
   }
 
   #markAgain(parent: string, path: string): void {

@@ -16,6 +16,16 @@ import type { LocalFolders } from '../local/local-folders.ts';
 
 const FORMAT = 1;
 
+/** How the previous process of this replica has ended. */
+export interface Stop {
+  /** A change up to this time was made by it or its program, and may be undone. */
+  readonly ownUntilMs: number;
+  /** Any change after this time is somebody else's. */
+  readonly atMs: number;
+  /** It has crashed while the folders were in use. */
+  readonly wasWriting: boolean;
+}
+
 export class Stamp {
   readonly #file: string;
   readonly #local: LocalFolders;
@@ -27,17 +37,22 @@ export class Stamp {
     this.#local = local;
   }
 
-  /** 0 for other folders or exclusions, a clock that was set back, and an unreadable file. */
-  read(): number {
+  /** Its times are 0 for other folders or exclusions, a clock that was set back, and an unreadable file. */
+  read(): Stop {
+    const unknown = { ownUntilMs: 0, atMs: 0, wasWriting: false };
     try {
       const stored = JSON.parse(readFileSync(this.#file, 'utf8')) as Record<string, unknown>;
       const isOurs = stored['format'] === FORMAT && stored['folders'] === this.#identity();
       const [aliveMs, bootMs] = [statSync(this.#file).mtimeMs, Date.now() - 1_000 * uptime()];
-      if (aliveMs > Date.now() + FOLDER_LIMITS.pollMs) return 0;
-      const endMs = bootMs > aliveMs ? bootMs : aliveMs + 2 * FOLDER_LIMITS.pollMs;
-      return isOurs ? Math.min(Number(stored['untilMs']) || 0, endMs, Date.now()) : 0;
+      if (!isOurs || aliveMs > Date.now() + FOLDER_LIMITS.pollMs) return unknown;
+      const [untilMs, lateMs] = [
+        Number(stored['untilMs']) || 0,
+        aliveMs + 2 * FOLDER_LIMITS.pollMs,
+      ];
+      const ownUntilMs = Math.min(untilMs, bootMs > aliveMs ? bootMs : lateMs, Date.now());
+      return { ownUntilMs, atMs: Math.max(ownUntilMs, aliveMs), wasWriting: untilMs > lateMs };
     } catch {
-      return 0;
+      return unknown;
     }
   }
 

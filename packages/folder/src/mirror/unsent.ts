@@ -2,12 +2,12 @@
  * Keeps what a program has written last, if that could not be replicated. The files are
  * copied, not moved, so the mirror repairs the folders as after any other failover.
  */
-import * as fs from 'node:fs';
+import type * as fs from 'node:fs';
 import { FOLDER_LIMITS } from '../limits.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
 import { pace } from '../pace.ts';
 import type { Store } from '../state/store.ts';
-import { isEqual } from './file-copy.ts';
+import { isPublished } from './file-copy.ts';
 import type { SetAside } from './set-aside.ts';
 
 /** Paths are those on this machine. */
@@ -67,17 +67,3 @@ const isSince = ({ ctimeMs }: fs.Stats, sinceMs: number): boolean =>
 
 const isScratch = (path: string, { size }: fs.Stats): boolean =>
   path.endsWith('-shm') || (size === 0 && /-(wal|journal)$/.test(path));
-
-async function isPublished(local: LocalFolders, store: Store | undefined, path: string) {
-  const entry = store?.tree.published(path);
-  if (store === undefined || entry?.kind !== 'file') return false;
-  const unpin = store.pin([entry]);
-  let file: number | undefined;
-  try {
-    file = local.open(path);
-    return file !== undefined && (await isEqual(store, entry, file));
-  } finally {
-    if (file !== undefined) fs.closeSync(file);
-    unpin();
-  }
-}

@@ -65,13 +65,14 @@ export class Writer {
     await this.#writeFile(store, path, entry, stats).finally(unpin);
   }
 
-  finishDirectories(store: Store): void {
+  async finishDirectories(store: Store): Promise<void> {
     const { local } = this.#parts;
     for (const path of this.directories) {
       const entry = store.tree.published(path);
       if (entry?.kind === 'directory')
         withFile(local.open(path, O_RDONLY | O_DIRECTORY), (it) => applyAttributes(it, entry));
       this.directories.delete(path);
+      await pace();
     }
   }
 
@@ -91,7 +92,7 @@ export class Writer {
     if (isNew && !this.#isOld(path, stats)) this.#movedIn.add(path);
     this.directories.add(path);
     this.#remember(path, stats, undefined);
-    if (!local.watch.add(path, local.placeOf(path), stats)) return;
+    if (!local.watch.add(path, local.placeOf(path))) return;
     try {
       const lists = [
         await local.list(path),
@@ -150,6 +151,7 @@ export class Writer {
     try {
       await update(store, entry, file, isKept ? base : undefined);
       applyAttributes(file, entry);
+      local.watchFile(path, () => fs.fstatSync(file));
       written = entry;
     } finally {
       this.#remember(path, fs.fstatSync(file), written);
@@ -208,7 +210,7 @@ export class Writer {
   /** Deletes what this replica or its program has written, and sets everything else aside. */
   async #clear(path: string, stats: fs.Stats | undefined, isInForeign = false): Promise<void> {
     const { local, aside, onNotice } = this.#parts;
-    if (stats === undefined) return;
+    if (stats === undefined || local.readOnly.has(path)) return;
     const isOwn = !isInForeign && this.#isOwn(path, stats);
     if (stats.isDirectory()) {
       // The files of a directory that was moved here have kept their times.
@@ -216,7 +218,7 @@ export class Writer {
       const names = unlessGone(() => fs.readdirSync(native(local.placeOf(path)), 'latin1')) ?? [];
       for (const child of names.map((name) => `${path}/${name}`))
         await this.#clear(child, local.stat(child), isMovedIn || local.isExcluded(child));
-      this.#inParent(path, (place) => fs.rmdirSync(place));
+      if (!local.leadsToReadOnly(path)) this.#inParent(path, (place) => fs.rmdirSync(place));
     } else if (isOwn || kindOf(stats) === undefined || isScratch(path, stats)) {
       if (stats.nlink > 1) this.#relinked.set(stats.ino, stats.mtimeMs);
       else this.#relinked.delete(stats.ino);
@@ -275,5 +277,5 @@ export class Writer {
 }
 
 /** What is left when somebody has only read a database. */
-const isScratch = (path: string, { size }: fs.Stats): boolean =>
+export const isScratch = (path: string, { size }: fs.Stats): boolean =>
   (path.endsWith('-wal') && size === 0) || (path.endsWith('-shm') && size % 32_768 === 0);

@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { applyAttributes, secondsOf, writeAll } from '../local/files.ts';
+import { detachJournals } from '../local/super-journals.ts';
 import { bytesOfText, native, parentOf } from '../paths.ts';
 import type { Entry } from './entry.ts';
 import { decode } from './operations.ts';
@@ -29,6 +30,8 @@ export async function saveFolder(
   const place: Place = (path) => native(`${bytesOfText(directory)}/${path}`);
   const tree = await writeFiles(chunks, place);
   const paths = [...tree.paths()].sort().reverse();
+  const files = paths.filter((path) => tree.get(path)!.kind === 'file');
+  detachJournals(files, (path) => fs.openSync(place(path), 'r+'));
   const isReachable = (path: string): boolean =>
     path === '' || (tree.get(path)?.kind === 'directory' && isReachable(parentOf(path)));
   for (const path of paths) {

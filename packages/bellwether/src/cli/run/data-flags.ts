@@ -18,6 +18,8 @@ export interface DataFlags {
   readonly backupEvery?: number;
   readonly backupKeep?: number;
   readonly historyGib?: number;
+  readonly discovery?: string;
+  readonly local?: boolean;
 }
 
 const NAMED = /^(?<name>[\w.-]+)=(?<path>.+)$/s;
@@ -34,9 +36,12 @@ export function dataOptions(): readonly Option[] {
     new Option('--no-data', 'the program keeps no files that its successor needs'),
     new Option(
       '--exclude <pattern>',
-      'leave out names such as "*.log" or cache/; repeatable',
+      'leave out names such as "*.log" or cache/, or a database elsewhere; repeatable',
     ).argParser(patternArgument),
-    new Option('--sqlite-wal', 'switch SQLite databases to WAL mode before each start'),
+    new Option(
+      '--sqlite-wal',
+      'switch the SQLite databases that it has written to WAL mode when it stops',
+    ),
     new Option(
       '--data-version <n>',
       'raise it with a release that migrates the data (default: 0)',
@@ -86,12 +91,19 @@ export function dataSettingsOf(flags: DataFlags, base: string): DataParts {
       '--exclude, --sqlite-wal, --data-version, --backup-dir and --history-gib need --data',
     );
   }
+  if (backupDir !== undefined && !flags.discovery && !flags.local) {
+    throw new Error(
+      '--backup-dir needs a cluster, from whose copy the backups are taken: set BELLWETHER_DISCOVERY, ' +
+        'which may name only this machine, and BELLWETHER_SECRET',
+    );
+  }
   const folders = data.map((text) => folderOf(text, base));
   checkFolders(folders);
   return {
     data: {
       folders,
       exclude: exclude.map((pattern) => withinFolder(pattern, folders, base)),
+      excludeOutside: exclude.map((it) => (hasPath(it) ? realPath(resolve(base, it)) : it)),
       convertsToWal: flags.sqliteWal === true,
       version: flags.dataVersion ?? 0,
       isShared: flags.sharedData === true,
@@ -131,9 +143,11 @@ function checkFolders(folders: Folders): void {
   }
 }
 
+const hasPath = (pattern: string): boolean => pattern.replace(/\/+$/, '').includes('/');
+
 /** Users also name what to leave out by its path, such as `./data/logs`. */
 function withinFolder(pattern: string, folders: Folders, base: string): string {
-  const path = pattern.replace(/\/+$/, '').includes('/') ? resolve(base, pattern) : '';
+  const path = hasPath(pattern) ? resolve(base, pattern) : '';
   const folder = folders.find((it) => path.startsWith(`${it.path}/`));
   return folder === undefined ? pattern : path.slice(folder.path.length);
 }

@@ -70,6 +70,7 @@ export function obstacleOf(circumstances: Circumstances): Obstacle | undefined {
       'deploy the newer release there; to go back, see docs/guides/run-data.md#going-back';
     return { name: 'dataTooNew', what, advice };
   }
+  if (status.edited.length > 0) return edited(circumstances);
   const isFirst = status.unadopted.some((it) => !status.chosen.includes(it));
   const ofFirstStart = isFirst ? obstacleToAdoption(circumstances) : undefined;
   if (ofFirstStart !== undefined) return ofFirstStart;
@@ -91,11 +92,27 @@ const waiting = (what: string, advice = 'this takes a moment'): Obstacle => ({
   advice,
 });
 
+function adviceToChoose(folders: readonly string[], paths: Circumstances['paths']): string {
+  const markers = folders.map((it) => shellWord(`${paths.get(it)}/${ADOPT_MARKER}`));
+  return `run "touch ${markers.join(' ')}" on the replica whose files the cluster should have`;
+}
+
+/**
+ * It lasts until another replica runs the program, and so asks only if all were edited. Equal edits
+ * are not adopted unasked, because an image's initial files in every folder look the same.
+ */
+function edited({ status, paths }: Circumstances): Obstacle {
+  const places = status.edited.map((it) => paths.get(it)).join(' and ');
+  const what = `does not know which data counts, because ${places} was changed while it was stopped`;
+  const keep =
+    "To keep the cluster's data instead, empty that folder on one replica, and restart it";
+  return { name: 'dataEdited', what, advice: `${adviceToChoose(status.edited, paths)}. ${keep}` };
+}
+
 /** An absent replica may have the only real folder, so nothing is adopted without hearing all. */
 function obstacleToAdoption({ status, own, others, expected, paths }: Circumstances) {
   const all = [own, ...others];
-  const markers = status.unadopted.map((it) => shellWord(`${paths.get(it)}/${ADOPT_MARKER}`));
-  const choose = `run "touch ${markers.join(' ')}" on the replica whose files the cluster should have`;
+  const choose = adviceToChoose(status.unadopted, paths);
   const chosen = others.filter((it) => it.data?.isChosen);
   if (chosen.length > 0) return waiting(`for the folder of ${listOf(chosen)}`);
   if (all.length < expected) {

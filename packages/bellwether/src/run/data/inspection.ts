@@ -1,10 +1,13 @@
+import { access } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Follower } from '@bellwether/folder';
 import type { Logger } from '../../common/log/logger.ts';
 import { DATA_LIMITS } from '../limits.ts';
 import type { Instance } from '../process/instance.ts';
 import type { RunSettings } from '../settings.ts';
-import { findHazards } from './hazards.ts';
+import { findHazards, type Hazards } from './hazards.ts';
 import type { ProgramData } from './program-data.ts';
+import { lossesOf } from './warnings.ts';
 
 export interface InspectionParts {
   readonly data: ProgramData;
@@ -13,10 +16,18 @@ export interface InspectionParts {
   readonly instance: () => Instance | undefined;
 }
 
+/** A Redis that starts, stops or rewrites its log has no such file open for a moment. */
+const REDIS_LOOKS = 10;
+
 /** Looks for what the program does outside the gate, during one tenure. */
 export class Inspection {
   readonly #parts: InspectionParts;
-  #dueMs = Infinity;
+  readonly #startedMs = Date.now();
+  /** A program may open its database only for a moment, so each counts for as long as it exists. */
+  readonly #outside = new Set<string>();
+  #dueMs = 0;
+  /** The time that the latest look has taken. */
+  #lookMs = 0;
   #isClosed = false;
 
   constructor(parts: InspectionParts) {
@@ -25,8 +36,8 @@ export class Inspection {
 
   /** Resolves with the reason why a program that is ready must get no clients, if there is one. */
   async admit(): Promise<string | undefined> {
-    this.#dueMs = 0;
-    return Promise.resolve(undefined);
+    const [loss] = lossesOf(await this.#inspect());
+    return loss && `is refused, because it ${loss.what}: ${loss.advice}`;
   }
 
   /** Call it at short intervals. */
@@ -40,20 +51,39 @@ export class Inspection {
   }
 
   async #inspectInTurn(follower: Follower): Promise<void> {
-    const startedMs = performance.now();
     this.#dueMs = Infinity;
-    await this.#inspect(follower).catch((error: unknown) =>
+    await this.#inspect().catch((error: unknown) =>
       this.#parts.log.debug('cannot inspect the program', { error }),
     );
-    const nowMs = performance.now();
-    this.#dueMs = nowMs + Math.max(DATA_LIMITS.inspectMs, 100 * (nowMs - startedMs));
+    const startedMs = performance.now();
+    await follower.scan(DATA_LIMITS.inspectMs / 2);
+    const busyMs = performance.now() - startedMs + this.#lookMs;
+    this.#dueMs = performance.now() + Math.max(DATA_LIMITS.inspectMs, 100 * busyMs);
   }
 
-  async #inspect(follower: Follower): Promise<void> {
+  async #inspect(): Promise<Hazards> {
+    let found = await this.#find();
+    for (let looks = 1; found.volatile.length > 0 && looks < REDIS_LOOKS; looks++) {
+      await delay(DATA_LIMITS.lookMs);
+      found = await this.#find();
+    }
+    for (const path of found.outside) this.#outside.add(path);
+    for (const path of this.#outside) await access(path).catch(() => this.#outside.delete(path));
+    const hazards = { ...found, outside: [...this.#outside] };
+    if (!this.#isClosed) this.#parts.data.warnings.onHazards(hazards);
+    return hazards;
+  }
+
+  async #find(): Promise<Hazards> {
     const { data, settings, instance } = this.#parts;
-    const ports = data.settings.isShared ? [] : settings.ports.map(({ target }) => target);
-    const hazards = await findHazards(instance()?.pids() ?? [], ports, data.replica);
-    await follower.scan(DATA_LIMITS.inspectMs / 2);
-    if (!this.#isClosed) data.warnings.onHazards(hazards);
+    const startedMs = performance.now();
+    const found = await findHazards(
+      instance()?.pids() ?? [],
+      settings,
+      data.replica,
+      this.#startedMs,
+    );
+    this.#lookMs = performance.now() - startedMs;
+    return found;
   }
 }

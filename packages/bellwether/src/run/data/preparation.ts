@@ -1,4 +1,5 @@
 import { realpathSync } from 'node:fs';
+import { barAio } from '@bellwether/folder';
 import { removeStaleLocks } from './lock-files.ts';
 import type { ProgramData } from './program-data.ts';
 
@@ -8,6 +9,8 @@ export async function prepareFolders({ settings, replica }: ProgramData): Promis
     if (replica.covers(realpathSync(path)) === 'replicated') continue;
     throw new Error(`${path} leads to another folder than it did: restart this replica`);
   }
+  barAio();
   removeStaleLocks(replica);
+  replica.detachJournals();
   if (settings.convertsToWal) await replica.convertToWal();
 }

@@ -1,5 +1,6 @@
 import { ADOPT_MARKER, type Notice, type Unsent } from '@bellwether/folder';
 import type { Logger } from '../../common/log/logger.ts';
+import { shellWord } from '../../common/printed-commands.ts';
 import { formatBytes } from '../../common/text/bytes.ts';
 import type { Obstacle } from '../decisions/standing.ts';
 import { DATA_LIMITS } from '../limits.ts';
@@ -15,8 +16,32 @@ const GAPS = {
     'is a link out of the folder, and what lies behind it is not replicated: add --data for that, ' +
     'or --exclude for the link',
   missed:
-    'had changed without an event, as through mapped memory, a hard link outside the folder or ' +
-    'another machine. A failover can lose such changes',
+    'had changed without an event, as by a process that is not the program, or by another machine. ' +
+    'A failover can lose such changes',
+} as const;
+
+const EXCLUDE = 'add --exclude if the program can lose this file';
+
+/** Why a large file is compared in full, and the remedy. */
+const COSTS = {
+  journal: ['each change,', 'add --sqlite-wal, which avoids that'],
+  writes: ['each change,', `${EXCLUDE}, but never for a database's log`],
+  mapped: [
+    'each answer, because the program has mapped it,',
+    `${EXCLUDE}, or switch its mapping off`,
+  ],
+  aio: [
+    'each answer, because the program uses Linux AIO,',
+    'switch that off in the program, or start Bellwether with no_new_privs, as "setpriv --no-new-privs" does',
+  ],
+  hidden: [
+    'each answer, because a process of the program cannot be inspected,',
+    "run Bellwether as that process's user, or give it CAP_SYS_PTRACE",
+  ],
+  fileSystem: [
+    'each answer, because its file system does not record mapped writes,',
+    'put the folder on ext4, XFS, Btrfs or ZFS',
+  ],
 } as const;
 
 /** Tells the operator each finding once, and keeps those that put data at risk for `health`. */
@@ -33,12 +58,11 @@ export class Warnings {
 
   /** Each `what` completes "this replica ...". */
   get problems(): readonly Obstacle[] {
-    const [aside, { mapped = [], outside = [] } = {}] = [this.#aside, this.#hazards];
+    const [aside, losses] = [this.#aside, this.#hazards ? lossesOf(this.#hazards) : []];
     const isRecent = aside !== undefined && performance.now() - aside.atMs < DATA_LIMITS.setAsideMs;
     return [
       ...(isRecent ? [ofSetAside(aside)] : []),
-      ...mapped.slice(0, 1).map(ofMapped),
-      ...outside.slice(0, 1).map(ofOutside),
+      ...losses.slice(0, 1).map((it) => ({ ...it, what: `runs a program that ${it.what}` })),
     ];
   }
 
@@ -54,8 +78,7 @@ export class Warnings {
     }
     if (type === 'longRead') {
       const text = `answers wait until ${path} (${formatBytes(notice.bytes)}) is read and replicated`;
-      const advice = 'add --exclude if the program can lose this file';
-      return this.#log.event('dataSlow', `${text}: ${advice}`);
+      return this.#log.event('dataSlow', `${text}: ${EXCLUDE}`);
     }
     if (type === 'markerIgnored') {
       const advice = 'stop this replica, put the files and the marker in place, and start it again';
@@ -64,28 +87,20 @@ export class Warnings {
         `${path} was deleted, because the folder is in use: ${advice}`,
       );
     }
-    if (this.#hazards?.mapped.includes(path) || !this.#isNew(type, path)) return;
-    if (!('bytes' in notice))
-      return this.#log.event('dataNotCovered', `${path} ${GAPS[notice.type]}`);
-    const advice =
-      type === 'slowDatabase'
-        ? 'add --sqlite-wal, which avoids that'
-        : "add --exclude if the program can lose this file, but never for a database's log";
-    const cost = `each change of ${path} takes a comparison of ${formatBytes(notice.bytes)}`;
-    this.#log.event('dataSlow', `${cost}, for which answers wait: ${advice}`);
+    if (!this.#isNew(type, path)) return;
+    if (notice.type !== 'slow')
+      return this.#log.event('dataNotCovered', `${path} ${GAPS[type as keyof typeof GAPS]}`);
+    const [occasion, advice] = COSTS[notice.cause];
+    const cost = `${path} (${formatBytes(notice.bytes)}) is compared in full for ${occasion}`;
+    this.#log.event('dataSlow', `${cost} and answers wait for that: ${advice}`);
   }
 
   /** Undefined while the program does not run here. */
   onHazards(hazards: Hazards | undefined): void {
-    // A Redis that starts or stops has no file open for a moment.
-    const volatile = hazards?.volatile.filter((it) => this.#hazards?.volatile.includes(it)) ?? [];
     this.#hazards = hazards;
-    const say = ({ what, advice }: Obstacle): void =>
-      this.#log.event('dataNotCovered', `this replica ${what}: ${advice}`);
-    for (const path of hazards?.mapped ?? []) if (this.#isNew('mapped', path)) say(ofMapped(path));
-    for (const path of hazards?.outside ?? [])
-      if (this.#isNew('outside', path)) say(ofOutside(path));
-    for (const name of volatile) if (this.#isNew('volatile', name)) say(ofVolatile(name));
+    for (const { what, advice } of hazards ? lossesOf(hazards) : [])
+      if (this.#isNew('loss', what))
+        this.#log.event('dataNotCovered', `the program ${what}: ${advice}`);
     for (const address of hazards?.exposed ?? []) {
       if (!this.#isNew('exposed', address)) continue;
       const risk =
@@ -149,23 +164,22 @@ const ofSetAside = ({
   advice: `see whether you need the files in ${kept}; this is forgotten after ten minutes`,
 });
 
-const ofMapped = (path: string): Obstacle => ({
-  name: 'dataNotCovered',
-  what: `runs a program that can change ${path} through mapped memory, and a failover can lose or damage it`,
-  advice: 'switch that off in the program, or add --exclude if the file is not needed',
-});
+/** What a failover would lose. Each `what` completes "the program ...". */
+export const lossesOf = ({ outside, volatile }: Hazards): readonly Obstacle[] => [
+  ...outside.map(ofOutside),
+  ...volatile.map(ofVolatile),
+];
 
-/** Not a problem for `health`, because it may be only a cache. */
 const ofVolatile = (name: string): Obstacle => ({
   name: 'dataNotCovered',
-  what: `runs ${name} without an append-only file in a replicated folder, so a failover loses its writes`,
+  what: `has a ${name} without an append-only file in a replicated folder, whose writes a failover would lose`,
   advice:
-    'unless it is a cache, give it "--appendonly yes --appendfsync always", and a --dir inside a --data folder. ' +
-    'If it has data already, send it "CONFIG SET appendonly yes" first, or it starts empty',
+    'give it "--appendonly yes --appendfsync always", and a --dir inside a --data folder. If it has data ' +
+    `already, send it "CONFIG SET appendonly yes" first, or it starts empty. If it is a cache, add --exclude ${name}`,
 });
 
 const ofOutside = (path: string): Obstacle => ({
   name: 'dataNotCovered',
-  what: `runs a program that has the database ${path} open, which is not replicated`,
-  advice: 'add --data for its folder, and --exclude for what is not needed there',
+  what: `writes the database ${path}, which a failover would lose`,
+  advice: `add --data for its folder. If the program can do without it, add --exclude ${shellWord(path)}, or exclude its folder`,
 });

@@ -1,6 +1,10 @@
 import { Socket } from 'node:net';
 import { FORWARD_LIMITS } from '../limits.ts';
 
+/** Each wait may compare all that an upload has written, so its steps grow with it. */
+const PACED_STEPS = 32;
+const PACED_BYTES_MAX = 64 * 2 ** 20;
+
 type OnWritten = (error?: Error | null) => void;
 
 /** Resolves when the output that the program has sent before the call may go to its clients. */
@@ -14,6 +18,8 @@ export class ProgramSocket extends Socket {
   #heldBytes = 0;
   #isHolding = false;
   #unpacedBytes = 0;
+  /** The input since the program's latest output. */
+  #unansweredBytes = 0;
   /** A reset that has come after the output that is being held. */
   #reset: Error | undefined;
 
@@ -24,6 +30,7 @@ export class ProgramSocket extends Socket {
 
   override push(chunk: Buffer | null): boolean {
     if (this.gate === undefined) return super.push(chunk);
+    this.#unansweredBytes = 0;
     this.#held.push(chunk);
     this.#heldBytes += chunk?.length ?? 0;
     if (!this.#isHolding) void this.#pass(this.gate);
@@ -68,7 +75,9 @@ export class ProgramSocket extends Socket {
   /** An upload that came faster than it is replicated would build a backlog, for which all wait. */
   #paced(bytes: number, onWritten: OnWritten): OnWritten {
     const { gate } = this;
-    if (gate === undefined || (this.#unpacedBytes += bytes) < FORWARD_LIMITS.pacedBytes)
+    const stepBytes = Math.min((this.#unansweredBytes += bytes) / PACED_STEPS, PACED_BYTES_MAX);
+    this.#unpacedBytes += bytes;
+    if (gate === undefined || this.#unpacedBytes < Math.max(FORWARD_LIMITS.pacedBytes, stepBytes))
       return onWritten;
     this.#unpacedBytes = 0;
     // If the gate refuses, the answer will show that.

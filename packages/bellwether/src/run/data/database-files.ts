@@ -1,0 +1,53 @@
+/* Recognizes the files that the usual databases keep open for writing. */
+import { open, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+
+const NAMES = [
+  /\/pg_wal\/[\dA-F]{24}$/, // PostgreSQL
+  /\/global\/(pg_control|1260|1262)$/, // PostgreSQL before its first write
+  /\/ibdata1$/, // MariaDB and MySQL
+  /\/WiredTiger\.wt$/, // MongoDB
+  /\/MANIFEST-\d{6}$/, // LevelDB and RocksDB
+  /\/\d{6}\.vlog$/, // Badger
+  /\/wal\/\d{8}$/, // Prometheus
+  /\/translog-\d+\.tlog$/, // Elasticsearch and OpenSearch
+  /\.mv\.db$/, // H2
+];
+
+/** Offsets and bytes. */
+const SIGNATURES = [
+  [0, 'SQLite format 3\0'],
+  [8, 'DUCK'], // DuckDB
+  [16, '\xed\xda\x0c\xed'], // bbolt, as in etcd
+  [16, '\xde\xc0\xef\xbe'], // LMDB
+] as const;
+
+export async function isDatabase(path: string): Promise<boolean> {
+  try {
+    // Opening a device or a pipe could have an effect.
+    if (/^\/(proc|sys)\//.test(path) || !(await stat(path)).isFile()) return false;
+    if (NAMES.some((it) => it.test(path))) return true;
+    const file = await open(path);
+    const { buffer } = await file.read(Buffer.alloc(20), 0, 20, 0).finally(() => file.close());
+    return SIGNATURES.some(
+      ([at, text]) => buffer.toString('latin1', at, at + text.length) === text,
+    );
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * True for a file that the program would not find after a reboot or at its next start either: one in
+ * a cache, in memory, or in a private temporary directory that it has made, as for a browser's profile.
+ */
+export async function isScratch(path: string, startedMs: number): Promise<boolean> {
+  if (/^\/(dev\/shm|run)\/|\/\.cache\//.test(path)) return true;
+  const base = [tmpdir(), '/tmp', '/var/tmp'].find((it) => path.startsWith(`${it}/`));
+  if (base === undefined) return false;
+  const top = path.slice(0, path.indexOf('/', base.length + 1));
+  const stats = await stat(top).catch(() => undefined);
+  return (
+    stats?.isDirectory() === true && (stats.mode & 0o077) === 0 && stats.birthtimeMs >= startedMs
+  );
+}
