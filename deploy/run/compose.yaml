@@ -12,6 +12,7 @@ x-replica: &replica
     BELLWETHER_DISCOVERY: shop1,shop2,shop3
     BELLWETHER_SECRET: ${SHOP_SECRET:?create .env as shown at the top of compose.yaml}
   restart: unless-stopped
+  security_opt: ['no-new-privileges:true']
   stop_grace_period: 90s
 
 services:

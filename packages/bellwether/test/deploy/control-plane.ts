@@ -26,15 +26,7 @@ export class ControlPlane {
     this.#network = network;
     this.#directory = directory;
     this.#server = server;
-    const authority = this.#file('ca.pem', server.authority.certificate);
-    const name = 'proof';
-    const config = {
-      clusters: [{ name, cluster: { server: server.url, 'certificate-authority': authority } }],
-      users: [{ name, user: { token: server.adminToken } }],
-      contexts: [{ name, context: { cluster: name, user: name, namespace: NAMESPACE } }],
-      'current-context': name,
-    };
-    this.#kubeconfig = this.#file('kubeconfig', JSON.stringify(config));
+    this.#kubeconfig = this.#writeKubeconfig('kubeconfig');
     this.#login = `--kubeconfig=${this.#kubeconfig}`;
   }
 
@@ -48,10 +40,13 @@ export class ControlPlane {
   }
 
   async start(): Promise<void> {
-    const alone = [this.#login, '--leader-elect=false', '--secure-port=0'];
+    const alone = ['--leader-elect=false', '--secure-port=0'];
     const plugins = `--flex-volume-plugin-dir=${join(this.#directory, 'plugins')}`;
-    this.#run('kube-controller-manager', ...alone, plugins, `--controllers=${CONTROLLERS}`);
-    this.#run('kube-scheduler', ...alone);
+    // Admission policies see the name that it has in a real cluster.
+    const user = { as: 'system:kube-controller-manager', 'as-groups': ['system:masters'] };
+    const own = `--kubeconfig=${this.#writeKubeconfig('controllers', user)}`;
+    this.#run('kube-controller-manager', own, ...alone, plugins, `--controllers=${CONTROLLERS}`);
+    this.#run('kube-scheduler', this.#login, ...alone);
     await this.#furnish();
   }
 
@@ -99,6 +94,19 @@ export class ControlPlane {
       const spec = { capacity: { storage: '8Gi' }, accessModes: ['ReadWriteOnce'], hostPath };
       await this.ask('POST', '/api/v1/persistentvolumes', { metadata: { name }, spec });
     }
+  }
+
+  #writeKubeconfig(file: string, user?: object): string {
+    const server = this.#server;
+    const authority = this.#file('ca.pem', server.authority.certificate);
+    const name = 'proof';
+    const config = {
+      clusters: [{ name, cluster: { server: server.url, 'certificate-authority': authority } }],
+      users: [{ name, user: { token: server.adminToken, ...user } }],
+      contexts: [{ name, context: { cluster: name, user: name, namespace: NAMESPACE } }],
+      'current-context': name,
+    };
+    return this.#file(file, JSON.stringify(config));
   }
 
   #run(...command: readonly [string, ...string[]]): void {

@@ -1,6 +1,10 @@
-import { ApiServer } from '@bellwether/testbed';
-import { expect, it, onTestFinished } from 'vitest';
+import { join } from 'node:path';
+import { ApiServer, Network } from '@bellwether/testbed';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { ROOT } from '../docs/blocks.ts';
+import { scratchDirectory } from '../support/scratch.ts';
+import { ControlPlane, IN_NAMESPACE } from './control-plane.ts';
 import { runFile } from './run-setups.ts';
 
 const NAMESPACE = '/api/v1/namespaces/shop';
@@ -18,7 +22,12 @@ it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }
   const account = 'apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: default }\n';
   const files = ['kubernetes-backups.yaml', 'kubernetes-import.yaml', 'kubernetes.yaml'];
   const manifests = [account, ...files.map(runFile)];
-  await api.install('shop', manifests.join('---\n'));
+  // The next test creates the objects that belong to no namespace.
+  const namespaced = manifests
+    .join('---\n')
+    .split('---\n')
+    .filter((it) => !it.includes('kind: Validating'));
+  await api.install('shop', namespaced.join('---\n'));
 
   await api.ask('PATCH', NAMESPACE, { metadata: { labels: RESTRICTED } });
   const objects = parseAllDocuments(manifests.join('---\n')).map((it) => it.toJS() as Manifest);
@@ -33,3 +42,90 @@ it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }
   await create(pod);
   await expect(create({ ...pod, securityContext: {} })).rejects.toThrow('violates PodSecurity');
 });
+
+interface Pod {
+  readonly metadata: { name: string; uid: string; deletionTimestamp?: string };
+  readonly spec: { nodeName?: string; containers: readonly { image: string }[] };
+  readonly status: { conditions?: readonly { reason?: string }[] };
+}
+
+const WAIT = { timeout: 60_000, interval: 200 };
+
+/** A control plane with three machines, on which the test plays the kubelets. */
+async function install(manifest: string) {
+  const directory = scratchDirectory();
+  const network = Network.create(1);
+  onTestFinished(() => network.destroy());
+  vi.stubEnv('KUBECACHEDIR', join(directory, 'cache'));
+  vi.stubEnv('NO_PROXY', '*');
+  const plane = await ControlPlane.create(network, directory);
+  onTestFinished(() => plane.stop());
+  await plane.start();
+  const kubectl = async (line: string): Promise<string> => {
+    const { code, output } = await plane.kubectl(...line.split(' '));
+    expect(code, output).toBe(0);
+    return output;
+  };
+  const pods = () => plane.list<Pod>('pods');
+  const pod = async (name: string) => (await pods()).find((it) => it.metadata.name === name);
+  const setReady = async (name: string, status: 'True' | 'False'): Promise<void> => {
+    await expect.poll(async () => (await pod(name))?.spec.nodeName, WAIT).toBeDefined();
+    // Long enough ago for minReadySeconds.
+    const conditions = [{ type: 'Ready', status, lastTransitionTime: '2020-01-01T00:00:00Z' }];
+    const body = { status: { phase: 'Running', conditions } };
+    await plane.ask('PATCH', `${IN_NAMESPACE}/pods/${name}/status`, body);
+  };
+  const untilHealthy = (count: number) =>
+    expect
+      .poll(() => kubectl('get pdb shop -o jsonpath={.status.currentHealthy}'), WAIT)
+      .toBe(`${count}`);
+  await kubectl('delete nodes machine-3 machine-4 machine-5');
+  await kubectl('label namespace proof pod-security.kubernetes.io/enforce-');
+  const shared = { capacity: { storage: '24Gi' }, accessModes: ['ReadWriteMany'] };
+  const spec = { ...shared, hostPath: { path: directory } };
+  await plane.ask('POST', '/api/v1/persistentvolumes', { metadata: { name: 'backups' }, spec });
+  await kubectl(
+    `apply -f ${join(ROOT, 'deploy/run/kubernetes-backups.yaml')} -f ${join(ROOT, manifest)}`,
+  );
+  for (const name of ['shop-0', 'shop-1', 'shop-2']) await setReady(name, 'True');
+  await untilHealthy(3);
+  return { kubectl, pods, pod, setReady, untilHealthy };
+}
+
+it.each(['deploy/run/kubernetes.yaml', 'deploy/application/disks/kubernetes.yaml'])(
+  'neither a drain nor a rollout ends the majority of %s',
+  { timeout: 240_000 },
+  async (manifest) => {
+    const { kubectl, pods, pod, setReady, untilHealthy } = await install(manifest);
+    const stopping = async () =>
+      (await pods()).filter((it) => it.metadata.deletionTimestamp).map((it) => it.metadata.name);
+    const machine = (await pod('shop-0'))!.spec.nodeName!;
+    // The controller that turns a cordon into this taint does not run here.
+    const taint = `taint node ${machine} node.kubernetes.io/unschedulable:NoSchedule`;
+    await kubectl(taint);
+    await kubectl(`cordon ${machine}`);
+    await kubectl('delete pod shop-0 --force --wait=false');
+    const placement = async () => {
+      const { spec, status } = (await pod('shop-0')) ?? {};
+      return spec?.nodeName ?? status?.conditions?.[0]?.reason;
+    };
+    await expect.poll(placement, WAIT).toBeDefined();
+    expect.soft(await placement()).toBe('Unschedulable');
+    await untilHealthy(2);
+
+    await kubectl('set image statefulset/shop shop=shop:2');
+    const refusals = () => kubectl('get events --field-selector=reason=FailedDelete');
+    const hasTried = async () => (await stopping()).length > 0 || /is down/.test(await refusals());
+    await expect.poll(hasTried, WAIT).toBe(true);
+    expect(await stopping()).toEqual([]);
+
+    await kubectl(`${taint}-`);
+    await kubectl(`uncordon ${machine}`);
+    await setReady('shop-0', 'True');
+    await expect.poll(stopping, WAIT).toEqual(['shop-2']);
+    // A restore stops all pods, also while one is down.
+    await kubectl('scale statefulset/shop --replicas=0');
+    await kubectl('delete pod shop-2 --force --wait=false');
+    await expect.poll(stopping, WAIT).toEqual(['shop-0', 'shop-1']);
+  },
+);
