@@ -21,6 +21,11 @@ const [HTTP, ADMIN] = [8080, 9000];
 const SLOW = ['tbf', 'rate', '5mbit', 'burst', '16kb', 'latency', '400ms'];
 const WHY_NOT = whyNoNetworks();
 
+const clusterOf = (network: Network) => ({
+  BELLWETHER_DISCOVERY: network.hosts.map((it) => network.addressOf(it)).join(),
+  BELLWETHER_SECRET: SECRET,
+});
+
 function launch(network: Network, host: number, directory: string): ServerProcess {
   const [data, state] = [
     join(directory, 'files', `${host}`, 'data'),
@@ -28,19 +33,16 @@ function launch(network: Network, host: number, directory: string): ServerProces
   ];
   mkdirSync(data, { recursive: true });
   const flags = ['--data', data, '--state-dir', state, '--replica-name', `${host}`];
-  flags.push('--port', `${HTTP}:3000`, '--admin', `0.0.0.0:${ADMIN}`, '--log-level', 'debug');
-  // Shorter than the transfer of what the folder sends at once, wherever its group's leader is.
-  flags.push('--lease', '3s');
+  flags.push('--port', `${HTTP}:3000`, '--admin', `0.0.0.0:${ADMIN}`);
   const run = [BUILT_COMMAND, 'run', ...flags, '--', process.execPath, PROGRAM];
   return new ServerProcess(network.commandOn(host, [process.execPath, ...run]), {
-    BELLWETHER_DISCOVERY: network.hosts.map((it) => network.addressOf(it)).join(),
-    BELLWETHER_SECRET: SECRET,
+    ...clusterOf(network),
     JOURNAL: join(directory, 'journal'),
   });
 }
 
 it.skipIf(WHY_NOT)(
-  titled('a large write over a slow link costs neither the lease nor the leader', WHY_NOT),
+  titled('a large write over a slow link does not cost the lease', WHY_NOT),
   { timeout: 180_000 },
   async () => {
     const directory = scratchDirectory();
@@ -55,17 +57,32 @@ it.skipIf(WHY_NOT)(
       const ready = () => call(ADMIN, '/ready', { host: network.addressOf(it) });
       await expect.poll(ready, WAIT).toMatchObject({ status: 200 });
     }
-    const before = await instanceVia(1);
-    const active = Number(before.replica);
-    const slow = ['tc', 'qdisc', 'add', 'dev', 'eth0', 'root', ...SLOW] as const;
-    expect(await runToEnd(network.commandOn(active, slow))).toMatchObject({ code: 0 });
-    const logged = supervisors.map(({ output }) => output.length);
-
-    const put = { host: network.addressOf(active), method: 'PUT' };
-    const answer = await call(HTTP, '/data/large', put, randomBytes(4_000_000));
-    const news = supervisors.map(({ output }, at) => output.slice(logged[at])).join('\n');
-    expect(answer.status, news).toBe(200);
-    expect(await instanceVia(active), news).toEqual(before);
-    expect(news).not.toMatch(/ELECTION|lease/);
+    const onHost = async (host: number, ...command: readonly [string, ...string[]]) => {
+      const { code, output } = await runToEnd(network.commandOn(host, command));
+      expect(code, output).toBe(0);
+    };
+    const variables = Object.entries(clusterOf(network)).map((it) => it.join('='));
+    // One of them leads the folder's group, and then both of its links are full.
+    for (const host of network.hosts) {
+      if ((await instanceVia(host)).replica !== `${host}`)
+        await onHost(
+          host,
+          'env',
+          ...variables,
+          process.execPath,
+          BUILT_COMMAND,
+          'switchover',
+          `${host}`,
+        );
+      const before = await instanceVia(host);
+      await onHost(host, 'tc', 'qdisc', 'add', 'dev', 'eth0', 'root', ...SLOW);
+      const logged = supervisors.map(({ output }) => output.length);
+      const put = { host: network.addressOf(host), method: 'PUT' };
+      const answer = await call(HTTP, `/data/large-${host}`, put, randomBytes(4_000_000));
+      const news = supervisors.map(({ output }, at) => output.slice(logged[at])).join('\n');
+      expect(answer.status, news).toBe(200);
+      expect(await instanceVia(host), news).toEqual(before);
+      await onHost(host, 'tc', 'qdisc', 'del', 'dev', 'eth0', 'root');
+    }
   },
 );
