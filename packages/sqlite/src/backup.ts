@@ -10,6 +10,7 @@ import {
   historyTag,
   type IncomingCall,
   unfinishedPath,
+  untilMountResponds,
   writeOutput,
 } from '@bellwether/cluster/internal';
 import { readTag, writeTag } from './files/history-tag.ts';
@@ -34,6 +35,8 @@ export function writeBackup(
     try {
       const dataDir = dataDirOf(replica);
       const timeoutMs = options.timeoutMs ?? majorityMsMax(replica);
+      checkPath('the file', file);
+      await untilMountResponds(file, signal);
       return await withTarget(file, [dataDir, resolve(dataLogDir ?? dataDir)], (target) =>
         copyTo(target, replica, { signal, timeoutMs }),
       );

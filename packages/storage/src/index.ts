@@ -47,7 +47,7 @@ export { logDirectoryOf } from './log-place.ts';
 export type { Log } from './log.ts';
 export { MemoryFileSystem } from './memory-file-system.ts';
 export { PRIVATE_DIRECTORY, PRIVATE_FILE } from './private-modes.ts';
-export { RealFileSystem } from './real-file-system.ts';
+export { RealFileSystem, UNFLUSHABLE } from './real-file-system.ts';
 export type { RepairedTail } from './recovery.ts';
 export type { LogFragment } from './salvage/log-fragment.ts';
 export { salvageGroups } from './salvage/salvaged-groups.ts';

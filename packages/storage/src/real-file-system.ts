@@ -32,7 +32,7 @@ const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', readWrite: 'r+', 
  * Errors of a directory that cannot be flushed: the user may enter it but not read it, or its file
  * system (usually read-only) does not support it.
  */
-const UNFLUSHABLE: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EBADF']);
+export const UNFLUSHABLE: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EBADF']);
 
 type CallBack = (onDone: OnDone, error: Error | undefined) => void;
 

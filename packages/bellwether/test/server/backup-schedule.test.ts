@@ -1,12 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeStatus } from '@bellwether/cluster';
-import {
-  BackupSchedule,
-  type BackupSource,
-  pathFor,
-  saveArchive,
-} from '@bellwether/cluster/internal';
+import { BackupSchedule, type BackupSource, type Image } from '@bellwether/cluster/internal';
 import { RealFileSystem, writeIdentity } from '@bellwether/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Logger } from '../../src/common/log/logger.ts';
@@ -91,7 +86,7 @@ class Nodes {
           get contents() {
             return contents();
           },
-          save: (file, downGroups) => this.#save(nodeId, file, downGroups),
+          save: async (write) => write(await this.#image(nodeId)),
         },
       },
     );
@@ -117,11 +112,10 @@ class Nodes {
     return backupProblems(views).map((it) => worded(it).what);
   }
 
-  async #save(nodeId: number, path: string, downGroups: string): ReturnType<BackupSource['save']> {
+  async #image(nodeId: number): Promise<Image> {
     this.attempts.push(nodeId);
     await this.gate;
     if (this.failure !== undefined) throw new Error(this.failure);
-    if (this.group === 'down' && downGroups === 'fail') throw new Error('kafka is down');
     const groups = this.group === 'up' ? [{ id: 1, name: 'kafka' }] : [];
     const lacks = this.group === 'down' && { missing: [{ name: 'kafka', reason: 'no leader' }] };
     const cluster = {
@@ -135,9 +129,7 @@ class Nodes {
       for (const group of [null, ...groups.map(({ name }) => name)])
         yield { group, index: 1, term: 1, timeMs: 0, chunks: [] };
     }
-    const file = pathFor(manifest, path);
-    const { bytes } = await saveArchive({ manifest, parts: parts() }, file);
-    return { file, bytes, ...lacks };
+    return { manifest, parts: parts() };
   }
 }
 

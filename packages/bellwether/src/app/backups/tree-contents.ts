@@ -1,5 +1,5 @@
 /* What the backup schedule asks about an application's tree, and about a backup of only that. */
-import { type BackupSource, unpackedFile } from '@bellwether/cluster/internal';
+import type { BackupSource } from '@bellwether/cluster/internal';
 import type { Coordinator } from '@bellwether/coordination';
 import { APPS_PATH, decodeRecord, encodeName } from '../../objects/app-znodes.ts';
 import { ITEM_FOLDERS } from '../../objects/queues/layout.ts';
@@ -48,14 +48,29 @@ export function contentsOfTree(coordinator: Coordinator, name: string): BackupSo
 }
 
 /** Such a file names no cluster. @throws ZookeeperFileError; system errors */
-export async function isTreeBackupOf(name: string, file: string): Promise<boolean> {
+export async function isTreeBackupOf(
+  name: string,
+  file: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<boolean> {
   const { BackupReader } = await import('../../zookeeper/backup-format/backup-reader.ts');
   const root = rootOf(name);
   let isFound = false;
   const reader = new BackupReader(file, ({ path }) => (isFound ||= path === root));
-  for await (const chunk of unpackedFile(file)) {
+  for await (const chunk of chunks) {
     reader.feed(chunk);
     if (isFound) return true;
   }
   return false;
+}
+
+/** Passes the bytes of a tree's backup on. @throws ZookeeperFileError if they are not valid */
+export async function* verifiedTree(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const { BackupReader } = await import('../../zookeeper/backup-format/backup-reader.ts');
+  const reader = new BackupReader('the backup');
+  for await (const chunk of chunks) {
+    reader.feed(chunk);
+    yield chunk;
+  }
+  reader.end();
 }

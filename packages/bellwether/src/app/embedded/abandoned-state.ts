@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { untilMountResponds } from '@bellwether/cluster/internal';
 import { type Coordinator, freeze } from '@bellwether/coordination';
 import { backupOf } from '../../zookeeper/backup-format/backup-content.ts';
 
@@ -31,6 +32,7 @@ async function saveIn(directory: string, tree: Coordinator): Promise<string> {
   const state = freeze(tree);
   let folder: string | undefined;
   try {
+    await untilMountResponds(directory);
     folder = await mkdtemp(resolve(directory, 'bellwether-split-'));
     const file = join(folder, `${state.zxid}.backup`);
     await saveBackup(await backupOf(state), file);

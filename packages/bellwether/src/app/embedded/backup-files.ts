@@ -11,8 +11,8 @@ import {
   openArchive,
   readManifest,
   saveRunning,
-  saveScheduled,
   unpackedFile,
+  untilMountResponds,
   writeOutput,
 } from '@bellwether/cluster/internal';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
@@ -27,7 +27,7 @@ import type { Requester } from '../../zookeeper/backups/backups.ts';
 import { INDETERMINATE } from '../../zookeeper/backups/running-restore.ts';
 import type { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { BackupFiles, TreeRestore } from '../backend.ts';
-import { contentsOfTree, isTreeBackupOf } from '../backups/tree-contents.ts';
+import { contentsOfTree, isTreeBackupOf, verifiedTree } from '../backups/tree-contents.ts';
 import type { AppGroup } from '../groups/app-groups.ts';
 import { zxidByClock } from './first-state.ts';
 import type { ServerParts } from './server-parts.ts';
@@ -64,7 +64,7 @@ export function backupFilesOf(
       const ofTree = contentsOfTree(defaultGroup.service.coordinator, name);
       return ofTree === 'empty' && !groups.areBlank ? 'written' : ofTree;
     },
-    recognizes: (file) => isTreeBackupOf(name, file),
+    recognizes: (file, chunks) => isTreeBackupOf(name, file, chunks),
     remedyFor: ({ file, hasManifest }) =>
       `stop all replicas, run "bellwether restore ${shellWord(file)} --to DIR` +
       `${hasManifest ? '' : ` --cluster-id ${name}.restored`}", and give each a copy of DIR as its dataDir`,
@@ -73,16 +73,13 @@ export function backupFilesOf(
       wasSavedWithoutGroups && parts.groups?.all.some(({ state }) => state === 'open') === true,
     // The first replica serves before it has joined, and so before it can open any group.
     isPremature: () => !hasJoined() || parts.groups?.all.some(awaitsData) === true,
-    save: (file, downGroups) => {
+    save: (write) => {
       wasSavedWithoutGroups = catalogue.groups.size === 0 && !parts.groups?.all.length;
-      return take('schedule', async (backup) => {
-        if ('parts' in backup) return saveScheduled(backup, file, downGroups);
-        const { saveBackup } = await import('../../zookeeper/backup-format/backup-file.ts');
-        return saveBackup(backup, file);
-      });
+      return take('schedule', (it) => write('parts' in it ? it : verifiedTree(it.chunks)));
     },
     write: (file) =>
       take('user', async (backup) => {
+        await untilMountResponds(file);
         if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });
         else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir });
       }).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
@@ -129,6 +126,7 @@ async function restore(
   file: string,
   { adapt, keepGroups }: TreeRestore,
 ): Promise<void> {
+  await untilMountResponds(file);
   const hasGroups = await isArchive(file);
   if (hasGroups) checkKind(file, (await readManifest(file)).kind, 'app');
   // This is first read when the catalogue is up to date.

@@ -149,7 +149,11 @@ function groupSummaryOf(
 }
 
 /** The same image. Each tree is added to `summaries` once its checksums are verified. */
-function checked({ manifest, parts }: Image, summaries: PartSummary[], progress?: Progress): Image {
+export function checked(
+  { manifest, parts }: Image,
+  summaries: PartSummary[],
+  progress?: Progress,
+): Image {
   async function* chunksOf({ group, bytes, chunks }: Part): AsyncGenerator<Uint8Array> {
     progress?.begin(`writing ${groupLabel(group)}`, bytes ?? 0);
     const reader = new BackupReader(`the tree of ${groupLabel(group)}`);

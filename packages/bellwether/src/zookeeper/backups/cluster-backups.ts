@@ -4,11 +4,9 @@ import {
   groupLabel,
   type GroupRecord,
   type Image,
-  missingText,
   type NodeFailure,
   nodesToAsk,
   type Part,
-  pathFor,
   PeerStreamError,
   PeerStreams,
   type ReadableGroup,
@@ -29,7 +27,7 @@ import type { NodeGroups } from '../../node/groups/node-groups.ts';
 import { MessageKind } from '../../node/peer-messages.ts';
 import type { Replica } from '../../node/replica.ts';
 import type { BackupContent } from '../backup-format/backup-content.ts';
-import { saveClusterBackup, type SavedCluster } from '../backup-format/cluster-file.ts';
+import { checked } from '../backup-format/cluster-file.ts';
 import { tagOfReplica } from '../backup-format/tree-tag.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
 import type { Backups, Requester } from './backups.ts';
@@ -101,11 +99,9 @@ export class ClusterBackups implements BackupSource {
   }
 
   /** @throws Refusal; DataError; ClusterError */
-  async save(file: string, downGroups: 'fail' | 'omit'): Promise<SavedCluster> {
+  async save<T>(write: (image: Image) => Promise<T>): Promise<T> {
     const image = await this.image(SUPER_USER, { downGroups: 'omit', requester: 'schedule' });
-    const { missing } = image.manifest;
-    if (missing && downGroups === 'fail') throw new Refusal(503, missingText(missing));
-    return await saveClusterBackup(image, pathFor(image.manifest, file));
+    return await write(checked(image, []));
   }
 
   /**

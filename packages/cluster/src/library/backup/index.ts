@@ -57,5 +57,6 @@ export * from './state-history.ts';
 export * from '../../service/backup/settings.ts';
 export type { BackupStatus } from '../../service/backup/schedule/backup-record.ts';
 export { BackupSchedule } from '../../service/backup/schedule/backup-schedule.ts';
-export { type BackupSource, saveScheduled } from '../../service/backup/schedule/backup-source.ts';
+export type { BackupSource } from '../../service/backup/schedule/backup-source.ts';
+export { untilMountResponds } from '../../service/backup/mount-process.ts';
 export { lastBackupDirectory } from '../../service/backup/schedule/backup-store.ts';

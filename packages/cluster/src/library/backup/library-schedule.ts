@@ -8,7 +8,6 @@ import type { ConsensusClient } from '../../service/channel/consensus-client.ts'
 import type { DatabaseFacts } from '../database-facts.ts';
 import type { ClusterOptions } from '../options.ts';
 import type { Image } from '../../service/backup/image.ts';
-import { saveScheduled } from '../../service/backup/schedule/backup-source.ts';
 
 interface ScheduledNode extends Pick<ScheduleParts, 'listen'> {
   readonly options: Pick<ClusterOptions, 'backups' | 'dataDir' | 'clusterId' | 'onEvent'>;
@@ -51,7 +50,7 @@ export function librarySchedule(
       remedyFor: ({ file }) =>
         `stop the cluster, call restoreBackup(${JSON.stringify(file)}, { to: directories }), and start it on those`,
       isPremature: () => database?.isImporting() === true,
-      save: async (file, downGroups) => saveScheduled(await source.image(), file, downGroups),
+      save: async (write) => write(await source.image()),
     },
   });
 }

@@ -7,6 +7,7 @@ import { ClusterError, isClusterError } from '../../shared/errors.ts';
 import { type Catalogue, type GroupRecord, isUnused } from '../../service/groups/catalogue.ts';
 import { participants } from '../../shared/membership/members.ts';
 import { pathFor, saveArchive } from '../../service/backup/archive-file.ts';
+import { untilMountResponds } from '../../service/backup/mount-process.ts';
 import type { BackupInfo, HostBackupOptions } from './backup-options.ts';
 import {
   groupLabel,
@@ -305,6 +306,7 @@ function writeBackup(
     const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
+      await untilMountResponds(file, signal);
       return saveRunning(await imageOf(signal), file, { signal, dataDir });
     };
     withClusterErrors('BACKUP_FAILED', work).then(

@@ -15,7 +15,7 @@ type Chunks = AsyncIterable<Uint8Array>;
 
 const COPY_BYTES = 2 ** 20;
 const BLOCK_BYTES = 2 * 2 ** 20;
-const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
+export const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
 
 /**
  * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
@@ -114,7 +114,7 @@ export async function writeNewFile(
 }
 
 /** Each write costs a turn of a busy event loop, so they are large. The blocks share one buffer. */
-async function* blocksOf(chunks: Chunks | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* blocksOf(chunks: Chunks | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   let filled = 0;
   for await (const chunk of chunks) {

@@ -94,6 +94,7 @@ export class BackupSchedule {
   stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopTicking();
+    this.#store.onStopping();
     return this.#store.saveRecord(this.#record);
   }
 
@@ -185,7 +186,12 @@ export class BackupSchedule {
     this.#attempt = { beganMs, isStuck: false };
     this.#announce();
     try {
-      const { file, bytes, missing } = await source.save(path, downGroups);
+      const { file, bytes, missing } = await source.save(async (backup) => {
+        const lacking = 'parts' in backup ? backup.manifest.missing : undefined;
+        if (lacking && downGroups === 'fail') throw new Error(missingText(lacking));
+        const target = lacking ? `${path}.partial` : path;
+        return { file: target, bytes: await this.#store.write(target, backup), missing: lacking };
+      });
       await this.#store.removeOld().catch(({ message: reason }: Error) => {
         log.event('scheduledBackupFailed', 'old backups could not be removed', { reason });
       });

@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
-import { readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PRIVATE_FILE, readIdentity, RealFileSystem } from '@bellwether/storage';
 import { nameInClusterId } from '../../../shared/generated-id.ts';
-import { isArchive, readManifest } from '../archive-file.ts';
+import { MountProcess } from '../mount-process.ts';
 import { historyTag, tagOf } from '../other-history.ts';
 import type { BackupsConfig } from '../settings.ts';
+import { isArchiveOn, manifestOn, writeBackup } from './backup-files.ts';
 import type { BackupRecord } from './backup-record.ts';
-import type { BackupSource, EarlierBackup } from './backup-source.ts';
+import type { Backup, BackupSource, EarlierBackup } from './backup-source.ts';
 
 /**
  * Keeps the record in the data directory, so that a restart of all nodes does not cause a backup.
@@ -51,6 +52,7 @@ export class BackupStore {
   /** The files of the latest search, by name. One without a manifest may have to be read whole. */
   #examined = new Map<string, Examined>();
   #saving: Promise<void> = Promise.resolve();
+  #isStopping = false;
 
   constructor(config: BackupsConfig, node: StoreOwner) {
     this.#config = config;
@@ -63,25 +65,53 @@ export class BackupStore {
     return join(this.#config.directory, `${time}-${this.#tag()}.backup`);
   }
 
+  /** Returns the size of the file. @throws ClusterError; system errors; errors of the backup */
+  write(file: string, backup: Backup): Promise<number> {
+    return this.#withMount((mount) => writeBackup(mount, file, backup));
+  }
+
+  /** From now on, a directory that does not respond is given up quickly. */
+  onStopping(): void {
+    this.#isStopping = true;
+  }
+
+  async #withMount<T>(use: (mount: MountProcess) => Promise<T>): Promise<T> {
+    const mount = new MountProcess(this.#config.directory, () => this.#isStopping);
+    try {
+      return await use(mount);
+    } finally {
+      await mount.end();
+    }
+  }
+
+  async #namesOn(mount: MountProcess): Promise<string[]> {
+    const [names] = await mount.call('readdir', this.#config.directory);
+    return (names as string[]).sort();
+  }
+
   /**
    * Removes this cluster's backups beyond `keep`, and those that a crash left unfinished. The
    * backups of another identity stay: a cluster that starts empty must not push out the good ones.
    * Nor does a partial backup push out a complete one, or any backup the last copy of a group.
    */
-  async removeOld(): Promise<void> {
+  removeOld(): Promise<void> {
+    return this.#withMount((mount) => this.#removeOld(mount));
+  }
+
+  async #removeOld(mount: MountProcess): Promise<void> {
     const { directory, keep } = this.#config;
     const own = String.raw`\d{8}T\d{6}Z-${this.#tag()}\.backup(\.partial)?`;
-    const names = (await readdir(directory)).sort();
+    const names = await this.#namesOn(mount);
     const matching = (pattern: string): string[] =>
       names.filter((name) => new RegExp(`^${pattern}$`).test(name));
     const unfinished = matching(String.raw`\.${own}\.\d+\.tmp`);
     const all = matching(own);
     const complete = all.filter((name) => name.endsWith('.backup'));
     const newest = new Set([...all.slice(-keep), ...complete.slice(-keep)]);
-    const lastCopies = (await this.#withLastCopies(all)).filter((name) => !newest.has(name));
+    const lastCopies = (await this.#withLastCopies(mount, all)).filter((name) => !newest.has(name));
     const kept = new Set([...newest, ...lastCopies.slice(-keep)]);
     for (const name of [...all.filter((it) => !kept.has(it)), ...unfinished]) {
-      await rm(join(directory, name), { force: true });
+      await mount.call('rm', join(directory, name), { force: true });
     }
   }
 
@@ -93,18 +123,25 @@ export class BackupStore {
   async findPredecessor(sinceMs: number, source: BackupSource): Promise<Predecessor | undefined> {
     const { dataDir } = this.#node;
     if (readIdentity(new RealFileSystem(), dataDir)?.origin !== 'bootstrap') return undefined;
-    const names = await readdir(this.#config.directory).catch(() => []);
+    return await this.#withMount((mount) => this.#search(mount, sinceMs, source));
+  }
+
+  async #search(
+    mount: MountProcess,
+    sinceMs: number,
+    source: BackupSource,
+  ): Promise<Predecessor | undefined> {
+    const names = await this.#namesOn(mount).catch(() => []);
     const known = this.#examined;
     this.#examined = new Map();
     const seen = new Set([this.#tag()]);
     const unreadable = new Map<string, UnreadableBackup>();
-    for (const name of names
-      .filter((it) => BACKUP_FILE.test(it))
-      .sort()
-      .reverse()) {
+    for (const name of names.filter((it) => BACKUP_FILE.test(it)).reverse()) {
       const [, tag = ''] = name.split(/[-.]/);
       if (seen.has(tag)) continue;
-      const backup = known.get(name) ?? (await this.#examine(name, source).catch(() => undefined));
+      const backup =
+        known.get(name) ?? (await this.#examine(mount, name, source).catch(() => undefined));
+      if (mount.hasFailed) return undefined;
       if (backup === undefined) {
         const file = join(this.#config.directory, name);
         if (!unreadable.has(tag))
@@ -120,22 +157,22 @@ export class BackupStore {
   }
 
   /** Returns 'unrelated' for the backup of a cluster with another name. @throws if it is unreadable */
-  async #examine(name: string, source: BackupSource): Promise<Examined> {
+  async #examine(mount: MountProcess, name: string, source: BackupSource): Promise<Examined> {
     const file = join(this.#config.directory, name);
-    if (source.recognizes !== undefined && !(await isArchive(file))) {
-      const isOwn = await source.recognizes(file);
+    if (source.recognizes !== undefined && !(await isArchiveOn(mount, file))) {
+      const isOwn = await source.recognizes(file, mount.read(file));
       return isOwn ? { file, timeMs: timeInName(name), hasManifest: false } : 'unrelated';
     }
-    const { clusterId, createdMs } = await readManifest(file);
+    const { clusterId, createdMs } = await manifestOn(mount, file);
     const isOwn = nameInClusterId(clusterId) === nameInClusterId(this.#node.clusterId);
     return isOwn ? { file, timeMs: createdMs, hasManifest: true } : 'unrelated';
   }
 
   /** The files that are the newest to hold some group. @param names the oldest first */
-  async #withLastCopies(names: readonly string[]): Promise<readonly string[]> {
+  async #withLastCopies(mount: MountProcess, names: readonly string[]): Promise<readonly string[]> {
     const newest = new Map<number, string>();
     for (const name of names) {
-      const manifest = await readManifest(join(this.#config.directory, name)).catch(
+      const manifest = await manifestOn(mount, join(this.#config.directory, name)).catch(
         () => undefined,
       );
       for (const { id } of manifest?.groups ?? []) newest.set(id, name);

@@ -1,0 +1,102 @@
+/* The directory of the backups is a FUSE mount that nothing serves, so every call on it hangs. */
+import { execFileSync } from 'node:child_process';
+import { closeSync, existsSync, mkdtempSync, openSync, rmdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  BUILT_COMMAND,
+  findFreePortBlock,
+  ServerProcess,
+  titled,
+  whyNoSlowDisks,
+} from '@bellwether/testbed';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { scratchDirectory } from '../support/scratch.ts';
+
+const WHY_NOT = whyNoSlowDisks();
+const LIBRARY = new URL('../../dist/index.js', import.meta.url).href;
+
+/** Closing the device fails the calls that wait, so that no process is left behind. */
+function hungDirectory(): string {
+  const mount = mkdtempSync(join(tmpdir(), 'bellwether-hung-'));
+  const fuse = openSync('/dev/fuse', 'r+');
+  const options = 'fd=3,rootmode=40000,user_id=0,group_id=0';
+  const args = ['--internal-only', '-t', 'fuse', '-o', options, 'hung', mount];
+  execFileSync('mount', args, { stdio: ['ignore', 'ignore', 'pipe', fuse] });
+  onTestFinished(() => {
+    closeSync(fuse);
+    execFileSync('umount', ['--lazy', '--no-canonicalize', mount]);
+    rmdirSync(mount);
+  });
+  return join(mount, 'backups');
+}
+
+function start(...args: readonly string[]): ServerProcess {
+  // One blocked call would leave the pool no thread.
+  const running = new ServerProcess([process.execPath, ...args], { UV_THREADPOOL_SIZE: '1' });
+  onTestFinished(() => void running.child.kill('SIGKILL'));
+  return running;
+}
+
+describe.skipIf(WHY_NOT)(titled('a backup directory that hangs', WHY_NOT), () => {
+  it(
+    'fails only the backups of an application, which still exits',
+    { timeout: 120_000 },
+    async () => {
+      const [backups, port] = [hungDirectory(), await findFreePortBlock(2)];
+      const directory = scratchDirectory();
+      const options = {
+        name: 'shop',
+        discovery: `127.0.0.1:${port}`,
+        port,
+        dataDir: join(directory, 'data'),
+        backups: { directory: backups, everyMs: 1_000 },
+      };
+      const program = join(directory, 'program.mjs');
+      writeFileSync(
+        program,
+        `import { stat } from 'node:fs/promises';
+       import { joinCluster } from '${LIBRARY}';
+       const app = await joinCluster(${JSON.stringify(options)});
+       let failure;
+       app.backup('${backups}/by-hand').catch((error) => (failure = error));
+       for (let count = 0; failure === undefined; count++) {
+         await Promise.all([app.map('counts').set('count', count), stat('.')]);
+         await new Promise((resolve) => setTimeout(resolve, 100));
+       }
+       console.log(failure.code, failure.message);
+       await app.close();`,
+      );
+      const app = start(program);
+      await app.waitForEnd();
+      expect(app.output).toMatch(/BACKUP_FAILED .*by-hand has not responded/);
+      expect(app.exitCode).toBe(0);
+    },
+  );
+
+  it('fails only the backups of a server, which still stops', { timeout: 120_000 }, async () => {
+    const [backups, port] = [hungDirectory(), await findFreePortBlock(1)];
+    const directory = scratchDirectory();
+    const settings = `dataDir=${directory}/data
+      clientPort=${port}
+      clientPortAddress=127.0.0.1
+      admin.enableServer=false
+      bellwether.backups.directory=${backups}
+      bellwether.backups.everyMs=1000`;
+    writeFileSync(join(directory, 'zoo.cfg'), settings.replaceAll(/^ +/gm, ''));
+    const server = start(BUILT_COMMAND, 'serve', join(directory, 'zoo.cfg'));
+    const write = async (): Promise<number | null> => {
+      const client = start(BUILT_COMMAND, 'create', '/a', '--server', `127.0.0.1:${port}`);
+      await client.waitForEnd();
+      return client.exitCode;
+    };
+    await expect.poll(() => existsSync(join(directory, 'data')), { timeout: 30_000 }).toBe(true);
+    // An empty cluster takes no backup while it looks for a predecessor's.
+    await expect.poll(write, { timeout: 30_000 }).toBe(0);
+    await expect
+      .poll(() => server.output, { timeout: 90_000 })
+      .toMatch(/scheduled backup failed.*has not responded/);
+    await server.end('SIGTERM');
+    expect(server.exitCode).toBe(0);
+  });
+});
