@@ -115,7 +115,7 @@ pdb:
   create: true
   maxUnavailable: 1
 
-podAntiAffinityPreset: soft # one pod per machine: soft, hard, none
+podAntiAffinityPreset: hard # one pod per machine: hard, soft, none
 zoneSpreadPreset: soft # spread evenly across zones: soft, hard, none
 affinity: {} # in place of podAntiAffinityPreset
 topologySpreadConstraints: [] # in place of zoneSpreadPreset

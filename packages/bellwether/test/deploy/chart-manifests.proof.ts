@@ -31,7 +31,7 @@ const EVERYTHING = [
   'replicaCount=5,pdb.maxUnavailable=2,scaling.guard=true,upgradeCheck.spare=0,heapSize=2048',
   'tls.enabled=true,networkPolicy.allowExternal=false,auth.superPassword=word',
   'persistence.storageClass=-,persistence.dataLogDir.enabled=true,persistence.annotations.a=b',
-  'podAntiAffinityPreset=hard,zoneSpreadPreset=hard,nodeSelector.a=b,tolerations[0].key=a',
+  'podAntiAffinityPreset=soft,zoneSpreadPreset=hard,nodeSelector.a=b,tolerations[0].key=a',
   'image.registry=registry.example,image.digest=sha256:00,image.pullSecrets={a}',
   'commonLabels.a=b,commonAnnotations.a=b,podLabels.c=d,podAnnotations.c=d,priorityClassName=a',
   'extraEnvVars[0].name=A,extraVolumes[0].name=a,sidecars[0].name=a,initContainers[0].name=b',
