@@ -12,7 +12,7 @@ import {
   titled,
   whyNoNetworks,
 } from '@bellwether/testbed';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { scratchDirectory } from '../support/scratch.ts';
 import { call, type Instance, SECRET, WAIT } from './supervisors.ts';
 
@@ -49,6 +49,7 @@ it.skipIf(WHY_NOT)(
     const network = Network.create(3);
     onTestFinished(() => network.destroy());
     const supervisors = network.hosts.map((it) => launch(network, it, directory));
+    onTestFailed(() => console.error(supervisors.map(({ output }) => output).join('\n')));
     const instanceVia = async (it: number): Promise<Instance> => {
       const ask = () => call(HTTP, '/', { host: network.addressOf(it) }).catch(() => undefined);
       return JSON.parse((await poll('the program', WAIT.timeout, ask)).body) as Instance;
