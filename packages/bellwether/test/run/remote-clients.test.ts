@@ -117,15 +117,25 @@ describe.skipIf(WHY_NOT)(titled('clients on another machine', WHY_NOT), () => {
     expect([(await seen())['peer'], await peerOn(TCP)]).toEqual(['fd00::1', 'fd00::1']);
   });
 
-  it('do not reach a program on ::1 if the machine has no other IPv6 address', async () => {
-    const supervisor = launch('::1', '--wait-timeout', '2s');
-    await supervisor.waitForOutput(/is ready|only with IPv6/);
-    const status = await call(HTTP, '/', { host }).then(
-      (answer) => answer.status,
-      () => 503,
-    );
-    expect(status).toBe(503);
-    await supervisor.waitForOutput(/only with IPv6.*make it listen on 127\.0\.0\.1/);
+  it('fail the start of a program on ::1 if the machine has no other IPv6 address', async () => {
+    const supervisor = launch('::1');
+    await supervisor.waitForEnd();
+    expect(supervisor.output).toMatch(/only with IPv6.*make it listen on 127\.0\.0\.1/);
+    expect(supervisor.exitCode).toBe(1);
+  });
+
+  it('do not get the program restarted while the supervisor has no port for a check', async () => {
+    const supervisor = await start('127.0.0.1', '--unhealthy-after', '1s', '--wait-timeout', '3s');
+    const reserve = (ports: string) =>
+      onMachine('sh', '-c', `echo ${ports} >/proc/sys/net/ipv4/ip_local_reserved_ports`);
+    await reserve('1024-65535');
+    onTestFinished(async () => void (await reserve('')));
+    // The request waits for longer than the checks may fail.
+    expect((await call(HTTP, '/', { host })).status).toBe(503);
+    await supervisor.waitForOutput(/run out of ports/);
+    await reserve('');
+    expect((await seen())['peer']).toBe(host);
+    expect(supervisor.output).not.toMatch(/unhealthy|failed a health check/);
   });
 
   it("take none of the machine's ports with their short connections", async () => {

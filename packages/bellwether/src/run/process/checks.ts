@@ -3,17 +3,27 @@ import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../common/text/duration.ts';
+import { isLoopback } from '../../node/http/origin-rule.ts';
 import type { Failure } from '../decisions/events.ts';
 import type { ProgramPorts } from '../forward/program-ports.ts';
+import { remoteSources } from '../forward/remote-clients.ts';
 import { PROCESS_LIMITS } from '../limits.ts';
 import type { ReadyCheck, RunSettings } from '../settings.ts';
 import type { Instance } from './instance.ts';
-import { connectLocally, linksOf, listeningAddresses } from './listening.ts';
+import {
+  connectLocally,
+  isShortage,
+  linksOf,
+  listeningAddresses,
+  whyOutOfReach,
+} from './listening.ts';
 
 /** A check that has failed before the program could answer it. */
 const NOT_LISTENING = 'nothing listens';
 const NO_ANSWER = 'gets no answer';
 const FROZEN = 'a process is stopped by a signal';
+/** It says nothing about the program. */
+const SHORTAGE = 'the supervisor has no port or open file left for a check';
 const USER_AGENT = 'bellwether-check';
 
 /** The program would not get its port, and its clients would reach a stranger. */
@@ -26,6 +36,17 @@ export async function takenPort({ ports }: RunSettings): Promise<Failure | undef
     const remedy = `stop that process, which "ss -ltnp" names`;
     const message = `cannot be started: another process listens on its port ${target}: ${remedy}`;
     return { message, exitCode: 1 };
+  }
+  return undefined;
+}
+
+/** Remote clients would get no answer from a program that is ready. */
+async function unreachablePort({ ports }: RunSettings): Promise<Failure | undefined> {
+  for (const { listen, target } of ports) {
+    if (listen.address === 'localhost' || isLoopback(listen.address ?? '')) continue;
+    const signal = AbortSignal.timeout(PROCESS_LIMITS.checkMsMax);
+    const message = await whyOutOfReach(target, signal, remoteSources());
+    if (message !== undefined) return { message, exitCode: 1 };
   }
   return undefined;
 }
@@ -53,9 +74,12 @@ export class Checks {
     for (let reportMs = progressMs; ;) {
       const leftMs = startMs + timeoutMs - performance.now();
       const fault = await this.#check(Math.max(readyPollMs, Math.min(leftMs, checkMsMax)));
-      if (fault === undefined) return void this.#instance.pids();
+      if (fault === undefined) {
+        this.#instance.pids();
+        return unreachablePort(this.#settings);
+      }
       const waitedMs = performance.now() - startMs;
-      if (waitedMs >= timeoutMs) {
+      if (waitedMs >= timeoutMs && fault !== SHORTAGE) {
         const message = `was not ready after ${formatDuration(timeoutMs)}: ${this.#explain(fault)}`;
         return { message, exitCode: 1, isTimeout: true };
       }
@@ -80,6 +104,7 @@ export class Checks {
       const timeoutMs = Math.max(intervalMs, Math.min(leftMs, unansweredMs * 0.8));
       const isSilent = ports.silentMs() >= Math.min(PROCESS_LIMITS.silenceMs, unansweredMs);
       const fault = await this.#check(timeoutMs, isSilent);
+      if (fault === SHORTAGE) continue;
       if (fault === undefined) {
         firstMs = undefined;
         if (isSilent) ports.onHeard();
@@ -114,7 +139,10 @@ export class Checks {
     const port = ready?.port ?? http ?? this.#port;
     if (port === undefined) return undefined;
     const signal = AbortSignal.timeout(Math.ceil(Math.min(timeoutMs, 2 ** 31 - 1)));
-    const socket = await connectLocally(port, signal).catch(() => undefined);
+    const socket = await connectLocally(port, signal).catch((error: unknown) =>
+      isShortage(error) ? SHORTAGE : undefined,
+    );
+    if (socket === SHORTAGE) return SHORTAGE;
     let fault: string | undefined;
     if (socket === undefined) fault = signal.aborted ? `a connection ${NO_ANSWER}` : NOT_LISTENING;
     else if (ready) fault = await faultOfAnswer(socket, ready, signal);
