@@ -4,15 +4,20 @@ const KIB = 1024;
 
 /** The defaults of the flags. */
 export const RUN_DEFAULTS = {
-  /** The program is asked to stop after five sixths of it, and moves after 107 %. */
+  /** The program is frozen at its end, and moves after 107 %. */
   leaseMs: 6_000,
+  /** Counted from the program's latest work, up to the second limit. */
   startTimeoutMs: 120_000,
+  workingStartMs: 3_600_000,
   unhealthyMs: 30_000,
   /** A program that does not answer at all may be busy with one long request. */
   unansweredMs: 120_000,
   /** Below the 30 s after which Kubernetes kills a container. */
   drainTimeoutMs: 20_000,
+  /** For a program that has failed. In a planned stop, its connections are cut off then. */
   stopTimeoutMs: 10_000,
+  /** For a planned drain and stop together. The files in deploy/run allow 90 s. */
+  moveTimeoutMs: 85_000,
   waitTimeoutMs: 60_000,
   waitingMax: 5_000,
 } as const;
@@ -32,6 +37,8 @@ export const DECISION_LIMITS = {
   togetherMs: 500,
   /** A majority that outlasts a replica's exit by this long has not depended on that replica. */
   exitMs: 10_000,
+  /** A replica that was told to stop waits this long for a standby to get the latest data. */
+  successorMs: 20_000,
   /** The program serves again if its requests have not ended by then, and moves when they have. */
   firstDrainMs: 400,
   /** The least time for the requests that have begun meanwhile. */
@@ -49,10 +56,15 @@ export const DECISION_LIMITS = {
 
 /** Limits of the supervision of one process tree. */
 export const PROCESS_LIMITS = {
-  /** The program is killed this long before its lease ends. */
-  killMs: 100,
-  /** The share of the lease that it gets to stop by itself before that. */
-  noticeShare: 1 / 6,
+  /** The program is frozen this long before its lease ends, which may take the second time. */
+  marginMs: 100,
+  freezeMs: 60,
+  /** The same wait for parents to stop, in a pause for its files. */
+  pauseMs: 1_000,
+  /** The guard looks at this interval whether something has continued a frozen program. */
+  frozenPollMs: 50,
+  /** It kills one whose supervisor stays silent, since that may hold locks that a successor needs. */
+  abandonedMs: 60_000,
   /** The guard gets a new deadline at this interval. */
   renewMs: 100,
   /** The interval of the checks for a listening port, for readiness, and for health. */
@@ -67,6 +79,14 @@ export const PROCESS_LIMITS = {
   portlessMs: 1_000,
   /** The log says why the program is not ready at this interval. */
   progressMs: 10_000,
+  /** A start is working if it uses this share of a core, writes this much, or reads this much. */
+  workShare: 0.01,
+  workWrittenBytes: 64,
+  workReadBytes: 4 * KIB * KIB,
+  /** The program's processes are the kernel's first victims while the supervisor needs less. */
+  supervisorBytesMax: KIB * KIB * KIB,
+  /** Added for the program. With 19, a throttled cgroup has left the supervisor waiting for 10 s. */
+  niceness: 10,
 } as const;
 
 /** Limits of the supervisor's work on the program's folders. */
@@ -77,10 +97,13 @@ export const DATA_LIMITS = {
   /** The log says what a replica waits for after this long, and an adoption's progress this often. */
   quietMs: 5_000,
   progressMs: 5_000,
-  /** Replication that has not advanced for this long is reported, and delays no planned move. */
+  /** Replication that has not advanced for this long is reported. */
   stalledMs: 5_500,
-  /** After an outage, the replica that had the program gets this long to return with its changes. */
-  returnMs: 3_000,
+  /** A standby measures its lag at this interval. It is current with less than the second time. */
+  lagPollMs: 1_000,
+  currentMs: 1_000,
+  /** With this much lag it is not ready. An election takes less. */
+  laggingMs: 5_000,
   /** The least time between two looks at the program's ports, mappings and files. */
   inspectMs: 2_000,
   /** A replica that stops waits this long for the last changes. */
@@ -143,4 +166,5 @@ export const FORWARD_LIMITS = {
 assert(FORWARD_LIMITS.relayAfterMs < FORWARD_LIMITS.dialMsMax, 'a relay gets its chance');
 assert(DECISION_LIMITS.firstDrainMs < FORWARD_LIMITS.longPollMs, 'a slow GET is not sent twice');
 assert(FORWARD_LIMITS.longPollMs < DECISION_LIMITS.lastDrainMs, 'a long poll does not use it up');
+assert(PROCESS_LIMITS.freezeMs < PROCESS_LIMITS.marginMs, 'a freeze ends within the lease');
 assert(DECISION_LIMITS.backOffMsMax < DECISION_LIMITS.stableMs, 'a crash loop is never stable');

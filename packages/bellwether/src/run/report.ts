@@ -62,12 +62,13 @@ function whyNotFit(own: Replica): string | undefined {
 }
 
 const hasTakenBack = (it: Replica): boolean =>
-  it.isFallback && it.stage === 'running' && !it.isSettling;
+  it.isFallback && it.stage === 'running' && !it.isSettling && !it.awaitsSuccessor;
 
 const STAGES = {
   waiting: 'is waiting for its next start',
   starting: 'is starting',
   running: 'has been running',
+  frozen: 'is frozen without its lease',
   draining: 'is finishing its requests',
   stopping: 'is stopping',
 } as const;
@@ -85,6 +86,7 @@ function summaryOf({ replicas, record, nowMs }: Situation): string {
   if (record === undefined || record.tenure !== holder.tenure) return state;
   const { lastMove, lastRestart, sinceMs, startedMs } = record;
   const parts = [holder.stage === 'running' ? `${state} since ${at(startedMs)}` : state];
+  if (holder.awaitsSuccessor) parts.push('it moves as soon as a standby has its latest data');
   if (lastMove) parts.push(`it moved from ${lastMove.from} because ${lastMove.reason}`);
   if (lastRestart && lastRestart.atMs >= sinceMs)
     parts.push(`it was restarted there because ${lastRestart.reason}`);
@@ -132,7 +134,8 @@ function problemsOf({ replicas, listed, isConnected }: Situation): readonly Prog
     problems.unshift({ name: 'stopPostponed', what, advice });
   }
   if (holder?.stage === 'running') return problems;
-  const isOutage = holder === undefined || holder.failure !== undefined;
+  const isOutage =
+    holder === undefined || holder.failure !== undefined || holder.stage === 'frozen';
   const name = isOutage ? 'programDown' : 'programNotReady';
   const what = holder?.failure
     ? `on ${holder.name}, the program ${holder.failure}`

@@ -15,18 +15,25 @@ export const RECORD = 'program';
 export interface ReplicaData extends DataStanding {
   /** They need an operator, but do not keep it from running the program. */
   readonly problems: readonly Obstacle[];
+  /** The tenure whose holder has asked for a successor, if this replica has been current since. */
+  readonly currentAt?: number | undefined;
 }
 
 export interface Metadata {
   readonly run: Standing & {
     readonly data?: ReplicaData | undefined;
     readonly format: number;
+    /** It starts the program only once the record says so. Release 0.5.0 does not wait for that. */
+    readonly recordsFirst?: true;
     /** Of its listener for tunnels; absent if it runs alone. */
     readonly address?: string | undefined;
   };
 }
 
-/** The latest tenure. Its holder writes it, and `switchover` adds a request. */
+/**
+ * The latest tenure. Its holder writes it before each start, so it proves to a frozen program's
+ * replica that no other has started one. `switchover` adds a request.
+ */
 export interface ProgramRecord {
   readonly format: number;
   readonly tenure: number;
@@ -36,6 +43,8 @@ export interface ProgramRecord {
   /** Since when the program has been on this replica, and the time of its latest start. */
   readonly sinceMs: number;
   readonly startedMs: number;
+  /** The `BELLWETHER_RUN_ID` of that start. */
+  readonly runId?: string;
   /** The program has run with `--data`, and so must not run without. */
   readonly hasData?: boolean;
   readonly moves: number;
@@ -44,7 +53,8 @@ export interface ProgramRecord {
   readonly lastRestart?: Change;
   /** Why the tenure has ended. A replica that was lost leaves none. */
   readonly end?: string;
-  readonly switchover?: { readonly to: string };
+  /** With `isOpen`, the request names no replica, and `to` was the best at that time. */
+  readonly switchover?: { readonly to: string; readonly isOpen?: boolean };
 }
 
 export interface Change {
@@ -56,6 +66,7 @@ export interface Replica extends Candidate {
   readonly name: string;
   readonly data?: ReplicaData | undefined;
   readonly address?: string | undefined;
+  readonly recordsFirst?: true;
 }
 
 export type RunApp = App<Metadata | undefined>;
@@ -97,22 +108,24 @@ export const withoutPredecessors = (replicas: readonly Replica[]): readonly Repl
 
 export interface Start extends Pick<ProgramRecord, 'tenure' | 'replica' | 'place' | 'hasData'> {
   readonly atMs: number;
+  readonly runId: string;
   /** Why the previous start of this tenure has ended. */
   readonly reason: string | undefined;
 }
 
 export function afterStart(old: ProgramRecord | undefined, start: Start): ProgramRecord {
-  const { tenure, replica, place, atMs, hasData } = start;
+  const { tenure, replica, place, atMs, runId, hasData } = start;
   const own = {
     format: FORMAT,
     tenure,
     replica,
     place,
     startedMs: atMs,
+    runId,
     ...(hasData && { hasData }),
   };
   if (old === undefined) return { ...own, sinceMs: atMs, moves: 0, restarts: 0 };
-  if (old.tenure > tenure) return old;
+  if (old.tenure > tenure || old.runId === runId) return old;
   const { end, switchover, ...kept } = old;
   const reason = start.reason ?? end ?? `${old.replica} was killed, frozen or cut off`;
   if (old.replica !== replica || old.place !== place) {

@@ -5,14 +5,14 @@ import { formatDuration } from '../common/text/duration.ts';
 import { settlesWithin } from '../objects/within.ts';
 import type { ProgramData } from './data/program-data.ts';
 import { Decider } from './decisions/decider.ts';
-import type { Cause, Effect, RunEvent } from './decisions/events.ts';
-import { isSound, type Obstacle } from './decisions/standing.ts';
+import type { Cause, Effect, RunEvent, StartTimes, View } from './decisions/events.ts';
+import { isSound, type Obstacle, succession } from './decisions/standing.ts';
 import { blockUntilWritable, HANGING, watchDisks } from './disk-watch.ts';
 import type { ProgramPorts } from './forward/program-ports.ts';
 import { sessionMsOf } from './limits.ts';
+import { OutageWatch } from './outage-watch.ts';
 import type { RunSettings } from './settings.ts';
 import {
-  afterStart,
   FORMAT,
   holderAmong,
   LOCK,
@@ -26,7 +26,6 @@ import {
   replicasOf,
   withoutPredecessors,
   type RunApp,
-  type Start,
   WITHOUT_DATA,
 } from './shared-state.ts';
 import { Tenure } from './tenure.ts';
@@ -34,6 +33,7 @@ import { Tenure } from './tenure.ts';
 /** Without a majority, a release waits this long for each of its writes. They continue after that. */
 const WRITE_MS_MAX = 1_000;
 const RETRY_MS = 200;
+const EXPIRING: Cause = { type: 'expiring' };
 
 export interface SupervisorParts {
   readonly app: RunApp;
@@ -52,6 +52,7 @@ export class Supervisor {
   readonly exited: Promise<number>;
   readonly #parts: SupervisorParts;
   readonly #decider: Decider;
+  readonly #outages: OutageWatch;
   readonly #events: RunEvent[] = [];
   #onExit!: (exitCode: number) => void;
   #tenure: Tenure | undefined;
@@ -60,8 +61,6 @@ export class Supervisor {
   #tick: Timer;
   #outage: Timer;
   #isConnected = true;
-  /** At the latest view. */
-  #wasInOutage = false;
   /** The latest one, which may have ended. */
   #diskFault = '';
   #isDiskHanging = false;
@@ -74,6 +73,7 @@ export class Supervisor {
     const isAlone = settings.cluster.discovery === undefined;
     this.#parts = parts;
     this.#decider = new Decider({ ...settings, id: app.replica.id, isAlone });
+    this.#outages = new OutageWatch(app, settings.leaseMs);
     this.exited = new Promise((resolve) => (this.#onExit = resolve));
   }
 
@@ -87,6 +87,7 @@ export class Supervisor {
     const { settings, data } = this.#parts;
     const { dataDir: stateDirectory } = settings.cluster;
     if (!stateDirectory) return;
+    this.#outages.start(() => this.#look());
     const hasLostVolume = (): boolean => data?.replica.lostVolume !== undefined;
     void watchDisks({ stateDirectory, folders: this.#folders, hasLostVolume }, (fault) => {
       this.#diskFault = fault ?? this.#diskFault;
@@ -130,14 +131,9 @@ export class Supervisor {
 
   /** Call it whenever the replica's folders may have changed. */
   onData(): void {
-    if (this.#wasInOutage !== this.#isInOutage) return this.#look();
     const isSame = isDeepStrictEqual(this.#obstacle, this.#decider.standing.obstacle);
     if (isSame) this.#publish();
     else this.#onEvent({ type: 'data', obstacle: this.#obstacle });
-  }
-
-  get #isInOutage(): boolean {
-    return this.#parts.data?.isInOutage === true;
   }
 
   get #obstacle(): Obstacle | undefined {
@@ -152,7 +148,8 @@ export class Supervisor {
     const what = `has a disk that is ${this.#diskFault}`;
     const fault = { name: 'dataFailed', what, advice: 'correct that; it continues by itself' };
     const faults = hasDiskFault && obstacle === undefined && !data?.stall ? [fault] : stall;
-    return data && { ...data.standing, problems: [...faults, ...data.warnings.problems] };
+    const problems = [...faults, ...(data?.warnings.problems ?? [])];
+    return data && { ...data.standing, currentAt: data.currentAt, problems };
   }
 
   get #folders(): readonly string[] {
@@ -160,29 +157,38 @@ export class Supervisor {
   }
 
   #look(): void {
-    const { record, own } = this;
+    const { record } = this;
     const { app } = this.#parts;
-    const candidates = replicasOf(app);
+    const candidates = replicasOf(app).map((it) => {
+      const currentAt = it.data?.currentAt;
+      return { ...it, isBehind: currentAt !== undefined && currentAt !== record?.tenure };
+    });
     this.#endPredecessors(candidates);
-    // The replica whose folder an operator has chosen must have the program to adopt it.
-    const chosen = candidates.find((it) => it.data?.isChosen && isSound(it) && !it.stage);
-    const switchover = chosen
-      ? { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id }
-      : record?.switchover && { tenure: record.tenure, to: record.switchover.to };
-    this.#wasInOutage = this.#isInOutage;
     // A tenure's end is recorded after its last changes.
-    const isIncomplete = this.#isInOutage && record !== undefined && record.end === undefined;
+    const isOpen = record !== undefined && record.end === undefined;
+    const isAbsent = isOpen && !candidates.some((it) => placeOf(it) === record.place);
     this.#onEvent({ type: 'data', obstacle: this.#obstacle });
     this.#onEvent({
       type: 'view',
       view: {
         candidates,
-        switchover,
-        isIncomplete,
+        switchover: this.#switchoverAmong(candidates),
+        isIncomplete: isAbsent && this.#outages.hasLapsed,
         isConnected: this.#isConnected,
         stayingMin: app.stayingMin,
       },
     });
+  }
+
+  #switchoverAmong(candidates: readonly Replica[]): View['switchover'] {
+    const { record, own } = this;
+    // The replica whose folder an operator has chosen must have the program to adopt it.
+    const chosen = candidates.find((it) => it.data?.isChosen && isSound(it) && !it.stage);
+    if (chosen) return { tenure: chosen.id === own.id ? 0 : (own.tenure ?? 0), to: chosen.id };
+    if (record?.switchover === undefined) return undefined;
+    const standbys = candidates.filter((it) => placeOf(it) !== record.place && !it.isLeaving);
+    const best = record.switchover.isOpen ? succession(standbys)[0] : undefined;
+    return { tenure: record.tenure, to: best ?? record.switchover.to };
   }
 
   /**
@@ -244,7 +250,10 @@ export class Supervisor {
         this.#isWanted = false;
         return this.#request?.abort();
       case 'start':
-        return this.#start(effect.timeoutMs);
+        return this.#start(effect);
+      case 'reclaim':
+        log.event('programLostLease', `the program is frozen: ${this.#reasonOf(EXPIRING)}`);
+        return this.#tenure!.reclaim();
       case 'backOff':
         if (effect.delayMs === 0) return;
         return log.event('programWaits', `next start in ${formatDuration(effect.delayMs)}`);
@@ -263,7 +272,7 @@ export class Supervisor {
         return void this.#tenure!.wait('settle');
       case 'terminate':
         this.#pauseIfHanging(effect.cause);
-        return this.#terminate(effect.cause);
+        return this.#terminate(effect.cause, effect.timeoutMs);
       case 'kill':
         log.event(
           'programKilled',
@@ -281,10 +290,12 @@ export class Supervisor {
 
   /** One request at a time, so that this replica never gets two holds. */
   async #acquire(): Promise<void> {
-    const { app, log } = this.#parts;
+    const { app, log, data } = this.#parts;
     while (this.#isWanted && this.#tenure === undefined) {
       const { signal } = (this.#request = new AbortController());
       try {
+        // Meanwhile, a standby that has the latest data steps in.
+        await data?.untilCurrent(signal);
         const hold = await app.lock(LOCK).acquire({ signal });
         this.#isWanted = false;
         this.#restartReason = undefined;
@@ -299,7 +310,7 @@ export class Supervisor {
     this.#request = undefined;
   }
 
-  #start(timeoutMs: number): void {
+  #start(times: StartTimes): void {
     const { name: replica, tenure = 0, address } = this.own;
     const place = placeOf({ address });
     const [hasData, reason] = [this.#parts.data !== undefined, this.#restartReason];
@@ -308,15 +319,7 @@ export class Supervisor {
       const text = 'this replica does not stop, because no other can run the program';
       this.#parts.log.event('stopPostponed', text);
     }
-    this.#tenure!.start(timeoutMs);
-    void this.#recordStart(start);
-  }
-
-  async #recordStart(start: Start): Promise<void> {
-    let previous: ProgramRecord | undefined;
-    await this.#write((record) => afterStart((previous = record), start));
-    if (previous !== undefined && previous.tenure < start.tenure && previous.end === undefined)
-      this.#parts.data?.warnings.onInterrupted(previous.replica);
+    this.#tenure!.start(start, times);
   }
 
   /**
@@ -328,20 +331,21 @@ export class Supervisor {
     if (cause.type !== 'diskFault' || !this.#isDiskHanging) return;
     const text = 'the disk of --data is not responding: this replica pauses until it does';
     this.#parts.log.event('dataObstacle', text);
+    this.#tenure!.forbidFreeze();
     blockUntilWritable(this.#folders);
     this.#isDiskHanging = false;
   }
 
-  #terminate(cause: Cause): void {
+  #terminate(cause: Cause, timeoutMs: number): void {
     const { log } = this.#parts;
     const unfinished = this.ports?.unfinished ?? 0;
     this.#restartReason = this.#reasonOf(cause);
     if (cause.type === 'failed') log.event('programFailed', `the program ${cause.failure.message}`);
     else if (cause.type === 'expiring')
-      log.event('programLostLease', `the program is stopped: ${this.#restartReason}`);
+      log.event('programLostLease', `the program is killed: ${this.#restartReason}`);
     else if (unfinished === 0) log.event('programStopping', 'the program is stopping');
     else log.event('requestsOpen', `the program is stopping with ${unfinished} requests open`);
-    void this.#tenure!.terminate();
+    void this.#tenure!.terminate(timeoutMs);
   }
 
   async #release(cause: Cause | undefined): Promise<void> {
@@ -349,15 +353,15 @@ export class Supervisor {
     await tenure.close({
       isLeaving: () => this.own.isLeaving,
       // Dropping its changes may be what makes room on a full disk.
-      awaitsMajority: () => this.#isInOutage && !this.own.hasDiskFault,
+      awaitsMajority: () => this.#outages.isRecent && !this.own.hasDiskFault,
     });
     if (cause !== undefined) {
       const end = this.#reasonOf(cause);
-      const isOurs = (record?: ProgramRecord) => record?.tenure === tenure.hold.fencingToken;
+      const isOurs = (record?: ProgramRecord) => tenure.lock.owns(record);
       const written = this.#write((record) => (isOurs(record) ? { ...record!, end } : record));
       await settlesWithin(written, cause.type === 'expiring' ? 0 : WRITE_MS_MAX);
     }
-    await settlesWithin(tenure.hold.release(), WRITE_MS_MAX);
+    await settlesWithin(tenure.lock.hold.release(), WRITE_MS_MAX);
     this.#tenure = undefined;
     this.#onEvent({ type: 'released' });
   }
@@ -371,7 +375,7 @@ export class Supervisor {
     return cause.type === 'leaving' ? `${name} was told to stop` : 'a switchover was requested';
   }
 
-  /** The record only informs, so nothing waits long for it. */
+  /** The end of a tenure only informs, so nothing waits long for it. */
   async #write(change: (old?: ProgramRecord) => ProgramRecord | undefined): Promise<void> {
     const { app, log } = this.#parts;
     await recordsOf(app)
@@ -382,7 +386,8 @@ export class Supervisor {
   /** The member's znode keeps the latest value, across outages and sessions. */
   #publish(): void {
     const { app, address } = this.#parts;
-    const run = { ...this.#decider.standing, format: FORMAT, address, data: this.#data };
+    const own = { format: FORMAT, recordsFirst: true, address, data: this.#data } as const;
+    const run = { ...this.#decider.standing, ...own };
     if (isDeepStrictEqual({ run }, this.#published)) return;
     this.#published = { run };
     app.members.setMetadata({ run }).catch(() => {});

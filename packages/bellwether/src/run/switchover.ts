@@ -5,6 +5,7 @@ import { succession } from './decisions/standing.ts';
 import {
   holderAmong,
   placeOf,
+  type ProgramRecord,
   RECORD,
   recordsOf,
   type Replica,
@@ -42,17 +43,23 @@ export async function switchOver(
   if (to === from) return { from: from.name, to: to.name, hasMoved: false };
   if (to.hasDiskFault) throw new UserError(`the disk of ${to.name} is full or unusable`);
   if (to.obstacle) throw new UserError(`${to.name} ${to.obstacle.what}: ${to.obstacle.advice}`);
+  const switchover = { to: to.id, ...(options.target === undefined && { isOpen: true }) };
+  // A request that waits for its target's data can be replaced.
+  const isFree = (old?: ProgramRecord): boolean =>
+    old?.tenure === from.tenure && (!old!.switchover || from.awaitsSuccessor === true);
   const record = await recordsOf(app).update(RECORD, (old) =>
-    old?.tenure === from.tenure && !old!.switchover ? { ...old!, switchover: { to: to.id } } : old,
+    isFree(old) ? { ...old!, switchover } : old,
   );
   if (record?.tenure !== from.tenure || record!.switchover?.to !== to.id) {
     throw new UserError('the program is moving already: try again when it is ready');
   }
+  const target = switchover.isOpen && to.data ? 'a standby that has its latest data' : to.name;
   options.onProgress(
-    `Moving the program from ${from.name} to ${to.name}. This continues after Ctrl-C.`,
+    `Moving the program from ${from.name} to ${target}. This continues after Ctrl-C.`,
   );
-  const now = await untilRunningAfter(app, from.tenure!, options.timeoutMs);
-  if (now.id === to.id) return { from: from.name, to: to.name, hasMoved: true };
+  const now = await untilRunningAfter(app, from, options.timeoutMs);
+  const hasMoved = now.id === to.id || (switchover.isOpen === true && now.id !== from.id);
+  if (hasMoved) return { from: from.name, to: now.name, hasMoved };
   const failure = replicasOf(app).find(({ id }) => id === to.id)?.failure;
   const reason = failure ? `on ${to.name}, the program ${failure}` : `${to.name} did not take over`;
   throw new UserError(`${reason}. It runs on ${now.name}`);
@@ -79,14 +86,16 @@ function targetAmong(
   throw new UserError(`${fault}: choose among ${choice.sort().join(', ')}`, EXIT_USAGE);
 }
 
-function untilRunningAfter(app: RunApp, tenure: number, timeoutMs: number): Promise<Replica> {
+function untilRunningAfter(app: RunApp, from: Replica, timeoutMs: number): Promise<Replica> {
   return new Promise((resolve, reject) => {
     const late = `the program is not ready after ${formatDuration(timeoutMs)}`;
     const onTimeout = () => reject(new UserError(`${late}: see "bellwether health"`));
     const timer = setTimeout(onTimeout, timeoutMs);
     const check = (): void => {
       const holder = holderAmong(replicasOf(app));
-      if (holder?.stage !== 'running' || holder.tenure! <= tenure) return;
+      if (holder?.stage !== 'running' || holder.tenure! <= from.tenure!) return;
+      // A frozen program continues in a new tenure, with its old token.
+      if (from.token !== undefined && holder.token === from.token) return;
       clearTimeout(timer);
       resolve(holder);
     };

@@ -1,17 +1,19 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Hold } from '@bellwether/client/recipes';
 import type { Logger } from '../common/log/logger.ts';
 import { ActiveData, type Ending } from './data/active-data.ts';
 import type { ProgramData } from './data/program-data.ts';
-import type { Failure, RunEvent } from './decisions/events.ts';
-import { ProgramPorts } from './forward/program-ports.ts';
+import type { Failure, RunEvent, StartTimes } from './decisions/events.ts';
+import type { ProgramPorts } from './forward/program-ports.ts';
+import { InstancePorts } from './instance-ports.ts';
 import { PROCESS_LIMITS } from './limits.ts';
 import { Checks, takenPort } from './process/checks.ts';
 import { deletedDirectory } from './process/command.ts';
 import { monotonicMs } from './process/guard.ts';
 import { Instance } from './process/instance.ts';
+import { killReplaced, newRunId } from './process/orphans.ts';
 import type { RunSettings } from './settings.ts';
-import { RECORD, recordsOf, type RunApp, WITHOUT_DATA } from './shared-state.ts';
+import { RECORD, recordsOf, type RunApp, type Start, WITHOUT_DATA } from './shared-state.ts';
+import { TenureLock } from './tenure-lock.ts';
 
 export interface TenureParts {
   readonly app: RunApp;
@@ -23,9 +25,9 @@ export interface TenureParts {
 
 const LAST_EVENTS = ['exit', 'uncaughtExceptionMonitor'];
 
-/** Starts, watches and stops the program while this replica has the lock. */
+/** Starts, watches and stops the program while this replica has the lock, or may get it back. */
 export class Tenure {
-  readonly hold: Hold;
+  readonly lock: TenureLock;
   readonly #parts: TenureParts;
   readonly #data: ActiveData | undefined;
   readonly #timer: NodeJS.Timeout;
@@ -33,36 +35,41 @@ export class Tenure {
   #stopped = new AbortController();
   #waits = 0;
   #instance: Instance | undefined;
-  #ports: ProgramPorts | undefined;
+  #ports: InstancePorts | undefined;
+  /** Resolves when the latest freeze has ended, in either way. */
+  #reclaimed: Promise<void> | undefined;
 
   constructor(hold: Hold, parts: TenureParts) {
-    this.hold = hold;
     this.#parts = parts;
     const { app, data } = parts;
-    const own = { hold, replica: app.replica.name, instance: () => this.#instance };
+    this.lock = new TenureLock(app, hold, this.#renew);
+    const own = {
+      hold: () => this.lock.hold,
+      whileFrozen: () => (this.#renew(), this.#reclaimed ?? Promise.resolve()),
+      replica: app.replica.name,
+      instance: () => this.#instance,
+    };
     this.#data = data && new ActiveData({ ...parts, ...own, data });
     this.#timer = setInterval(() => this.#renew(), PROCESS_LIMITS.renewMs);
-    hold.signal.addEventListener('abort', this.#renew);
     // A process that ends gives up its locks, without waiting for its guard.
     for (const event of LAST_EVENTS)
       (process as NodeJS.EventEmitter).prependListener(event, this.kill);
   }
 
-  /** Defined from the moment that the program is ready. */
+  /** Defined from the moment that the program is ready, except while it is frozen. */
   get ports(): ProgramPorts | undefined {
-    return this.#ports;
+    return this.#instance?.isOverdue ? undefined : this.#ports;
   }
 
-  start(timeoutMs: number): void {
+  start(start: Omit<Start, 'runId'>, times: StartTimes): void {
     const { signal } = (this.#stopped = new AbortController());
-    const report = (event: RunEvent): void => void (signal.aborted || this.#parts.onEvent(event));
     const onFailed = (failure: Failure): void => {
       // A program that its guard has killed is not to blame.
       this.#renew();
-      report({ type: 'failed', failure });
+      if (!signal.aborted) this.#parts.onEvent({ type: 'failed', failure });
     };
     this.#ports = undefined;
-    this.#run(timeoutMs, signal, report, onFailed).then(onFailed, (error: Error) =>
+    this.#run({ ...start, runId: newRunId() }, times, onFailed).then(onFailed, (error: Error) =>
       onFailed({ message: `cannot be supervised: ${error.message}`, exitCode: 1 }),
     );
   }
@@ -74,11 +81,27 @@ export class Tenure {
     if (!signal.aborted && turn === this.#waits) this.#parts.onEvent({ type: 'drained' });
   }
 
-  async terminate(): Promise<void> {
+  /** Lets the frozen program continue as soon as that is proven to be safe. */
+  reclaim(): void {
+    this.#reclaimed = this.#reclaim(this.#stopped.signal);
+  }
+
+  /** The program is killed if its lease ends. */
+  forbidFreeze(): void {
+    this.#instance?.forbidFreeze();
+  }
+
+  /** @param timeoutMs the time until it is killed */
+  async terminate(timeoutMs: number): Promise<void> {
+    const { stopSignal, stopTimeoutMs } = this.#parts.settings;
     this.#stopped.abort();
-    this.#ports?.close(this.#parts.settings.stopTimeoutMs);
+    this.#ports?.close(stopTimeoutMs);
+    // The longer time is for the program's own work, and not for clients that it waits for.
+    const cut = (): void => void (timeoutMs > stopTimeoutMs && this.#ports?.cut());
+    const timer = setTimeout(cut, stopTimeoutMs);
     if (this.#instance !== undefined) this.#data?.onStopping();
-    const exitCode = (await this.#instance?.stop(this.#parts.settings.stopSignal)) ?? 0;
+    const exitCode = (await this.#instance?.stop(stopSignal)) ?? 0;
+    clearTimeout(timer);
     this.#instance = undefined;
     this.#parts.onEvent({ type: 'ended', exitCode });
   }
@@ -94,19 +117,22 @@ export class Tenure {
     await this.#data?.flush(ending);
     await this.#data?.close(ending.isLeaving() ? 'leave' : 'mirror');
     clearInterval(this.#timer);
-    this.hold.signal.removeEventListener('abort', this.#renew);
+    this.lock.stopWatching();
     for (const event of LAST_EVENTS) process.off(event, this.kill);
   }
 
   /** Resolves with the failure of a check. */
   async #run(
-    timeoutMs: number,
-    signal: AbortSignal,
-    report: (event: RunEvent) => void,
+    start: Start,
+    times: StartTimes,
     onFailed: (failure: Failure) => void,
   ): Promise<Failure> {
-    const { app, settings, log } = this.#parts;
-    const [token, taken] = await Promise.all([this.#newToken(signal), takenPort(settings)]);
+    const { app, settings, log, data, onEvent } = this.#parts;
+    const { signal } = this.#stopped;
+    const { token, interrupted } = await this.lock.begin(start, signal);
+    if (interrupted !== undefined) data?.warnings.onInterrupted(interrupted.replica);
+    if (interrupted?.runId !== undefined) await killReplaced(interrupted.runId);
+    const taken = await takenPort(settings);
     const unprepared = taken ? undefined : await this.#prepareData(signal);
     this.#renew();
     signal.throwIfAborted();
@@ -118,23 +144,36 @@ export class Tenure {
     };
     const instance = new Instance({
       settings,
+      id: start.runId,
       variables,
       deadlineMs: this.#deadlineMs(),
       onFailed,
     });
     this.#instance = instance;
     log.event('programStarting', 'the program is starting', { pid: instance.pid, token });
-    report({ type: 'started', token });
+    onEvent({ type: 'started', token });
     const checks = new Checks(settings, instance, signal);
     const warn = (text: string): void => log.event('programNotReady', `the program ${text}`);
-    const failure = (await checks.untilReady(timeoutMs, warn)) ?? (await this.#refusal());
+    const failure = (await checks.untilReady(times, warn)) ?? (await this.#refusal());
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
     this.#data?.onReady();
-    this.#ports = new ProgramPorts(token, settings.ports, log, this.#data?.gate);
+    this.#ports = new InstancePorts(token, settings.ports, log, this.#data?.gate);
     log.event('programReady', 'the program is ready');
-    report({ type: 'ready' });
+    onEvent({ type: 'ready' });
     return checks.untilUnhealthy(this.#ports, warn);
+  }
+
+  async #reclaim(signal: AbortSignal): Promise<void> {
+    const { settings, log, onEvent } = this.#parts;
+    // Its clients may find the program through another replica.
+    const timer = setTimeout(() => this.#ports?.cut(), settings.waitTimeoutMs);
+    const isOurs = await this.lock.reclaim(signal);
+    clearTimeout(timer);
+    if (signal.aborted) return;
+    if (!isOurs || !this.#instance!.thaw(this.#deadlineMs())) return onEvent({ type: 'replaced' });
+    log.event('programReady', 'the program continues: no other replica has started it');
+    onEvent({ type: 'continued', tenure: this.lock.hold.fencingToken });
   }
 
   async #refusal(): Promise<Failure | undefined> {
@@ -154,36 +193,19 @@ export class Tenure {
     }
   }
 
-  /**
-   * Each start gets a higher token. A write to the lock's znode succeeds only while the lock is
-   * held, so its zxid lies between the tokens of this holder and the next.
-   */
-  async #newToken(signal: AbortSignal): Promise<number> {
-    const { client, replica } = this.#parts.app;
-    for (;;) {
-      try {
-        return (await client.setData(this.hold.path, replica.name, { signal })).mzxid;
-      } catch {
-        // If the lock is lost, the start is stopped.
-        await delay(PROCESS_LIMITS.renewMs, undefined, { signal });
-      }
-    }
-  }
-
   /** No other instance can follow one that runs alone. */
   #deadlineMs(): number | undefined {
     if (this.#parts.settings.cluster.discovery === undefined) return undefined;
-    const { signal } = this.hold;
-    return monotonicMs() + (signal.aborted ? 0 : this.hold.validForMs) - PROCESS_LIMITS.killMs;
+    const { hold } = this.lock;
+    return monotonicMs() + (hold.signal.aborted ? 0 : hold.validForMs) - PROCESS_LIMITS.marginMs;
   }
 
   readonly #renew = (): void => {
-    const { settings, onEvent } = this.#parts;
     const deadlineMs = this.#deadlineMs();
     this.#instance?.renew(deadlineMs);
-    const noticeMs = settings.leaseMs * PROCESS_LIMITS.noticeShare - PROCESS_LIMITS.killMs;
-    const isNear = deadlineMs !== undefined && deadlineMs - monotonicMs() < noticeMs;
-    if (isNear || this.hold.signal.aborted || this.#instance?.isOverdue)
-      onEvent({ type: 'expiring' });
+    const isOver = this.#instance?.isOverdue ?? (deadlineMs ?? Infinity) <= monotonicMs();
+    if (!isOver && !this.lock.hold.signal.aborted) return;
+    this.#parts.onEvent({ type: 'expiring' });
+    if (this.lock.isReplaced) this.#parts.onEvent({ type: 'replaced' });
   };
 }

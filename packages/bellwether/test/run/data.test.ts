@@ -7,6 +7,7 @@ import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
+  isAlive,
   isFrozen,
   poll,
   SlowDisk,
@@ -182,17 +183,27 @@ describe.skipIf(WHY_NO_RUN)(titled('a replicated folder', WHY_NO_RUN), SLOW, () 
     for (const it of group.all) expect(it.output).not.toContain('dataInterrupted');
   });
 
-  it('keeps it when an outage has ended the lease, and no other replica has taken over', async () => {
+  it('continues with its unsent changes after an outage, and answers only then', async () => {
     await switchTo(a);
-    const { pid } = await a.instance();
+    const instance = await a.instance();
+    const socket = connect(a.ports.tcp, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    let received = '';
+    socket.on('data', (chunk) => (received += String(chunk))).write('before');
+    await once(socket, 'data');
     try {
       for (const it of [b, c]) it.signal('SIGSTOP');
-      await a.said(/event=programLostLease[^]*event=dataStalled/);
+      await expect.poll(() => isFrozen(b.pid!) && isFrozen(c.pid!), WAIT).toBe(true);
+      socket.write('during');
+      await a.said(/event=programLostLease/);
+      expect([read(pathOn(a, 'tcp')), received]).toEqual(['during', 'stored before']);
     } finally {
       for (const it of [b, c]) it.signal('SIGCONT');
     }
-    await a.instance();
-    expect(await get('farewell')).toBe(`a ${pid}`);
+    await expect.poll(() => received, WAIT).toBe('stored beforestored during');
+    expect(await a.instance()).toEqual(instance);
+    await switchTo(b);
+    expect(await get('tcp')).toBe('during');
   });
 
   it("makes the active replica the leader of the folder's group", async () => {
@@ -320,7 +331,7 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
   afterAll(() => group.destroy());
 
   /** Cuts b off between two steps of a change, and lets another replica take over. */
-  async function interrupt(removeB: () => Promise<void>): Promise<number> {
+  async function interrupt(removeB: (pid: number) => Promise<void>): Promise<number> {
     await switchTo(b);
     await untilReady(a, c);
     const { pid } = await b.instance();
@@ -333,15 +344,15 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
       for (const it of [a, c]) it.signal('SIGSTOP');
       await expect.poll(() => isFrozen(a.pid!) && isFrozen(c.pid!), WAIT).toBe(true);
       socket.write('completed');
-      await expect.poll(() => read(pathOn(b, 'farewell')), WAIT).toBe(`b ${pid}`);
-      await removeB();
+      await expect.poll(() => read(pathOn(b, 'tcp')), WAIT).toBe('completed');
+      await removeB(pid);
       // They have not read what waits in their sockets.
       for (const it of [a, c]) await it.kill();
       for (const it of [a, c]) it.start();
       await expect.poll(starts, WAIT).toBeGreaterThan(before);
     } finally {
       socket.destroy();
-      for (const it of group.all) if (it.isRunning) it.signal('SIGCONT');
+      for (const it of group.all) if (it.isRunning) it.signal('SIGCONT', 'main');
     }
     expect(await get('tcp')).toBe('begun');
     const warning = /b was killed, frozen or cut off.*event=dataInterrupted/;
@@ -356,22 +367,21 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
 
   it('keeps a copy of its unsent changes if another replica takes over first', async () => {
     const pid = await interrupt(async () => {
-      b.signal('SIGSTOP');
-      await expect.poll(() => isFrozen(b.pid!), WAIT).toBe(true);
+      await b.said(/the program is frozen/);
+      b.signal('SIGSTOP', 'main');
     });
-    await expect.poll(() => read(pathOn(b, 'farewell')), WAIT).toMatch(/^a /);
-    const warning = /farewell.* kept in (\S+)\. .*event=dataSetAside/;
+    expect(isAlive(pid)).toBe(false);
+    await expect.poll(() => read(pathOn(b, 'tcp')), WAIT).toBe('begun');
+    const warning = /tcp.* kept in (\S+)\. .*event=dataSetAside/;
     await expect.poll(() => b.output, WAIT).toMatch(warning);
-    expect(filesIn(warning.exec(b.output)![1]!)).toEqual({
-      farewell: `b ${pid}`,
-      tcp: 'completed',
-    });
+    expect(filesIn(warning.exec(b.output)![1]!)).toEqual({ tcp: 'completed' });
     await expect.poll(health, WAIT).toMatch(/^healthy/);
   });
 
-  it('keeps such files too if the supervisor is killed while it waits for a majority', async () => {
+  it('keeps the last files of one that has ended if the supervisor is killed in the outage', async () => {
     const stamp = fs.globSync(at('bellwether/*-b/folders.json'))[0]!;
-    const pid = await interrupt(async () => {
+    const pid = await interrupt(async (program) => {
+      process.kill(program, 'SIGTERM');
       const isEnded = () => (JSON.parse(read(stamp)) as { untilMs: number }).untilMs < Date.now();
       await expect.poll(isEnded, WAIT).toBe(true);
       await b.kill();

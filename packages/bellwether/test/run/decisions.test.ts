@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DECISION_LIMITS } from '../../src/run/limits.ts';
+import { DECISION_LIMITS, RUN_DEFAULTS } from '../../src/run/limits.ts';
 import { type Release, World } from './world.ts';
 
 const GOOD: readonly Release[] = ['good', 'good', 'good'];
@@ -146,6 +146,107 @@ describe('a planned move', () => {
   });
 });
 
+describe('a planned move with data', () => {
+  function withLags(...lagsMs: readonly number[]): World {
+    const world = runningOnFirst();
+    world.hasData = true;
+    lagsMs.forEach((lagMs, at) => (world.nodes[at + 1]!.lagMs = lagMs));
+    world.setObstacle(0, false);
+    for (const index of [1, 2]) world.cut(index, 1);
+    return world.run(1_000);
+  }
+
+  it('passes over the preferred standby if that lags', () => {
+    const world = withLags(10, MINUTE_MS);
+    world.signal(0);
+    expect(startsOf(world.run(500))).toEqual([1]);
+  });
+
+  it('keeps the program running until the target of a switchover has the data', () => {
+    const world = withLags(10, 5 * MINUTE_MS);
+    world.switchOver(2);
+    expect(world.run(5 * MINUTE_MS - 100).active?.index).toBe(0);
+    expect(startsOf(world.run(500))).toEqual([2]);
+  });
+
+  it('ends a replica that was told to stop, even if no standby catches up', () => {
+    const world = withLags(60 * MINUTE_MS, 60 * MINUTE_MS);
+    world.signal(0);
+    expect(world.run(DECISION_LIMITS.successorMs - 100).active?.index).toBe(0);
+    expect(world.run(2_000).nodes[0]!.exitCode).toBe(0);
+  });
+});
+
+describe('a program that does not stop, with the default times', () => {
+  function stubborn(): World {
+    const world = new World(['good', 'good']).run(1_000);
+    world.extensions = { moveTimeoutMs: RUN_DEFAULTS.moveTimeoutMs };
+    world.join(2, 'stubborn');
+    world.run(1_000).switchOver(2);
+    expect(world.run(1_000).active?.index).toBe(2);
+    return world;
+  }
+
+  it('gets all the time that a service manager allows, and no more', () => {
+    const world = stubborn();
+    world.signal(2);
+    expect(world.run(84_000).nodes[2]!.hasProgram).toBe(true);
+    expect(world.run(2_000).nodes[2]!.exitCode).toBe(137);
+  });
+
+  it('holds nothing up for longer than the stop timeout if it has failed', () => {
+    const world = stubborn();
+    const [node, { length }] = [world.nodes[2]!, world.starts];
+    world.fail(2);
+    expect([world.run(9_900).starts.length, node.hasProgram]).toEqual([length, true]);
+    expect(world.run(200).starts).toHaveLength(length + 1);
+  });
+});
+
+describe('a program whose lease ends', () => {
+  it.each([10_000, 60 * MINUTE_MS])('continues after an outage of %d ms', (outageMs) => {
+    const world = runningOnFirst();
+    world.outage(outageMs, 4_000);
+    expect(world.run(outageMs).nodes[0]!.decider.standing.stage).toBe('frozen');
+    expect([world.run(MINUTE_MS).active?.index, startsOf(world)]).toEqual([0, []]);
+  });
+
+  it('is killed if another replica has taken over', () => {
+    const world = runningOnFirst();
+    world.cut(0, 10_000);
+    expect(startsOf(world.run(9_000))).toHaveLength(1);
+    expect(world.run(1_100).nodes[0]!.hasProgram).toBe(false);
+  });
+
+  it('is killed if another has taken over, and has ended since', () => {
+    const world = runningOnFirst();
+    world.cut(0, MINUTE_MS);
+    const { index } = world.run(10_000).active!;
+    world.setObstacle(3 - index, true);
+    world.run(100).kill(index);
+    expect(startsOf(world.run(2 * MINUTE_MS))).toEqual([index, 0]);
+  });
+
+  it('is killed at once if its replica is told to stop', () => {
+    const world = runningOnFirst();
+    world.outage(MINUTE_MS);
+    world.run(10_000).signal(0);
+    expect(world.run(1_000).nodes[0]!.isEnded).toBe(true);
+  });
+
+  it('goes on with its planned move', () => {
+    const world = new World(['stubborn', 'stubborn']).run(1_000);
+    const { index, decider } = world.active!;
+    world.switchOver(1 - index);
+    world.run(1_000).outage(MINUTE_MS);
+    expect([world.run(MINUTE_MS + 1_000).starts.length, decider.standing.isSettling]).toEqual([
+      1,
+      true,
+    ]);
+    expect(startsOf(world.run(MINUTE_MS))).toEqual([index, 1 - index]);
+  });
+});
+
 describe('replicas that are stopped one after the other', () => {
   const untilEnded = (world: World, index: number): void => {
     world.signal(index);
@@ -210,7 +311,7 @@ const stepsOf = <Kind extends string>(kinds: readonly Kind[], cutMsMax: number) 
     { maxLength: 40, size: 'max' },
   );
 const anySteps = stepsOf(
-  ['signal', 'kill', 'join', 'join', 'crash', 'cut', 'switch', 'disk', 'data'],
+  ['signal', 'kill', 'join', 'join', 'crash', 'cut', 'outage', 'lag', 'switch', 'disk', 'data'],
   15_000,
 );
 const anyReleases = fc.array(release, { minLength: 2, maxLength: 5 });
@@ -231,13 +332,16 @@ function apply(world: World, { kind, node, release, cutMs, thenMs }: Step): void
   else if (kind === 'join') world.join(index, release);
   else if (kind === 'crash') world.crashProgram(index);
   else if (kind === 'cut') world.cut(index, cutMs);
+  else if (kind === 'outage') world.outage(cutMs, (cutMs % 3) * 4_000);
+  else if (kind === 'lag') [world.hasData, world.nodes[index]!.lagMs] = [true, cutMs];
   else if (kind === 'disk') world.setDiskFull(index, cutMs % 2 === 0);
   else if (kind === 'data') world.setObstacle(index, cutMs % 2 === 0);
   else world.switchOver(index);
   world.run(thenMs);
 }
 
-// The world checks in every step that no second instance starts, and that no replica exits unasked.
+// The world checks in every step that no second instance starts or continues, and that no replica
+// exits unasked.
 describe('under random events', () => {
   it('the program ends up on one replica where it works, and stays there', async () => {
     const property = fc.property(anyWorld, anySteps, (given, steps) => {

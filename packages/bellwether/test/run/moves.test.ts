@@ -10,13 +10,14 @@ import {
   whyNoSlowDisks,
   findFreePortBlock,
   isAlive,
+  isFrozen,
   nodeProcesses,
   SlowDisk,
   SmallDisk,
   titled,
   whyNoMounts,
 } from '@bellwether/testbed';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import {
   call,
   type Options,
@@ -34,6 +35,7 @@ const LONGEST_LEASE = ['--lease', '24s'];
 
 async function started(options?: Options): Promise<Supervisors> {
   const group = await Supervisors.create(options);
+  onTestFailed(() => group.all.forEach((it) => console.error(it.logTail)));
   onTestFinished(() => group.destroy());
   return group.start();
 }
@@ -218,12 +220,62 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
       expect((await standby.instance()).pid).toBeGreaterThan(0);
       await expect.poll(async () => (await standby.instance()).replica, WAIT).not.toBe(active.name);
       expect([instance.pid, daemon].filter(isAlive)).toEqual([]);
+      expect(active.output).not.toContain('got SIGTERM');
       const successor = await standby.instance();
       if (signal === 'SIGSTOP') active.signal('SIGCONT', 'main');
       else await active.restart();
       expect(await active.instance()).toEqual(successor);
     },
   );
+
+  it('is frozen in an outage, and continues with its open request', async () => {
+    const group = await started({ flags: ['--lease', '3s'] });
+    const { instance, active, standby, other } = await group.roles();
+    const held = call(active.ports.http, `/hold?token=${instance.token}`, POST);
+    await active.said(/holding 1/);
+    for (const it of [standby, other]) it.signal('SIGSTOP');
+    await active.said(/programLostLease/);
+    expect(isAlive(instance.pid) && isFrozen(instance.pid)).toBe(true);
+    for (const it of [standby, other]) it.signal('SIGCONT');
+    await active.said(/the program continues/);
+    for (const it of group.all) expect(await it.instance()).toEqual(instance);
+    active.process!.child.kill('SIGUSR2');
+    expect(JSON.parse((await held).body)).toEqual(instance);
+    expect(active.output).not.toContain('got SIGTERM');
+    expect(await group.command('switchover', standby.name)).toMatchObject({ code: 0 });
+  });
+
+  it('continues after the other replicas were killed, and have started again', async () => {
+    const group = await started({ flags: ['--lease', '3s'] });
+    const { instance, active, standby, other } = await group.roles();
+    await Promise.all([standby.kill(), other.kill()]);
+    await active.said(/programLostLease/);
+    standby.start();
+    expect(await standby.instance()).toEqual(instance);
+  });
+
+  it('is killed without running again if its replica is stopped during an outage', async () => {
+    const group = await started({ flags: SHORT_LEASE });
+    const { instance, active, standby, other } = await group.roles();
+    await Promise.all([standby.kill(), other.kill()]);
+    await active.said(/programLostLease/);
+    await active.stop();
+    expect([isAlive(instance.pid), active.exitCode]).toEqual([false, 137]);
+    expect(active.output).not.toContain('got SIGTERM');
+  });
+
+  it('gets more than ten seconds to stop, but not for a client that it waits for', async () => {
+    const environment = { AWAITS_TCP_CLIENTS: '1', STOP_MS: '2000', STOP_CODE: '7' };
+    const group = await started({ environment });
+    const { active, standby } = await group.roles();
+    const client = connect(standby.ports.tcp, '127.0.0.1').on('error', () => undefined);
+    await once(client.resume(), 'data');
+    // A busy client that seems to speak TLS is never told to leave.
+    const timer = setInterval(() => client.write('\x16'), 50);
+    onTestFinished(() => clearInterval(timer));
+    await active.stop();
+    expect([active.exitCode, active.output.includes('programKilled')]).toEqual([7, false]);
+  });
 
   it('comes back with a higher token after all replicas were killed', async () => {
     const group = await started({ flags: SHORT_LEASE });

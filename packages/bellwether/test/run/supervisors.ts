@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   BUILT_COMMAND,
+  type Command,
   findFreePortBlock,
   ManagedProcess,
   poll,
@@ -21,6 +22,7 @@ export const SERVER = [
 export const SECRET = 'the secret of these supervisors';
 export const WAIT = { timeout: 30_000 };
 
+const NAMES = ['a', 'b', 'c'];
 const PORTS_EACH = 6;
 
 /** The answer of the server's default route. */
@@ -73,10 +75,15 @@ export class Supervisor extends ManagedProcess {
       ...options.environment,
     };
     const program = options.program ?? SERVER;
-    super(() => [process.execPath, BUILT_COMMAND, 'run', ...flags, '--', ...program], {
-      name,
-      environment,
-    });
+    const command = (): Command => [
+      process.execPath,
+      BUILT_COMMAND,
+      'run',
+      ...flags,
+      '--',
+      ...program,
+    ];
+    super(() => options.wrap?.(command(), NAMES.indexOf(name)) ?? command(), { name, environment });
     this.args = flags;
     this.ports = { http, tcp, proxy, admin, cluster };
   }
@@ -110,6 +117,8 @@ export interface Options {
   readonly flags?: readonly string[];
   readonly program?: readonly string[];
   readonly environment?: NodeJS.ProcessEnv;
+  /** Changes the command of the supervisor at that place. */
+  readonly wrap?: (command: Command, at: number) => Command;
 }
 
 export class Supervisors {
@@ -119,7 +128,7 @@ export class Supervisors {
   readonly all: readonly Supervisor[];
 
   private constructor(first: number, options: Options) {
-    const names = ['a', 'b', 'c'].slice(0, options.count ?? 3);
+    const names = NAMES.slice(0, options.count ?? 3);
     const firstOf = (at: number): number => first + 3 + at * PORTS_EACH;
     this.programPort = first;
     this.environment = {

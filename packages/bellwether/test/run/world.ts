@@ -1,6 +1,6 @@
 /* A model of several supervisors: real deciders, with a lock, stale views, guards and programs. */
 import { expect } from 'vitest';
-import { Decider } from '../../src/run/decisions/decider.ts';
+import { Decider, type Extensions } from '../../src/run/decisions/decider.ts';
 import type { Effect, RunEvent, View } from '../../src/run/decisions/events.ts';
 import type { Standing } from '../../src/run/decisions/standing.ts';
 
@@ -22,6 +22,14 @@ export class Node {
   /** It may believe that it has the lock after the lock has passed on. */
   tenure: number | undefined;
   hasProgram = false;
+  /** Its program has processes, which do not run. */
+  isFrozen = false;
+  /** The lock's queue has it for the sake of that program. */
+  isReclaiming = false;
+  /** The time that it needs to get the latest data. */
+  lagMs = 0;
+  /** See `ReplicaData`. */
+  currentAt = 0;
   /** Rises with each start and termination, which outdates the events of earlier ones. */
   epoch = 0;
   isStopping = false;
@@ -36,9 +44,14 @@ export class Node {
   readonly id: string;
   readonly release: Release;
 
-  constructor(index: number, id: string, release: Release, isAlone: boolean) {
+  constructor(
+    index: number,
+    id: string,
+    release: Release,
+    more: Extensions & { isAlone: boolean },
+  ) {
     [this.index, this.id, this.release] = [index, id, release];
-    this.decider = new Decider({ ...TIMES, id, isAlone });
+    this.decider = new Decider({ ...TIMES, id, ...more });
   }
 }
 
@@ -47,6 +60,9 @@ export class World {
   readonly starts: Start[] = [];
   nowMs = 0;
   stayingMin = 1;
+  hasData = false;
+  /** For the nodes that join from now on. */
+  extensions: Extensions = {};
   readonly #delayMs: () => number;
   readonly #isAlone: boolean;
   readonly #standings = new Map<Node, Standing>();
@@ -56,6 +72,10 @@ export class World {
   #granted: Node | undefined;
   #tenures = 0;
   #processes = 0;
+  /** The record: the latest tenure that has started or continued the program, and its node. */
+  #record: { readonly tenure: number; readonly node: Node } | undefined;
+  /** Until then, the others wait for the record's node if it is absent. */
+  #returnMs = 0;
   #switchover: View['switchover'];
   #agenda: { readonly atMs: number; readonly action: () => void }[] = [];
 
@@ -73,7 +93,8 @@ export class World {
   run(durationMs: number): this {
     const endMs = this.nowMs + durationMs;
     for (let steps = 0; (this.#agenda[0]?.atMs ?? Infinity) <= endMs; steps++) {
-      if (steps > 100_000) throw new Error('the supervisors never come to rest');
+      // Five replicas that try a bad release by turns take about 15 steps a second.
+      if (steps > 100_000 + durationMs / 100) throw new Error('the supervisors never come to rest');
       const { atMs, action } = this.#agenda.shift()!;
       this.nowMs = atMs;
       action();
@@ -84,7 +105,10 @@ export class World {
 
   join(index: number, release: Release): void {
     if (this.nodes[index]?.isEnded === false) return;
-    const node = new Node(index, `p${(this.#processes += 1)}`, release, this.#isAlone);
+    const node = new Node(index, `p${(this.#processes += 1)}`, release, {
+      ...this.extensions,
+      isAlone: this.#isAlone,
+    });
     this.nodes[index] = node;
     this.#send(node, () => this.#enter(node, node.decider.standing));
   }
@@ -100,7 +124,7 @@ export class World {
   kill(index: number): void {
     const node = this.nodes[index]!;
     if (node.isEnded) return;
-    node.hasProgram = false;
+    node.hasProgram = node.isFrozen = false;
     node.isEnded = true;
     this.#after(1.07 * LEASE_MS, () => this.#expel(node));
   }
@@ -110,16 +134,27 @@ export class World {
     if (node.hasProgram) this.#crash(node);
   }
 
+  /** Its program fails its checks. */
+  fail(index: number): void {
+    this.#step(this.nodes[index]!, { type: 'failed', failure: { message: 'hangs', exitCode: 1 } });
+  }
+
   cut(index: number, durationMs: number): void {
     const node = this.nodes[index]!;
     if (node.isEnded || node.cutSinceMs !== undefined) return;
     node.cutSinceMs = this.nowMs;
     const during = (delayMs: number, action: () => void): void =>
       void (delayMs < durationMs && this.#after(delayMs, action));
-    during((5 / 6) * LEASE_MS, () => this.#step(node, { type: 'expiring' }));
     during(LEASE_MS, () => {
-      if (node.hasProgram) this.#crash(node);
-      const view = { candidates: [], isConnected: false, stayingMin: this.stayingMin };
+      node.isFrozen = node.hasProgram;
+      this.#step(node, { type: 'expiring' });
+      if (node.hasProgram && node.isStopping) this.#crash(node);
+      const view = {
+        candidates: [],
+        isIncomplete: true,
+        isConnected: false,
+        stayingMin: this.stayingMin,
+      };
       this.#step(node, { type: 'view', view });
     });
     during(1.07 * LEASE_MS, () => this.#expel(node));
@@ -128,6 +163,15 @@ export class World {
       for (const action of node.outbox.splice(0)) action();
       this.#enter(node, node.decider.standing);
     });
+  }
+
+  /** Cuts all nodes off. The last holder returns `laterMs` after the others. */
+  outage(durationMs: number, laterMs = 0): void {
+    for (const it of this.nodes)
+      this.cut(it.index, durationMs + (it === this.#record?.node ? laterMs : 0));
+    if (durationMs <= LEASE_MS) return;
+    this.#returnMs = Math.max(this.#returnMs, this.nowMs + durationMs + LEASE_MS);
+    this.#after(durationMs + LEASE_MS, () => this.#broadcast());
   }
 
   setObstacle(index: number, isThere: boolean): void {
@@ -170,6 +214,13 @@ export class World {
         return this.#send(node, () => node.tenure === undefined && this.#dequeue(node));
       case 'start':
         return this.#start(node, effect.timeoutMs);
+      case 'reclaim':
+        expect(node.isFrozen, 'a program runs without its lease').toBe(true);
+        node.isReclaiming = true;
+        return this.#send(node, () => {
+          this.#dequeue(node);
+          if (node.isReclaiming) this.#enqueue(node);
+        });
       case 'drain':
       case 'settle':
         if (node.release === 'stubborn') return;
@@ -177,7 +228,8 @@ export class World {
       case 'terminate':
         node.epoch += 1;
         node.isStopping = true;
-        if (node.release !== 'stubborn' || !node.hasProgram) this.#end(node, 0);
+        node.isReclaiming = false;
+        if (node.release !== 'stubborn' || !node.hasProgram || node.isFrozen) this.#end(node, 0);
         return;
       case 'kill':
         return this.#end(node, 137);
@@ -207,9 +259,10 @@ export class World {
     // The write for the token needs a majority, and the lock.
     this.#send(node, () => {
       if (node.epoch !== epoch || node.isEnded || this.#granted !== node) return;
-      expect(this.nodes.filter((it) => it.hasProgram).map(({ id }) => id)).toEqual([]);
-      node.hasProgram = true;
+      this.#expectNoInstance();
+      [node.hasProgram, node.isFrozen] = [true, false];
       this.starts.push({ node: node.index, atMs: this.nowMs });
+      this.#record = { tenure: node.tenure!, node };
       this.#step(node, { type: 'started', token: this.starts.length });
       const failure = { message: 'was not ready', exitCode: 1, isTimeout: true };
       if (node.release === 'crashes') later(100, () => this.#crash(node));
@@ -217,6 +270,22 @@ export class World {
         later(timeoutMs, () => this.#step(node, { type: 'failed', failure }));
       else later(100, () => node.hasProgram && this.#step(node, { type: 'ready' }));
     });
+  }
+
+  #expectNoInstance(): void {
+    const running = this.nodes.filter((it) => it.hasProgram && !it.isFrozen);
+    expect(running.map(({ id }) => id)).toEqual([]);
+  }
+
+  #continue(node: Node, tenure: number): void {
+    node.isReclaiming = false;
+    if (this.#record?.node !== node) return this.#step(node, { type: 'replaced' });
+    this.#expectNoInstance();
+    expect(this.starts.at(-1)?.node ?? node.index, 'the latest start').toBe(node.index);
+    this.#record = { tenure, node };
+    [node.tenure, node.isFrozen] = [tenure, false];
+    this.#switchover &&= { ...this.#switchover, tenure };
+    this.#step(node, { type: 'continued', tenure });
   }
 
   #crash(node: Node): void {
@@ -249,6 +318,7 @@ export class World {
   #grant(): void {
     const [first] = this.#queue;
     if (this.#granted || !first || first.isEnded || first.cutSinceMs !== undefined) return;
+    if (first.isReclaiming) return this.#continue((this.#granted = first), (this.#tenures += 1));
     if (first.tenure !== undefined) return this.#after(1, () => this.#grant());
     this.#granted = first;
     first.tenure = this.#tenures += 1;
@@ -260,8 +330,17 @@ export class World {
     if (node.isEnded) return;
     if (!this.#members.includes(node)) this.#members.push(node);
     this.#standings.set(node, standing);
+    if (standing.awaitsSuccessor)
+      for (const it of this.nodes) if (it !== node) this.#catchUp(it, standing.tenure!);
     this.#broadcast();
     this.#grant();
+  }
+
+  #catchUp(node: Node, tenure: number): void {
+    this.#after(node.lagMs, () => {
+      node.currentAt = Math.max(node.currentAt, tenure);
+      this.#broadcast();
+    });
   }
 
   /** A request for the lock outlasts its session. */
@@ -277,10 +356,17 @@ export class World {
     for (const node of this.#members) {
       this.#after(this.#delayMs(), () => {
         if (node.cutSinceMs !== undefined) return;
-        const candidates = this.#members.map((it) => ({ ...this.#standings.get(it)!, id: it.id }));
+        const record = this.#record;
+        const candidates = this.#members.map((it) => {
+          const isBehind = this.hasData && it.currentAt !== record?.tenure;
+          return { ...this.#standings.get(it)!, id: it.id, isBehind };
+        });
+        const isAbsent = record !== undefined && !this.#members.includes(record.node);
+        const isIncomplete = isAbsent && this.nowMs < this.#returnMs;
         const [switchover, stayingMin] = [this.#switchover, this.stayingMin];
-        const view = { candidates, switchover, isConnected: true, stayingMin };
+        const view = { candidates, switchover, isIncomplete, isConnected: true, stayingMin };
         this.#step(node, { type: 'view', view });
+        if (node.isFrozen && record?.node !== node) this.#step(node, { type: 'replaced' });
       });
     }
   }

@@ -40,7 +40,12 @@ function timeOptions(): readonly Option[] {
   const waiting = `requests that may wait on one replica (default: ${RUN_DEFAULTS.waitingMax})`;
   return [
     time('--lease', 'silence after which a replica is replaced', leaseMs, 1_000, 24_000),
-    time('--start-timeout', 'time for the program to become ready', startTimeoutMs, 100),
+    time(
+      '--start-timeout',
+      'time for the program to become ready; up to 1h while it works, unless given',
+      startTimeoutMs,
+      100,
+    ),
     time(
       '--unhealthy-after',
       'restart it when its checks fail for this long; 120s for no answer, unless given',
@@ -48,7 +53,11 @@ function timeOptions(): readonly Option[] {
       100,
     ),
     time('--drain-timeout', 'time for its requests to end before a stop', drainTimeoutMs),
-    time('--stop-timeout', 'time between its stop signal and SIGKILL', stopTimeoutMs),
+    time(
+      '--stop-timeout',
+      'time between its stop signal and SIGKILL; up to 85s in a planned stop, unless given',
+      stopTimeoutMs,
+    ),
     time('--wait-timeout', 'time that a request waits for it', RUN_DEFAULTS.waitTimeoutMs),
     new Option('--max-waiting <n>', waiting)
       .argParser((text) => wholeArgument(text, 0, 1_000_000))
@@ -92,7 +101,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
       mappingArgument,
     )
     .option('--ready <path>', 'answers GET while the program is ready and healthy', readyArgument)
-    .option('--trust-proxy <addresses>', 'keep X-Forwarded-For from these', proxiesArgument)
+    .option('--trust-proxy <addresses>', 'keep X-Forwarded- fields from these', proxiesArgument)
     .option('--stop-signal <signal>', 'stops the program (default: SIGTERM)', signalArgument)
     .option('--admin <[host:]port>', 'serve probes, metrics and the dashboard', adminArgument)
     .option('--local', 'start three replicas on this machine, to try it out', false)

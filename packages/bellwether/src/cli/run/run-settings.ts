@@ -9,6 +9,7 @@ import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
 import { stateHomeOf } from '../../common/state-home.ts';
 import { UserError } from '../../common/user-error.ts';
+import type { Extensions } from '../../run/decisions/decider.ts';
 import { RUN_DEFAULTS } from '../../run/limits.ts';
 import type { ForwardedPort, ReadyCheck, RunSettings } from '../../run/settings.ts';
 import { type DataFlags, dataSettingsOf } from './data-flags.ts';
@@ -50,7 +51,7 @@ export function runSettingsOf(
   command: RunSettings['command'],
   flags: RunFlags,
   environment: NodeJS.ProcessEnv,
-): RunSettings {
+): RunSettings & Extensions {
   const { port: ports = [] } = flags;
   const cluster = clusterOf(flags, environment);
   const workingDirectory = logicalDirectory(environment);
@@ -67,10 +68,12 @@ export function runSettingsOf(
     stopSignal: flags.stopSignal ?? 'SIGTERM',
     leaseMs: flags.lease ?? RUN_DEFAULTS.leaseMs,
     startTimeoutMs: flags.startTimeout ?? startTimeoutMs,
+    workingStartMs: flags.startTimeout === undefined ? RUN_DEFAULTS.workingStartMs : undefined,
     unhealthyMs: flags.unhealthyAfter ?? RUN_DEFAULTS.unhealthyMs,
     unansweredMs: flags.unhealthyAfter ?? RUN_DEFAULTS.unansweredMs,
     drainTimeoutMs: flags.drainTimeout ?? RUN_DEFAULTS.drainTimeoutMs,
     stopTimeoutMs: flags.stopTimeout ?? RUN_DEFAULTS.stopTimeoutMs,
+    moveTimeoutMs: flags.stopTimeout === undefined ? RUN_DEFAULTS.moveTimeoutMs : undefined,
     waitTimeoutMs: flags.waitTimeout ?? RUN_DEFAULTS.waitTimeoutMs,
     waitingMax: flags.maxWaiting ?? RUN_DEFAULTS.waitingMax,
     admin: flags.admin,

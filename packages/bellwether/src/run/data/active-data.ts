@@ -26,7 +26,10 @@ export interface ActiveParts {
   readonly data: ProgramData;
   readonly settings: RunSettings;
   readonly log: Logger;
-  readonly hold: Hold;
+  /** A frozen program continues under a new one. */
+  readonly hold: () => Hold;
+  /** Resolves when a frozen program has continued, or never will. */
+  readonly whileFrozen: () => Promise<void>;
   readonly replica: string;
   readonly instance: () => Instance | undefined;
 }
@@ -74,10 +77,11 @@ export class ActiveData {
 
   /** Resolves when what the program has sent so far may go to its clients. */
   readonly gate = async (): Promise<void> => {
-    const { hold, data } = this.#parts;
+    const { whileFrozen, data } = this.#parts;
     const startedMs = performance.now();
     await this.#follower!.untilReplicated();
-    if (!this.#isHeld) throw hold.signal.reason ?? new Error('the lease has ended');
+    if (!this.#isHeld) await whileFrozen();
+    if (!this.#isHeld) throw new Error('the lease has ended');
     data.counts.outputs += 1;
     data.counts.waitedMs += performance.now() - startedMs;
   };
@@ -92,9 +96,11 @@ export class ActiveData {
     const follower = this.#follower;
     if (follower?.isStarted !== true) return;
     const { app, hold } = this.#parts;
-    const isReplaced = (): boolean => replicasOf(app).some((it) => it.tenure! > hold.fencingToken);
+    const isReplaced = (): boolean =>
+      replicasOf(app).some((it) => it.tenure! > hold().fencingToken);
     const mayWait = (): boolean => {
-      const isAdvancing = follower.stalledMs < DATA_LIMITS.stalledMs;
+      const isAdvancing =
+        follower.stalledMs < (this.#isHeld ? this.#patienceMs : DATA_LIMITS.stalledMs);
       if (ending.isLeaving()) return this.#isHeld && isAdvancing;
       return !isReplaced() && (isAdvancing || ending.awaitsMajority());
     };
@@ -122,8 +128,14 @@ export class ActiveData {
   }
 
   get #isHeld(): boolean {
-    const { hold } = this.#parts;
+    const hold = this.#parts.hold();
     return !hold.signal.aborted && hold.validForMs > 0;
+  }
+
+  /** A slow link may need long for one step. A wait for its own disk would hold up the move to another. */
+  get #patienceMs(): number {
+    const { data, settings } = this.#parts;
+    return Math.max(DATA_LIMITS.stalledMs, data.status?.problem ? 0 : settings.waitTimeoutMs);
   }
 
   /**
@@ -164,7 +176,7 @@ export class ActiveData {
     };
     const { version } = data.settings;
     try {
-      const takeover = { token: hold.fencingToken, replica, version, approve };
+      const takeover = { token: hold().fencingToken, replica, version, approve };
       this.#follower = await data.replica.activate({ ...takeover, program: this.#program() });
       this.#version = data.replica.status!.version;
       if (adopted.length > 0)
@@ -213,7 +225,7 @@ export class ActiveData {
   }
 
   #look(): void {
-    const { data, settings, log } = this.#parts;
+    const { data, log } = this.#parts;
     const follower = this.#follower;
     if (follower === undefined) return;
     const isStalled = follower.stalledMs > DATA_LIMITS.stalledMs;
@@ -226,9 +238,8 @@ export class ActiveData {
       log.event('dataStalled', `this replica ${stall.what}; ${advice}`);
     if (!isStalled && data.stall) log.event('dataReady', 'changes are replicated again');
     data.stall = isStalled ? stall : undefined;
-    // Output that waited for this replica's own disk would hold up the move to another.
-    const waitMs = data.status?.problem ? DATA_LIMITS.stalledMs : settings.waitTimeoutMs;
-    if (isStalled && follower.stalledMs > waitMs && !this.#isFlushing)
+    const waitMs = this.#patienceMs;
+    if (follower.stalledMs > waitMs && !this.#isFlushing)
       follower.refuse(new Error(`no change was replicated for ${formatDuration(waitMs)}`));
     this.#inspection.look(follower);
   }

@@ -18,6 +18,7 @@ import { DATA_LIMITS } from '../limits.ts';
 import type { DataSettings, RunSettings } from '../settings.ts';
 import { holderAmong, replicasOf, type RunApp } from '../shared-state.ts';
 import { COPYING, type DataStanding, obstacleOf } from './fitness.ts';
+import { Lag, LAGGING } from './lag.ts';
 import { Offers } from './offers.ts';
 import { Warnings } from './warnings.ts';
 
@@ -32,20 +33,17 @@ export class ProgramData {
   status: FolderStatus | undefined;
   /** A problem of the active replica, for which its clients wait. */
   stall: Obstacle | undefined;
-  /** From the loss of the majority until shortly after its return. */
-  isInOutage = false;
   readonly #app: RunApp;
   readonly #log: Logger;
   readonly #expected: number;
   readonly #offers: Offers;
   readonly #closed = new AbortController();
   #group: AnyGroup | undefined;
+  #lag: Lag | undefined;
   #timer: NodeJS.Timeout | undefined;
   #onChange = (): void => undefined;
   #obstacleSinceMs = performance.now();
   #isAnnounced = false;
-  #lookedMs = Infinity;
-  #outageEndMs = 0;
   /** The tenure whose replica this one has asked to lead the group. */
   #followed: number | undefined;
 
@@ -88,11 +86,22 @@ export class ProgramData {
       attached.onOpened({});
       signal.throwIfAborted();
       this.#group = attached.cluster;
+      this.#lag = new Lag(attached.cluster, this.#look);
       this.replica.start(attached.cluster as FolderGroup);
       this.#look();
     } catch (error) {
       if (!signal.aborted) throw error;
     }
+  }
+
+  /** See `ReplicaData`. */
+  get currentAt(): number {
+    return this.#lag?.currentAt ?? 0;
+  }
+
+  /** Resolves when this replica has all committed changes. Call it only without an obstacle. */
+  untilCurrent(signal: AbortSignal): Promise<void> {
+    return this.#lag!.untilCurrent(signal);
   }
 
   /** Why this replica must not take the program with its folders in that state. */
@@ -121,9 +130,10 @@ export class ProgramData {
 
   readonly #look = (): void => {
     if (this.#closed.signal.aborted) return;
-    this.#watchOutage();
-    if (holderAmong(replicasOf(this.#app))?.stage === 'running') this.replica.discardEdits();
+    const holder = holderAmong(replicasOf(this.#app));
+    if (holder?.stage === 'running') this.replica.discardEdits();
     const status = (this.status = this.#currentStatus());
+    if (status?.isActive === false) this.#lag!.look(holder, this.#app);
     const hasRival = (): boolean =>
       replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);
     if (status?.isActive === false)
@@ -135,22 +145,17 @@ export class ProgramData {
       isChosen: status !== undefined && status.chosen.length > 0,
       node: this.#group?.id,
     };
-    this.obstacle =
-      status === undefined ? COPYING : status.isActive ? undefined : this.judge(status);
+    this.obstacle = this.#obstacleOf(status);
     if (!isDeepStrictEqual(before, this.obstacle)) this.#onObstacle(before);
     this.#announce();
     this.#followProgram();
     this.#onChange();
   };
 
-  /** A process that was paused may have missed one. */
-  #watchOutage(): void {
-    const { returnMs } = DATA_LIMITS;
-    const nowMs = performance.now();
-    if (this.#app.hasNoMajority || nowMs - this.#lookedMs > returnMs)
-      this.#outageEndMs = nowMs + returnMs;
-    this.#lookedMs = nowMs;
-    this.isInOutage = nowMs < this.#outageEndMs;
+  #obstacleOf(status: FolderStatus | undefined): Obstacle | undefined {
+    if (status === undefined) return COPYING;
+    if (status.isActive) return undefined;
+    return this.judge(status) ?? (this.#lag!.isLagging ? LAGGING : undefined);
   }
 
   /** A commit takes one round trip less if the active replica leads. One try per tenure cannot flap. */

@@ -12,7 +12,15 @@ import {
   succession,
 } from './standing.ts';
 
-export interface DeciderSettings {
+/** Each is absent if the user has given the timeout that it extends. */
+export interface Extensions {
+  /** The time for a start that keeps working. */
+  readonly workingStartMs?: number | undefined;
+  /** The time for a planned drain and stop together. */
+  readonly moveTimeoutMs?: number | undefined;
+}
+
+export interface DeciderSettings extends Extensions {
   readonly id: string;
   /** There is no cluster, so an exit costs no vote. */
   readonly isAlone: boolean;
@@ -24,9 +32,25 @@ export interface DeciderSettings {
 type Phase =
   | { readonly name: 'standby'; vacantSinceMs: number | undefined; isQueued: boolean }
   | { readonly name: 'waiting' | 'starting' | 'releasing' | 'exited' }
-  | { readonly name: 'running'; readonly sinceMs: number }
+  | Running
   | Moving
+  | Frozen
   | { readonly name: 'stopping'; readonly cause: Cause; untilMs: number };
+
+interface Running {
+  readonly name: 'running';
+  readonly sinceMs: number;
+  /** Present while a planned move waits for its successor's data. */
+  awaitsSinceMs?: number | undefined;
+}
+
+/** The lease has ended. `before` and its times go on if the program continues. */
+interface Frozen {
+  readonly name: 'frozen';
+  readonly before: Phase;
+  readonly sinceMs: number;
+  readonly deferred: RunEvent[];
+}
 
 /** A planned move begins with a short drain. If that is not enough, it settles, and drains again. */
 interface Moving {
@@ -42,6 +66,7 @@ const STAGES: Readonly<Record<Phase['name'], Stage | undefined>> = {
   waiting: 'waiting',
   starting: 'starting',
   running: 'running',
+  frozen: 'frozen',
   firstDrain: 'draining',
   settling: 'running',
   draining: 'draining',
@@ -53,9 +78,9 @@ const STAGES: Readonly<Record<Phase['name'], Stage | undefined>> = {
 const isMoving = (phase: Phase): phase is Moving =>
   phase.name === 'firstDrain' || phase.name === 'settling' || phase.name === 'draining';
 
-/** From the acquisition of the lock to its release. */
+/** From the acquisition of the lock to its release, across the freezes of its program. */
 interface Tenure {
-  readonly number: number;
+  number: number;
   token?: number | undefined;
   hasStarted: boolean;
   hasRun: boolean;
@@ -67,7 +92,7 @@ interface Tenure {
 /**
  * Decides when one replica takes, restarts and gives up the program. It has no clock and does no
  * I/O. Its safety rests on two rules: the program starts only under the lock, and the lock is
- * released only when no process is left. The guard covers a lock that ends by itself.
+ * released only when no process is left. A lock that ends by itself leaves the program frozen.
  */
 export class Decider {
   readonly #settings: DeciderSettings;
@@ -104,12 +129,14 @@ export class Decider {
   }
 
   get standing(): Standing {
-    const { name } = this.#phase;
+    const phase = this.#phase;
+    const { name } = phase;
     // Announcing a lock that arrived too late would make the successor withdraw in turn.
     const isUnused = name === 'releasing' && !this.#tenure!.hasStarted;
     const isExiting = this.#stop !== 'none' && !this.#isFallback && this.#tenure === undefined;
     return {
       stage: isUnused ? undefined : STAGES[name],
+      awaitsSuccessor: (phase.name === 'running' && phase.awaitsSinceMs !== undefined) || undefined,
       isSettling: name === 'settling',
       hasDiskFault: this.#hasDiskFault,
       obstacle: this.#obstacle,
@@ -139,6 +166,8 @@ export class Decider {
   #record(event: RunEvent): void {
     const phase = this.#phase;
     const isUp = phase.name === 'starting' || phase.name === 'running';
+    if (phase.name === 'frozen' && (event.type === 'ready' || event.type === 'drained'))
+      return void phase.deferred.push(event);
     switch (event.type) {
       case 'view':
         return void (this.#view = event.view);
@@ -155,6 +184,11 @@ export class Decider {
         return this.#onAcquired(event.tenure);
       case 'expiring':
         return void (this.#tenure && (this.#tenure.isExpiring = true));
+      case 'continued':
+        assert(phase.name === 'frozen', 'only a frozen program continues');
+        return this.#onContinued(phase, event.tenure);
+      case 'replaced':
+        return void (phase.name === 'frozen' && this.#terminate({ type: 'expiring' }));
       case 'released':
         assert(phase.name === 'releasing', 'only a release is confirmed');
         this.#tenure = undefined;
@@ -166,7 +200,8 @@ export class Decider {
         this.#hasRun = this.#tenure!.hasRun = true;
         return void (this.#phase = { name: 'running', sinceMs: this.#nowMs });
       case 'failed':
-        if (isMoving(phase)) return this.#terminate(phase.cause);
+        if (phase.name === 'frozen') return this.#terminate({ type: 'expiring' });
+        if (isMoving(phase)) return this.#terminate(phase.cause, this.#settings.stopTimeoutMs);
         return void (isUp && this.#onFailed(event.failure));
       case 'drained':
         if (phase.name === 'settling') return this.#drainAgain(phase);
@@ -203,6 +238,16 @@ export class Decider {
     this.#phase = { name: 'waiting' };
   }
 
+  #onContinued({ before, sinceMs, deferred }: Frozen, tenure: number): void {
+    this.#lastTenure = this.#tenure!.number = tenure;
+    this.#tenure!.isExpiring = false;
+    const frozenMs = this.#nowMs - sinceMs;
+    this.#phase = isMoving(before)
+      ? { ...before, sinceMs: before.sinceMs + frozenMs, untilMs: before.untilMs + frozenMs }
+      : before;
+    for (const event of deferred) this.#record(event);
+  }
+
   #onFailed(failure: Failure): void {
     this.#tenure!.failures += 1;
     this.#failed = { last: failure, count: (this.#failed?.count ?? 0) + 1, atMs: this.#nowMs };
@@ -232,6 +277,8 @@ export class Decider {
   #advance(): void {
     const phase = this.#phase;
     const cause = this.#causeToStop();
+    const isUp = phase.name === 'starting' || phase.name === 'running' || isMoving(phase);
+    if (isUp && cause?.type === 'expiring') return this.#freeze();
     switch (phase.name) {
       case 'standby':
         return this.#advanceStandby(phase);
@@ -245,11 +292,14 @@ export class Decider {
           this.#failed = undefined;
           this.#tenure!.failures = 0;
         }
-        return cause && this.#drain(cause);
+        if (cause !== undefined && !this.#awaitsSuccessor(phase, cause)) return this.#drain(cause);
+        return void (cause ?? (phase.awaitsSinceMs = undefined));
+      case 'frozen':
+        return void (this.#mayContinue() || this.#terminate({ type: 'expiring' }));
       case 'firstDrain':
       case 'settling':
       case 'draining':
-        if (cause?.type === 'expiring' || this.#stop === 'forced') this.#terminate(phase.cause);
+        if (this.#stop === 'forced') this.#terminate(phase.cause);
         else this.#advanceMove(phase);
         return;
       case 'stopping':
@@ -308,8 +358,9 @@ export class Decider {
     const holder = this.#others().find((it) => it.stage !== undefined);
     if (holder === undefined) return false;
     if (this.#isShuttingDown()) return true;
+    const isAbout = holder.isSettling || holder.awaitsSuccessor === true;
     const isEnding =
-      holder.isLeaving && (holder.isSettling || ['draining', 'stopping'].includes(holder.stage!));
+      holder.isLeaving && (isAbout || ['draining', 'stopping'].includes(holder.stage!));
     return isEnding || !this.#isDue(this.#askedMs + DECISION_LIMITS.togetherMs);
   }
 
@@ -328,11 +379,35 @@ export class Decider {
     this.#tenure!.hasStarted = true;
     this.#phase = { name: 'starting' };
     const timeoutMs = this.#settings.startTimeoutMs * 2 ** this.#timeouts;
-    this.#effects.push({ type: 'start', timeoutMs });
+    const workingMs = (this.#settings.workingStartMs ?? 0) * 2 ** this.#timeouts;
+    this.#effects.push({ type: 'start', timeoutMs, workingMs });
+  }
+
+  #freeze(): void {
+    const hasProcess = this.#tenure!.token !== undefined;
+    if (!hasProcess || !this.#mayContinue()) return this.#terminate({ type: 'expiring' });
+    this.#phase = { name: 'frozen', before: this.#phase, sinceMs: this.#nowMs, deferred: [] };
+    this.#effects.push({ type: 'reclaim' });
+  }
+
+  /** The others wait for a frozen program, so its replica must be able to take the lock, and stay. */
+  #mayContinue(): boolean {
+    return this.#stop === 'none' && !this.#hasDiskFault;
+  }
+
+  /** Clients would wait for a successor that has yet to receive the data. */
+  #awaitsSuccessor(phase: Running, { type }: Cause): boolean {
+    if ((type !== 'leaving' && type !== 'switchover') || this.#stop === 'forced') return false;
+    const sinceMs = Math.max((phase.awaitsSinceMs ??= this.#nowMs), this.#askedMs);
+    if (type === 'leaving' && this.#isDue(sinceMs + DECISION_LIMITS.successorMs)) return false;
+    const staying = this.#others().filter((it) => !it.isLeaving);
+    const target = type === 'switchover' ? this.#view!.switchover!.to : undefined;
+    const find = (id?: string) => staying.find((it) => it.id === id);
+    const next = find(target) ?? find(succession(staying)[0]);
+    return (next ? [next] : staying).some((it) => it.isBehind);
   }
 
   #drain(cause: Cause): void {
-    if (cause.type === 'expiring') return this.#terminate(cause);
     // Without a successor, the requests that a further round would admit could only be cut off.
     const name = this.#hasStayingPeer() && cause.type !== 'shutdown' ? 'firstDrain' : 'draining';
     const sinceMs = this.#nowMs;
@@ -347,10 +422,20 @@ export class Decider {
     this.#effects.push({ type: 'drain', cause: phase.cause });
   }
 
-  #terminate(cause: Cause): void {
+  #terminate(cause: Cause, timeoutMs = this.#stopMs(cause)): void {
     this.#hasTakenBack = false;
-    this.#phase = { name: 'stopping', cause, untilMs: this.#nowMs + this.#settings.stopTimeoutMs };
-    this.#effects.push({ type: 'terminate', cause });
+    this.#phase = { name: 'stopping', cause, untilMs: this.#nowMs + timeoutMs };
+    this.#effects.push({ type: 'terminate', cause, timeoutMs });
+  }
+
+  /** A healthy program gets what its drain has left of the time for a move, and at least half. */
+  #stopMs({ type }: Cause): number {
+    const { stopTimeoutMs, moveTimeoutMs } = this.#settings;
+    const isPlanned = type === 'leaving' || type === 'switchover' || type === 'shutdown';
+    if (!isPlanned || moveTimeoutMs === undefined) return stopTimeoutMs;
+    const drainMs = isMoving(this.#phase) ? this.#phase.sinceMs : this.#nowMs;
+    const sinceMs = type === 'leaving' ? this.#askedMs : drainMs;
+    return Math.max(moveTimeoutMs / 2, sinceMs + moveTimeoutMs - this.#nowMs);
   }
 
   #release(cause: Cause | undefined): void {
@@ -370,7 +455,8 @@ export class Decider {
   #rank(): number {
     const { id } = this.#settings;
     const { candidates, switchover } = this.#view!;
-    const own: Candidate = { ...this.standing, id };
+    const { isBehind } = candidates.find((it) => it.id === id) ?? {};
+    const own: Candidate = { ...this.standing, id, isBehind };
     const all = candidates.map((it) => (it.id === id ? own : it));
     return succession(all.includes(own) ? all : [...all, own], switchover?.to).indexOf(id);
   }

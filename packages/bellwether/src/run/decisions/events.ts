@@ -26,8 +26,12 @@ export type RunEvent =
   | { readonly type: 'disk'; readonly hasFault: boolean }
   | { readonly type: 'data'; readonly obstacle: Obstacle | undefined }
   | { readonly type: 'acquired'; readonly tenure: number }
-  /** The lease is about to end, or has ended. */
+  /** The lease has ended, and the program's processes are frozen. */
   | { readonly type: 'expiring' }
+  /** They run again under a new lock, because no other replica has started the program. */
+  | { readonly type: 'continued'; readonly tenure: number }
+  /** They must never run again. */
+  | { readonly type: 'replaced' }
   | { readonly type: 'released' }
   | { readonly type: 'started'; readonly token: number }
   | { readonly type: 'ready' }
@@ -46,6 +50,12 @@ export interface Failure {
   readonly isTimeout?: boolean;
 }
 
+/** The time for a start, and that for one that keeps working. */
+export interface StartTimes {
+  readonly timeoutMs: number;
+  readonly workingMs: number;
+}
+
 /** Why the program is stopped. */
 export type Cause =
   | { readonly type: 'leaving' | 'switchover' | 'diskFault' | 'shutdown' | 'expiring' }
@@ -54,15 +64,17 @@ export type Cause =
 export type Effect =
   /** Queue for the lock, or leave the queue. A lock that arrives nevertheless is reported. */
   | { readonly type: 'acquire' | 'withdraw' }
-  | { readonly type: 'start'; readonly timeoutMs: number }
+  | ({ readonly type: 'start' } & StartTimes)
+  /** Take the lock anew for a frozen program, until `terminate`. It ends in `continued` or `replaced`. */
+  | { readonly type: 'reclaim' }
   /** Report a failure after which the program starts here again. */
   | { readonly type: 'backOff'; readonly delayMs: number }
   /** Hold new requests, and wait for the others. */
   | { readonly type: 'drain'; readonly cause: Cause }
   /** Serve new requests again, and wait for those that have outlasted the drain. */
   | { readonly type: 'settle' }
-  /** Send the stop signal, or cancel a start that has no process yet. */
-  | { readonly type: 'terminate'; readonly cause: Cause }
+  /** Send the stop signal, kill a frozen program, or cancel a start that has no process yet. */
+  | { readonly type: 'terminate'; readonly cause: Cause; readonly timeoutMs: number }
   | { readonly type: 'kill' }
   /** Without a cause, the program has not been started under this lock. */
   | { readonly type: 'release'; readonly cause: Cause | undefined }

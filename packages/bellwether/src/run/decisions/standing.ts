@@ -1,7 +1,7 @@
 /* What the supervisors know of each other, and the order in which they take over. */
 
-/** The state of the program on the replica that has its lock. */
-export type Stage = 'waiting' | 'starting' | 'running' | 'draining' | 'stopping';
+/** The state of the program on the replica that has its lock, or has it frozen without the lock. */
+export type Stage = 'waiting' | 'starting' | 'running' | 'frozen' | 'draining' | 'stopping';
 
 /** A condition of one replica. `what` completes a sentence about that replica. */
 export interface Obstacle {
@@ -17,6 +17,8 @@ export interface Standing {
   /** The fencing token of the lock, and that of the latest start under it. */
   readonly tenure?: number | undefined;
   readonly token?: number | undefined;
+  /** The program serves until a standby has its data, and then moves. */
+  readonly awaitsSuccessor?: boolean | undefined;
   /** The program serves until its long requests have ended, and then moves. */
   readonly isSettling: boolean;
   /** A disk is full, read-only, not responding or no longer mounted. */
@@ -39,6 +41,8 @@ export interface Standing {
 
 export interface Candidate extends Standing {
   readonly id: string;
+  /** It has not shown, since the holder began to hand over, that it has the latest data. */
+  readonly isBehind?: boolean | undefined;
 }
 
 export const isStaying = (it: Standing): boolean => !it.isLeaving || it.isFallback;
@@ -54,7 +58,7 @@ export const cannotStart = (it: Standing): boolean => it.failure !== undefined &
 
 /**
  * The ids of the replicas that may take the program, best first. After the target of a switchover
- * come the sound ones, and then the others by turns.
+ * come the sound ones, those with the latest data first, and then the others by turns.
  *
  * @param candidates oldest first
  */
@@ -63,8 +67,8 @@ export function succession(candidates: readonly Candidate[], target?: string): r
   const isDeploy = candidates.some((it) => it.isLeaving);
   const costOf = (it: Candidate): number => {
     if (it.id === target && !it.isLeaving && !it.hasDiskFault) return -2;
-    if (!isSound(it)) return 1 + it.lastTenure;
-    return it.hasRun && !isDeploy ? -1 : 0;
+    if (!isSound(it)) return 3 + it.lastTenure;
+    return (it.isBehind ? 2 : 0) - (it.hasRun && !isDeploy ? 1 : 0);
   };
   return candidates
     .filter(isAvailable)

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../common/text/duration.ts';
 import { isLoopback } from '../../node/http/origin-rule.ts';
-import type { Failure } from '../decisions/events.ts';
+import type { Failure, StartTimes } from '../decisions/events.ts';
 import type { ProgramPorts } from '../forward/program-ports.ts';
 import { remoteSources } from '../forward/remote-clients.ts';
 import { PROCESS_LIMITS } from '../limits.ts';
@@ -17,6 +17,7 @@ import {
   listeningAddresses,
   whyOutOfReach,
 } from './listening.ts';
+import { WorkMeter } from './work.ts';
 
 /** A check that has failed before the program could answer it. */
 const NOT_LISTENING = 'nothing listens';
@@ -63,31 +64,46 @@ export class Checks {
     this.#stopped = stopped;
   }
 
-  /** Resolves with undefined when the program is ready. */
+  /**
+   * Resolves with undefined when the program is ready.
+   *
+   * @param timeoutMs is repeated while the program works, until the start has taken `workingMs`
+   */
   async untilReady(
-    timeoutMs: number,
+    { timeoutMs, workingMs }: StartTimes,
     onProgress: (text: string) => void,
   ): Promise<Failure | undefined> {
     const { listenPollMs, readyPollMs, portlessMs, progressMs, checkMsMax } = PROCESS_LIMITS;
-    const startMs = performance.now();
+    const instance = this.#instance;
+    const startMs = instance.nowMs;
+    const meter = workingMs > timeoutMs ? new WorkMeter(instance, timeoutMs) : undefined;
     if (this.#port === undefined) await this.#pause(portlessMs);
-    for (let reportMs = progressMs; ;) {
-      const leftMs = startMs + timeoutMs - performance.now();
+    for (let reportMs = progressMs, limitMs = timeoutMs; ;) {
+      const leftMs = startMs + limitMs - instance.nowMs;
+      meter?.count();
       const fault = await this.#check(Math.max(readyPollMs, Math.min(leftMs, checkMsMax)));
       if (fault === undefined) {
-        this.#instance.pids();
+        instance.pids();
         return unreachablePort(this.#settings);
       }
-      const waitedMs = performance.now() - startMs;
-      if (waitedMs >= timeoutMs && fault !== SHORTAGE) {
-        const message = `was not ready after ${formatDuration(timeoutMs)}: ${this.#explain(fault)}`;
+      const waitedMs = instance.nowMs - startMs;
+      if (meter !== undefined) limitMs = Math.min(workingMs, meter.workedMs - startMs + timeoutMs);
+      if (waitedMs >= limitMs && fault !== SHORTAGE) {
+        const idle = meter && limitMs < workingMs ? ' without any work' : '';
+        const time = formatDuration(idle ? timeoutMs : limitMs) + idle;
+        const message = `was not ready after ${time}: ${this.#explain(fault)}`;
         return { message, exitCode: 1, isTimeout: true };
       }
       if (waitedMs >= reportMs) {
         onProgress(`is not ready after ${formatDuration(reportMs)}: ${this.#explain(fault)}`);
         reportMs *= 2;
       }
-      await this.#pause(fault === NOT_LISTENING ? listenPollMs : readyPollMs);
+      const pauseMs = fault === NOT_LISTENING ? listenPollMs : readyPollMs;
+      await this.#pause(pauseMs);
+      // Answering a check is no progress. A longer wait leaves time in which to see any other work.
+      if (meter === undefined || waitedMs < timeoutMs / 10) continue;
+      if (fault !== NOT_LISTENING && !fault.endsWith(NO_ANSWER)) meter.skip();
+      await this.#pause(4 * pauseMs);
     }
   }
 
@@ -98,7 +114,7 @@ export class Checks {
     let firstMs: number | undefined;
     for (;;) {
       await this.#pause(intervalMs);
-      const askedMs = performance.now();
+      const askedMs = this.#instance.nowMs;
       // A slow answer is an answer. The last attempt also covers a pause of this process.
       const leftMs = (firstMs ?? askedMs) + unansweredMs - askedMs;
       const timeoutMs = Math.max(intervalMs, Math.min(leftMs, unansweredMs * 0.8));
@@ -112,7 +128,7 @@ export class Checks {
       }
       const limitMs = fault.endsWith(NO_ANSWER) ? unansweredMs : unhealthyMs;
       if (firstMs === undefined) onWarning(`has failed a health check: ${this.#explain(fault)}`);
-      else if (performance.now() - firstMs >= limitMs) {
+      else if (this.#instance.nowMs - firstMs >= limitMs) {
         const message = `was unhealthy for ${formatDuration(limitMs)}: ${this.#explain(fault)}`;
         return { message, exitCode: 1 };
       }
@@ -132,7 +148,7 @@ export class Checks {
   async #check(timeoutMs: number, isSilent = false): Promise<string | undefined> {
     const { ready, ports } = this.#settings;
     // The kernel accepts connections for a frozen program.
-    const { isFrozen } = this.#instance;
+    const isFrozen = this.#instance.isStopped;
     if (isFrozen && ready === undefined) return FROZEN;
     if (isFrozen) timeoutMs = Math.min(timeoutMs, PROCESS_LIMITS.healthPollMs);
     const http = isSilent ? ports.find(({ kind }) => kind === 'http')?.target : undefined;
@@ -166,8 +182,10 @@ export class Checks {
     return `it listens on ${addresses.join(', ')}, and not on loopback ${port}: ${remedy}`;
   }
 
-  #pause(delayMs: number): Promise<void> {
-    return delay(delayMs, undefined, { signal: this.#stopped });
+  /** A program without its lease gets no check. */
+  async #pause(delayMs: number): Promise<void> {
+    do await delay(delayMs, undefined, { signal: this.#stopped });
+    while (this.#instance.isOverdue);
   }
 }
 

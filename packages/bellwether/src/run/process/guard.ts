@@ -1,9 +1,13 @@
 /*
- * A second process, which kills the program when its supervisor cannot: at once if the supervisor
- * has ended, and at the end of the lease if it is frozen.
+ * A second process, which acts when the supervisor cannot. It kills the program as soon as the
+ * supervisor has ended, and keeps the program frozen from the end of the lease.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { type ProcessTree, processTree, type TreeMarks } from './process-tree.ts';
+import { stopThreadText } from '@bellwether/folder';
+import { PROCESS_LIMITS } from '../limits.ts';
+import { processTable } from './process-table.ts';
+import { processTree, type TreeMarks } from './process-tree.ts';
+import { type TreeControl, treeControl } from './tree-control.ts';
 
 /** Its name in `ps`, which neither `killall node` nor `pkill -f bellwether` matches. */
 const TITLE = 'lease-guard';
@@ -14,33 +18,46 @@ const FAILURES_MAX = 3;
 export interface Order extends TreeMarks {
   /** On `monotonicMs`; absent for a program that runs alone. */
   readonly deadlineMs?: number | undefined;
+  /** Otherwise the program is killed at the deadline. */
+  readonly mayContinue: boolean;
 }
 
 /** The same clock in all processes of a machine, so a message that is delayed extends nothing. */
 export const monotonicMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 /** The guard's program. It runs as text, so it needs no file that a deploy could remove. */
-function guard(tree: ProcessTree, nowMs: () => number): void {
+function guard(control: TreeControl, nowMs: () => number, limits: typeof PROCESS_LIMITS): void {
   let order: Order | undefined;
+  let orderedMs = 0;
   let rest = '';
   let timer: NodeJS.Timeout | undefined;
-  let isOrphan = false;
+  let frozenMs: number | undefined;
+  let mustKill = false;
+  // After a pause of the machine, a newer deadline may be waiting in the pipe.
+  const again = (delayMs: number) => (timer = setTimeout(() => setImmediate(check), delayMs));
   const check = (): void => {
     clearTimeout(timer);
-    const leftMs = isOrphan ? 0 : (order?.deadlineMs ?? Infinity) - nowMs();
-    // After a pause of the machine, a newer deadline may be waiting in the pipe.
-    const again = (delayMs: number) => (timer = setTimeout(() => setImmediate(check), delayMs));
-    if (leftMs > 0) return void (leftMs < Infinity && again(leftMs));
-    if (order !== undefined && tree.signal(order, 'SIGKILL').length > 0) again(10);
+    if (order === undefined) return;
+    const leftMs = mustKill ? 0 : (order.deadlineMs ?? Infinity) - nowMs();
+    if (leftMs > 0) {
+      if (frozenMs !== undefined) control.resume('own');
+      frozenMs = undefined;
+      return void (leftMs < Infinity && again(leftMs));
+    }
+    frozenMs ??= nowMs();
+    const isAbandoned = nowMs() - Math.max(frozenMs, orderedMs) > limits.abandonedMs;
+    mustKill ||= !order.mayContinue || isAbandoned || !control.stop(order, limits.freezeMs);
+    if (!mustKill || control.kill(order).length > 0) again(mustKill ? 10 : limits.frozenPollMs);
   };
   const onData = (text: string): void => {
     const lines = (rest + text).split('\n');
     rest = lines.pop()!;
     if (lines.length > 0) order = JSON.parse(lines.at(-1)!) as Order;
-    check();
+    orderedMs = nowMs();
+    setImmediate(check);
   };
   const onClose = (): void => {
-    isOrphan = true;
+    mustKill = true;
     check();
   };
   // A service manager sends its signals to all processes of a service.
@@ -49,7 +66,10 @@ function guard(tree: ProcessTree, nowMs: () => number): void {
   process.stdin.setEncoding('latin1').on('data', onData).on('close', onClose).on('error', onClose);
 }
 
-const PROGRAM = `(${String(guard)})((${String(processTree)})(require('fs')), ${String(monotonicMs)})`;
+const PROGRAM = `
+  const table = (${String(processTable)})(require('fs'));
+  const control = (${String(treeControl)})(table, (${String(processTree)})(table), ${stopThreadText()});
+  (${String(guard)})(control, ${String(monotonicMs)}, ${JSON.stringify(PROCESS_LIMITS)});`;
 
 /** The supervisor's end. It replaces a guard that was killed. */
 export class Guard {
@@ -72,7 +92,7 @@ export class Guard {
     if (input && input.writableLength === 0) input.write(`${JSON.stringify(order)}\n`);
   }
 
-  /** Call this only when no process of the program is left. */
+  /** Call this only when no process of the program is left, or another guard has taken over. */
   dismiss(): void {
     const child = this.#child;
     this.#child = undefined;

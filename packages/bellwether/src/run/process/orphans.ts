@@ -2,7 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { sleep } from '@bellwether/basics';
+import { stopThread } from '@bellwether/folder';
+import { processTable } from './process-table.ts';
 import { MARK_DESCRIPTOR, processTree } from './process-tree.ts';
+import { treeControl } from './tree-control.ts';
 
 const ATTEMPTS = 100;
 const PAUSE_MS = 10;
@@ -15,39 +18,39 @@ export const newRunId = (): string =>
 
 /** Kills the programs whose supervisor and guard were killed together. Returns their pids. */
 export async function killOrphans(): Promise<readonly number[]> {
+  const table = processTable(fs);
   const pattern = new RegExp(`BELLWETHER_RUN_ID=(${namespace()}-(\\d+)-\\w+)`);
-  const ids = fs.readdirSync('/proc').flatMap((name) => {
-    const [, id, supervisor] = pattern.exec(Number(name) ? environmentOf(name) : '') ?? [];
-    return id === undefined || exists(Number(supervisor)) ? [] : [id];
+  const ids = table.list().flatMap((pid) => {
+    const [, id, supervisor] = pattern.exec(table.read(pid, 'environ')) ?? [];
+    return id === undefined || table.exists(Number(supervisor)) ? [] : [id];
   });
-  // A shell that such a program has opened may have started this supervisor.
+  const killed: number[] = [];
+  for (const id of new Set(ids)) killed.push(...(await killStart(id)));
+  return killed;
+}
+
+/**
+ * Kills a start that has been replaced, if its replica shares this one's ports. That replica may
+ * keep it frozen until it learns of its successor.
+ */
+export async function killReplaced(id: string): Promise<void> {
+  const table = processTable(fs);
+  const [itsNamespace, supervisor = ''] = id.split('-');
+  const isNeighbour = table.linkOf(supervisor, 'ns/net') === table.linkOf('self', 'ns/net');
+  if (itsNamespace === namespace() && isNeighbour) await killStart(id);
+}
+
+async function killStart(id: string): Promise<ReadonlySet<number>> {
   const killed = new Set<number>();
-  for (const id of new Set(ids)) {
-    if (id === process.env['BELLWETHER_RUN_ID']) continue;
-    const tree = processTree(fs);
-    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      const pids = tree.signal({ id, descriptor: MARK_DESCRIPTOR, supervisor: 0 }, 'SIGKILL');
-      if (pids.length === 0) break;
-      for (const pid of pids) killed.add(pid);
-      await sleep(PAUSE_MS);
-    }
+  // A shell that such a program has opened may have started this supervisor.
+  if (id === process.env['BELLWETHER_RUN_ID']) return killed;
+  const table = processTable(fs);
+  const control = treeControl(table, processTree(table), stopThread);
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const pids = control.kill({ id, descriptor: MARK_DESCRIPTOR, supervisor: 0 });
+    if (pids.length === 0) break;
+    for (const pid of pids) killed.add(pid);
+    await sleep(PAUSE_MS);
   }
-  return [...killed];
-}
-
-function environmentOf(pid: string): string {
-  try {
-    return fs.readFileSync(`/proc/${pid}/environ`, 'latin1');
-  } catch {
-    return '';
-  }
-}
-
-/** Also true for another user's process, which /proc may hide. */
-function exists(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
-  }
+  return killed;
 }

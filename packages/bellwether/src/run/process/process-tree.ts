@@ -1,9 +1,7 @@
-import type * as FileSystem from 'node:fs';
+import type { ProcessTable } from './process-table.ts';
 
 /** Above the descriptors that shell scripts and socket activation use. */
 export const MARK_DESCRIPTOR = 19;
-
-type Sighting = readonly [pid: number, started: number];
 
 /** What identifies the processes of one start. */
 export interface TreeMarks {
@@ -18,15 +16,28 @@ export interface TreeMarks {
   readonly seen?: readonly Sighting[] | undefined;
 }
 
+/** Pids are reused. The start time is 0 if /proc has always hidden the process. */
+type Sighting = readonly [pid: number, started: number];
+
+export interface Member {
+  /** Negative for a group whose processes /proc hides. */
+  readonly pid: number;
+  readonly parent: number;
+  readonly group: number;
+  /** Such as T for stopped, or ? if it is hidden. */
+  readonly state: string;
+  readonly started: number;
+}
+
+/** Each list has the living processes, with parents before their children. */
 export interface ProcessTree {
-  /** Returns the pids of all living processes, from a scan of /proc. */
-  find(marks: TreeMarks): number[];
-  /** Those that an earlier scan has found, and their states, such as T for stopped. */
-  known(): { readonly pid: number; readonly parent: number; readonly state: string }[];
-  /** The result of the latest scan. */
-  seen(): Sighting[];
-  /** Returns the pids that it has found. */
-  signal(marks: TreeMarks, signal: NodeJS.Signals): number[];
+  /** Scans /proc. */
+  find(marks: TreeMarks): readonly Member[];
+  /** The same, with older states, and without a scan while no process has begun or ended. */
+  current(marks: TreeMarks): readonly Member[];
+  /** Those of the latest scan that are left, with their present states. */
+  known(): readonly Member[];
+  seen(): readonly Sighting[];
 }
 
 /**
@@ -36,60 +47,62 @@ export interface ProcessTree {
  *
  * The guard runs the text of this function, so it must use nothing from outside.
  */
-export function processTree(fs: typeof FileSystem): ProcessTree {
-  /** The start time of each, because pids are reused. */
-  const found = new Map<number, number>();
+export function processTree(table: ProcessTable): ProcessTree {
+  let found: readonly Member[] = [];
+  let listing: string | undefined;
   let oldest: number | undefined;
-  /** A process may end at any moment, or belong to another user. */
-  const tried = <T>(action: () => T): T | undefined => {
-    try {
-      return action();
-    } catch {
-      return undefined;
-    }
-  };
-  const read = (pid: number, file: string): string =>
-    tried(() => fs.readFileSync(`/proc/${pid}/${file}`, 'latin1')) ?? '';
-  const statOf = (pid: number) => {
-    const text = read(pid, 'stat');
-    // The fields of proc_pid_stat(5) from the third on. The name before them may have any text.
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    const [parent, session, threads, started] = [1, 3, 17, 19].map((at) => Number(fields[at]));
-    const state = fields[0]!;
-    const isAlive = text !== '' && (!'ZX'.includes(state) || threads! > 1);
-    return { pid, state, isAlive, parent: parent!, session, started: started! };
-  };
   const isMarked = (pid: number, { id, descriptor }: TreeMarks): boolean =>
-    tried(() => fs.readlinkSync(`/proc/${pid}/fd/${descriptor}`))?.includes(id) === true ||
-    read(pid, 'environ').includes(`BELLWETHER_RUN_ID=${id}`);
-  const find = (marks: TreeMarks): number[] => {
-    oldest ??= statOf(marks.supervisor).started || 0;
-    for (const [pid, started] of marks.seen ?? []) if (!found.has(pid)) found.set(pid, started);
-    const pids = fs.readdirSync('/proc').map(Number).filter(Boolean);
-    const all = pids.map(statOf).filter((it) => it.isAlive && it.started >= oldest!);
-    const tree = new Set(
-      all.filter(
-        ({ pid, session, started }) =>
-          session === marks.leader || found.get(pid) === started || isMarked(pid, marks),
-      ),
-    );
-    for (const { pid } of tree) for (const it of all) if (it.parent === pid) tree.add(it);
-    found.clear();
-    for (const { pid, started } of tree) found.set(pid, started);
-    return [...found.keys()];
+    table.linkOf(pid, `fd/${descriptor}`).includes(id) ||
+    table.read(pid, 'environ').includes(`BELLWETHER_RUN_ID=${id}`);
+  const isHidden = (pid: number): boolean =>
+    table.mayHide && table.statOf(pid) === undefined && table.exists(pid);
+  const find = (marks: TreeMarks, pids = table.list()): readonly Member[] => {
+    const { leader, seen = [] } = marks;
+    const leaders = leader === undefined ? [] : [leader];
+    oldest ??= table.statOf(marks.supervisor)?.started ?? 0;
+    const earlier = new Map([...seen, ...found.map((it) => [it.pid, it.started] as const)]);
+    const all = pids.flatMap((pid) => table.statOf(pid) ?? []);
+    // The caller and its ancestors may have inherited a mark, and all else may descend from them.
+    const spared = new Set([process.pid]);
+    for (const pid of spared) spared.add(all.find((it) => it.pid === pid)?.parent ?? 1);
+    const young = all.filter((it) => it.isAlive && it.started >= oldest! && !spared.has(it.pid));
+    const tree = new Map<number, Member>();
+    const addHidden = (pid: number, parent: number): void => {
+      if (tree.has(pid) || !isHidden(pid)) return;
+      tree.set(pid, { pid, parent, group: pid, state: '?', started: earlier.get(pid) ?? 0 });
+    };
+    for (const it of young) {
+      const isKnown = [it.started, 0].includes(earlier.get(it.pid)!);
+      if (it.session === leader || isKnown || isMarked(it.pid, marks)) tree.set(it.pid, it);
+    }
+    for (const { pid } of tree.values()) {
+      for (const it of young) if (it.parent === pid) tree.set(it.pid, it);
+      if (table.mayHide) for (const child of table.childrenOf(pid)) addHidden(child, pid);
+    }
+    for (const pid of [...leaders, ...earlier.keys()]) addHidden(Math.abs(pid), 0);
+    for (const group of new Set([...leaders, ...earlier.keys(), ...tree.keys()].map(Math.abs))) {
+      // A signal also reaches a group that has only zombies, which may never be reaped.
+      const isVisible = !isHidden(group) && all.some((it) => it.group === group);
+      if (!isVisible) addHidden(-group, group);
+    }
+    const ordered = [...tree.values()].filter((it) => !tree.has(it.parent));
+    for (const { pid } of ordered)
+      for (const it of tree.values()) if (it.parent === pid) ordered.push(it);
+    listing = pids.join();
+    return (found = ordered);
   };
   return {
     find,
-    seen: () => [...found],
-    known: () =>
-      [...found.keys()].map(statOf).filter((it) => it.isAlive && it.started === found.get(it.pid)),
-    signal(marks, signal) {
-      // A scan takes time. A kill before it would cut the links from children to their parents.
-      if (signal === 'SIGKILL' && marks.leader)
-        tried(() => process.kill(-marks.leader!, 'SIGSTOP'));
-      const pids = find(marks);
-      for (const pid of pids) tried(() => process.kill(pid, signal));
-      return pids;
+    current(marks) {
+      const pids = table.list();
+      return pids.join() === listing && !table.mayHide ? found : find(marks, pids);
     },
+    known: () =>
+      (found = found.flatMap((it) => {
+        const now = table.statOf(it.pid);
+        if (now === undefined) return isHidden(it.pid) ? { ...it, state: '?' } : [];
+        return now.isAlive && [now.started, 0].includes(it.started) ? now : [];
+      })),
+    seen: () => found.map((it) => [it.pid, it.started]),
   };
 }

@@ -94,6 +94,15 @@ const routes = {
     write();
   },
   '/written': (_request, response) => response.end(`${written}`),
+  // Answers with the process group of that many busy workers.
+  '/spin': ({ url }, response) => {
+    const script = `for i in $(seq ${url.split('?')[1]}); do (read go <&3; while :; do :; done) & done; echo $$; wait`;
+    const shell = spawn('sh', ['-c', script], {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'ignore', 'pipe'],
+    });
+    shell.stdout.once('data', (pid) => response.end(pid, () => shell.stdio[3].end()));
+  },
   // The child leaves the session, its parent and the environment, and ignores SIGTERM.
   '/daemon': (_request, response) => {
     const script = `(trap '' TERM; exec env -i setsid sleep 1000 >/dev/null) & echo $!`;
@@ -137,5 +146,7 @@ for (const port of [TCP_PORT, PROXY_PORT].filter(Boolean)) {
 
 process.on('SIGHUP', () => console.log('the server got SIGHUP'));
 process.on('SIGUSR2', () => held.shift().end(JSON.stringify(self)));
-const exit = () => process.exit(Number(process.env.STOP_CODE ?? 0));
+const { STOP_CODE = 0, STOP_MS = 0 } = process.env;
+const exit = () => setTimeout(() => process.exit(Number(STOP_CODE)), Number(STOP_MS));
+process.on('SIGTERM', () => console.log('the server got SIGTERM'));
 process.on('SIGTERM', () => server.close(() => void Promise.allSettled(sessions).then(exit)));

@@ -124,8 +124,10 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     }),
   'the program is frozen': (strike) =>
     strike.whileFrozen(strike.program, () => strike.untilRestarted()),
-  'the program is frozen, and the supervisor is lost': (strike) =>
-    strike.whileFrozen(strike.program, () => strike.loseSupervisor()),
+  'the program is frozen, and the supervisor is lost'(strike, site) {
+    site.signal(strike.program, 'SIGSTOP');
+    return strike.loseSupervisor();
+  },
   async 'the supervisor is lost while it stops the program'(strike, site) {
     const { token } = site.instance;
     site.supervisor(strike.active).signal('SIGTERM', 'main');
@@ -160,6 +162,21 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       site.hosts.flatMap((host) => strike.isolation(host)),
       () => strike.aboutOneLease().then(strike.aboutOneLease),
     ),
+  async 'all links are cut, and the guard or the supervisor of the frozen program is lost'(
+    strike,
+    site,
+  ) {
+    const losses = site.hosts.flatMap((host) =>
+      lossesOf(host, ['everywhere'], { manner: 'dropped', direction: 'all' }),
+    );
+    const guard = await site.guardOn(strike.active);
+    await site.whileCut(losses, async () => {
+      await sleep(2 * LEASE_MS);
+      if (strike.pick(['guard', 'supervisor']) === 'guard') site.signal(guard, 'SIGKILL');
+      else strike.killSupervisor();
+      await strike.aboutOneLease();
+    });
+  },
   'a standby is frozen, and the active supervisor is killed': (strike, site) =>
     strike.freezeSupervisor(() => {
       strike.killSupervisor();

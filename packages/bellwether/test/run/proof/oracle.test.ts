@@ -51,6 +51,8 @@ describe('the oracle of "bellwether run"', () => {
     // What remains neither listens nor writes, so only the flock shows it.
     site.signal(instance.pid, 'SIGKILL');
     await site.untilMovedFrom(active);
-    expect(site.violations).toEqual([expect.stringMatching(/^two instances: .* the flock$/)]);
+    expect(site.violations).toEqual([
+      expect.stringMatching(/^two instances: .* another one running$/),
+    ]);
   });
 });

@@ -11,14 +11,14 @@ interface Written {
 export interface Start extends Written {
   readonly type: 'start';
   readonly pid: number;
-  /** False if a process of an earlier start still held the flock. */
+  /** False if a process of an earlier start was neither frozen nor gone. */
   readonly isAlone: boolean;
 }
 
 /** A line of program.py's ledger. */
 export type Entry =
   | Start
-  | (Written & { readonly type: 'stop' })
+  | (Written & { readonly type: 'stop' | 'continued' })
   | (Written & { readonly type: 'executed'; readonly id: string });
 
 export class Ledger {
@@ -55,7 +55,7 @@ function* ofInstances(entries: readonly Entry[]): Generator<string> {
   for (const entry of entries) {
     const who = `token ${entry.token} on ${entry.replica}`;
     if (entry.type === 'start') {
-      if (!entry.isAlone) yield `two instances: ${who} did not get the flock`;
+      if (!entry.isAlone) yield `two instances: ${who} found another one running`;
       if (latest && entry.token <= latest.token)
         yield `no higher token: ${who}, after ${latest.token}`;
       latest = entry;

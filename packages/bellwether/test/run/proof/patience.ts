@@ -72,6 +72,28 @@ function defineBreaks(siteOf: () => Site): void {
   });
 }
 
+/** The longer ones outlast the sessions too. */
+const OUTAGES: readonly [number, Role, Cut['manner']][] = [
+  [10_000, 'leader', 'dropped'],
+  [10_000, 'follower', 'rejected'],
+  [25_000, 'follower', 'dropped'],
+  [25_000, 'leader', 'rejected'],
+];
+
+function defineOutages(siteOf: () => Site): void {
+  it.each(OUTAGES)('an outage of %d ms restarts nothing on the %s (%s)', async (...row) => {
+    const site = siteOf();
+    const [outageMs, role, manner] = row;
+    await placeOn(site, role);
+    const cut = { manner, direction: 'all' } as const;
+    const losses = site.hosts.flatMap((host) => lossesOf(host, ['everywhere'], cut));
+    const { length } = site.ledger.entries;
+    await expectNoRestart(site, () => site.whileCut(losses, () => sleep(outageMs)));
+    const signals = site.ledger.entries.slice(length).filter((it) => it.type !== 'executed');
+    expect(signals.map((it) => it.type)).toEqual(['continued']);
+  });
+}
+
 function defineDisturbances(siteOf: () => Site): void {
   it('a busy machine restarts nothing', async () => {
     const site = siteOf();
@@ -188,6 +210,7 @@ function defineRelays(siteOf: () => Site): void {
 export function describePatience(layout: Layout): void {
   describeSite('patience', { layout, security: securityOf(layout), flags: FLAGS }, (site) => {
     defineBreaks(site);
+    defineOutages(site);
     defineDisturbances(site);
     defineMoves(site);
     if (layout === 'three replicas') defineRelays(site);

@@ -1,8 +1,9 @@
 """The program of the proof, and its oracle: program.py DIRECTORY PORT.
 
-All processes of one start share one flock on DIRECTORY/lock, which the kernel releases when the
-last of them has ended. So a start that does not get the lock at once is a second instance.
-DIRECTORY/ledger gets a line of JSON for each start, stop signal and executed POST.
+All processes of one start share one flock, which the kernel releases when the
+last of them has ended. Each start has a file of its own for that, in DIRECTORY/locks. So a start is
+a second instance if an earlier one's lock is held by a process that is not frozen.
+DIRECTORY/ledger gets a line of JSON for each start, stop signal, SIGCONT and executed POST.
 """
 
 import fcntl
@@ -21,7 +22,8 @@ REPLICA = os.environ["BELLWETHER_REPLICA"]
 ANSWER_SECONDS = 0.03
 
 ledger = os.open(f"{DIRECTORY}/ledger", os.O_WRONLY | os.O_APPEND)
-lock = os.open(f"{DIRECTORY}/lock", os.O_RDONLY)
+lock = os.open(f"{DIRECTORY}/locks/{TOKEN}", os.O_RDONLY | os.O_CREAT)
+fcntl.flock(lock, fcntl.LOCK_EX)
 os.set_inheritable(lock, True)
 
 
@@ -30,12 +32,38 @@ def record(kind, **fields):
     os.write(ledger, f"{json.dumps(entry)}\n".encode())
 
 
-def take_lock():
+def is_held(path):
+    with open(path) as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            return False
+        except BlockingIOError:
+            return True
+
+
+def runs_with(pid, paths):
+    """True if a process has one of these files open, and has a thread that is not frozen."""
     try:
-        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        return True
-    except BlockingIOError:
+        if os.readlink(f"/proc/{pid}/fd/{lock}") not in paths:
+            return False
+        statuses = [open(f"/proc/{pid}/task/{it}/status").read() for it in os.listdir(f"/proc/{pid}/task")]
+    except OSError:
         return False
+    return not all(map(is_frozen, statuses))
+
+
+def is_frozen(status):
+    """A thread with a pending SIGSTOP or SIGKILL runs no more of its code."""
+    fields = dict(line.split(":\t", 1) for line in status.splitlines() if ":\t" in line)
+    pending = int(fields["SigPnd"], 16) | int(fields["ShdPnd"], 16)
+    ending = 1 << signal.SIGSTOP - 1 | 1 << signal.SIGKILL - 1
+    return fields["State"][0] in "TZX" or pending & ending != 0
+
+
+def is_alone():
+    others = (f"{DIRECTORY}/locks/{it}" for it in os.listdir(f"{DIRECTORY}/locks") if it != f"{TOKEN}")
+    held = set(filter(is_held, others))
+    return not held or not any(runs_with(it, held) for it in os.listdir("/proc") if it.isdigit())
 
 
 def start_child(name, *, leaves_parent, keeps_environment, keeps_descriptors):
@@ -82,11 +110,12 @@ def serve(connection):
             connection.sendall(f"{head}{answer}".encode())
 
 
-record("start", pid=os.getpid(), isAlone=take_lock())
+record("start", pid=os.getpid(), isAlone=is_alone())
 start_child("daemon-no-environment", leaves_parent=True, keeps_environment=False, keeps_descriptors=True)
 start_child("daemon-no-descriptors", leaves_parent=True, keeps_environment=True, keeps_descriptors=False)
 start_child("child-with-neither", leaves_parent=False, keeps_environment=False, keeps_descriptors=False)
 signal.signal(signal.SIGTERM, on_stop)
+signal.signal(signal.SIGCONT, lambda *_: record("continued"))
 # Connections are reset all the time.
 threading.excepthook = lambda it: isinstance(it.exc_value, OSError) or sys.excepthook(*it[:3])
 server = socket.create_server(("127.0.0.1", PORT))

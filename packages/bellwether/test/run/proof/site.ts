@@ -77,7 +77,8 @@ export class Site {
     const deployment = await Deployment.create({ directory, network, environment });
     this.#deployment = deployment;
     fs.copyFileSync(join(import.meta.dirname, 'program.py'), join(directory, 'program.py'));
-    for (const name of ['ledger', 'lock']) fs.writeFileSync(join(directory, name), '');
+    fs.writeFileSync(join(directory, 'ledger'), '');
+    fs.mkdirSync(join(directory, 'locks'));
     for (const host of this.hosts) fs.mkdirSync(join(directory, `state-${host}`));
     deployment.grant(directory);
     const variables = { ...this.#secret, ...(await this.#startWitness()) };

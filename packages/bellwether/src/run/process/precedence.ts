@@ -1,0 +1,69 @@
+/* Keeps the program's load from costing its supervisor, which shares its memory and CPU quota. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { getPriority, totalmem } from 'node:os';
+import { setGroupNiceness } from '@bellwether/folder';
+import { PROCESS_LIMITS } from '../limits.ts';
+
+const OOM_SCORE = '/proc/self/oom_score_adj';
+const OOM_SCORE_MAX = 1_000;
+const NICENESS_MAX = 19;
+
+/**
+ * Calls `spawn` with a raised OOM score, which all processes of the program inherit. Without memory,
+ * the kernel kills the largest process, and that is the supervisor if the program has many workers.
+ * The score counts in thousandths of the memory, and rises no further than it must, because it also
+ * ranks the program against other services. Neither write needs a privilege.
+ */
+export function asFirstVictim<T>(spawn: () => T): T {
+  const own = textOf(OOM_SCORE);
+  const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
+  const added = Math.ceil((OOM_SCORE_MAX * PROCESS_LIMITS.supervisorBytesMax) / memoryBytes);
+  setOomScore(`${Math.min(OOM_SCORE_MAX, Number(own) + added)}`);
+  try {
+    return spawn();
+  } finally {
+    setOomScore(own);
+  }
+}
+
+/**
+ * The threads of a cgroup divide its CPU time evenly, so many workers would leave the supervisor too
+ * little to renew its lease. Niceness changes only that division. Outside such a cgroup, it would
+ * also put the program behind other services.
+ *
+ * @param members finds the processes that have left the group already
+ */
+export function lowerPriority(
+  leader: number,
+  members: () => readonly { readonly group: number }[],
+): void {
+  if (!hasOwnCpuShare()) return;
+  const niceness = Math.min(NICENESS_MAX, getPriority() + PROCESS_LIMITS.niceness);
+  setGroupNiceness(leader, niceness);
+  for (const { group } of members()) setGroupNiceness(group, niceness);
+}
+
+/** True in a cgroup that has the CPU controller. A container sees its own as the root. */
+export function hasOwnCpuShare(): boolean {
+  const groups = textOf('/proc/self/cgroup');
+  const ofVersion1 = /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)/m.exec(groups)?.[1];
+  if (ofVersion1 === undefined)
+    return existsSync(`/sys/fs/cgroup${/^0::(.*)/m.exec(groups)?.[1] ?? ''}/cpu.weight`);
+  return ofVersion1 !== '/' || !existsSync('/sys/fs/cgroup/cpu/release_agent');
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+function setOomScore(score: string): void {
+  try {
+    writeFileSync(OOM_SCORE, score);
+  } catch {
+    // A sandbox may lack the file.
+  }
+}
