@@ -2,6 +2,7 @@ import * as fs from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { onceAborted } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
+import { assert } from './assert.ts';
 import { FolderError } from './errors.ts';
 import { type Begun, Follower } from './follower/follower.ts';
 import type { Program } from './follower/session.ts';
@@ -20,7 +21,8 @@ import { Stamp, type Stop } from './mirror/stamp.ts';
 import { keepUnsent, type Unsent } from './mirror/unsent.ts';
 import type { OnNotice } from './notices.ts';
 import { bytesOfText, native, rootOf, textOfBytes } from './paths.ts';
-import { FolderMachine, type Outcome } from './state/machine.ts';
+import type { Outcome } from './state/folder-state.ts';
+import { FolderMachine } from './state/machine.ts';
 import { encode } from './state/operations.ts';
 import { StoreClosed } from './state/store.ts';
 import { verify } from './verifier.ts';
@@ -178,6 +180,7 @@ export class FolderReplica {
    * @throws FolderError; system errors; the errors of `approve`
    */
   activate(takeover: Takeover): Promise<Follower> {
+    assert(this.#tenure === undefined, 'a tenure begins after the previous one has ended');
     const ended = new AbortController();
     const started = this.#takeOver(takeover, ended.signal);
     this.#tenure = { ended, started: started.catch(() => undefined) };
@@ -336,6 +339,7 @@ export class FolderReplica {
 
   #startMirror(): void {
     this.#edited = undefined;
+    assert(this.#follower === undefined, "the mirror never writes to the program's folders");
     if (this.#mirror !== undefined) return;
     const ownUntilMs = this.#ownUntilMs;
     const { stateDirectory, onNotice, isShared } = this.#options;

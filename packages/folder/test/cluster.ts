@@ -10,7 +10,7 @@ import type { Program } from '../src/follower/session.ts';
 import { FOLDER_LIMITS } from '../src/limits.ts';
 import type { Notice } from '../src/notices.ts';
 import { FolderReplica, type ReplicaOptions } from '../src/replica.ts';
-import type { Outcome } from '../src/state/machine.ts';
+import type { Outcome } from '../src/state/folder-state.ts';
 import { saveFolder } from '../src/state/save-folder.ts';
 
 export const WHY_NO_FOLDERS = whyNoLinux('inotify');
@@ -180,6 +180,7 @@ export class TestCluster {
       const index = ++member.applied;
       outcome = machine.apply(command, { index, term: 1, origin: 1, timeMs: 0 });
       await machine.commit(index);
+      machine.store!.tree.checkInvariants();
     }
     return outcome;
   }

@@ -1,9 +1,10 @@
+import { assert } from '../assert.ts';
 import { FolderError } from '../errors.ts';
 import { Scratch } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { edit, type EditableFiles } from '../state/edit.ts';
 import { type Attributes, blocksIn, type Entry, isSame, slotOf } from '../state/entry.ts';
-import type { Outcome } from '../state/machine.ts';
+import type { Outcome } from '../state/folder-state.ts';
 import { type Edit, encode, inLists, type Operation, sizeOf } from '../state/operations.ts';
 import { type Store, StoreClosed } from '../state/store.ts';
 
@@ -38,6 +39,7 @@ export class Outbox implements EditableFiles {
   #added = { entries: 0, bytes: 0 };
   #sequence = 0;
   #hasDraft = false;
+  #isSending = false;
 
   constructor(store: Store, propose: Propose, session: number) {
     this.#store = store;
@@ -140,6 +142,7 @@ export class Outbox implements EditableFiles {
   async send(version?: number): Promise<void> {
     if (version !== undefined) this.#unsent.push({ type: 'publish', version });
     const session = this.#session;
+    this.#isSending = true;
     const outcomes = Array.from(inLists(this.#unsent, FOLDER_LIMITS.commandBytes), (list) => {
       const first = { type: 'continue', session, sequence: this.#sequence++ } as const;
       const command = encode([first, ...list], this.#scratch.take);
@@ -151,9 +154,11 @@ export class Outbox implements EditableFiles {
     this.#entries.clear();
     this.#unsentBytes = 0;
     this.#added = { entries: 0, bytes: 0 };
-    const results = await Promise.all(outcomes).catch((cause: Error) => {
-      throw new Interrupted(cause.message, { cause });
-    });
+    const results = await Promise.all(outcomes)
+      .finally(() => (this.#isSending = false))
+      .catch((cause: Error) => {
+        throw new Interrupted(cause.message, { cause });
+      });
     this.#scratch.clear();
     if (!results.every((it) => it.isAccepted)) throw new Interrupted('a change was not accepted');
     if (version !== undefined) this.#hasDraft = false;
@@ -168,6 +173,7 @@ export class Outbox implements EditableFiles {
   }
 
   #edit(change: Edit): void {
+    assert(!this.#isSending, 'the draft changes only between two sends');
     edit(this, change);
     this.#unsent.push(change);
     this.#unsentBytes += sizeOf(change);

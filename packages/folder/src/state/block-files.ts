@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { StateDamaged } from '@bellwether/cluster';
 import { flushDirectory, PRIVATE_FILE } from '@bellwether/cluster/internal';
+import { assert } from '../assert.ts';
 import { codeOf } from '../errors.ts';
 import { Scratch } from '../garbage.ts';
 import { BLOCK_BYTES } from '../limits.ts';
@@ -62,6 +63,7 @@ export class BlockFiles {
       used.set(this.#used);
       this.#used = used;
     }
+    assert(slot > 0 && !this.#unwritten.has(slot), 'a slot is written once');
     this.#used[slot] = 1;
     this.#cursor = slot + 1;
     this.added += 1;

@@ -110,6 +110,14 @@ function resized(old: Blocks | undefined, length: number): number[] | Int32Array
 
 const termOf = (block: number, checksum: number): number => Math.imul(checksum, 2 * block + 1);
 
+/** What `sum` must be. */
+export function sumOf(entry: Entry): number {
+  let sum = 0;
+  for (let block = 0; block < blocksIn(entry.size); block++)
+    sum = (sum + termOf(block, checksumOf(entry, block))) | 0;
+  return sum;
+}
+
 /** The runs of blocks in `entry` that are not those of `old`, each of at most `countMax`. */
 export function* changedBlocks(
   old: Entry | undefined,

@@ -5,23 +5,15 @@ import type { CommandContext, CommitContext, DurableStateMachine } from '@bellwe
 import { type DatabaseFacts, PRIVATE_FILE } from '@bellwether/cluster/internal';
 import { isDiskFull, isShortage, unlessGone } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
-import { decode, type Operation } from './operations.ts';
+import type { Outcome } from './folder-state.ts';
+import { decode } from './operations.ts';
 import { Store } from './store.ts';
-import type { Tree } from './tree.ts';
 
 /** The name of the application's group. */
 export const FOLDER_GROUP = 'data';
 
 /** Only informs the readers of the history, and is never flushed. */
 const APPLIED_FILE = 'applied';
-
-/** The replicas compare these, and so their states. */
-export interface Outcome {
-  /** False if another replica has taken over, or an earlier command is missing. */
-  readonly isAccepted: boolean;
-  readonly session: number;
-  readonly digest: number;
-}
 
 /** The replicated folders, as a state machine. A command is an encoded list of operations. */
 export class FolderMachine implements DurableStateMachine<Uint8Array, Outcome> {
@@ -60,14 +52,8 @@ export class FolderMachine implements DurableStateMachine<Uint8Array, Outcome> {
 
   apply(command: Uint8Array, { index }: CommandContext): Outcome {
     const store = this.#store!;
-    const { tree } = store;
     if (store.damage !== undefined) throw store.damage;
-    const operations = decode(command);
-    const next = positionAfter(tree.position, operations[0], index);
-    if (next !== undefined)
-      for (const it of operations) if (it.type !== 'continue') store.apply(it);
-    tree.position = { ...(next ?? tree.position), index };
-    return { isAccepted: next !== undefined, session: tree.position.session, digest: tree.digest };
+    return store.execute(command, index);
   }
 
   /** A full disk is waited for here, because reopening would go back to the last checkpoint. */
@@ -134,15 +120,6 @@ export class FolderMachine implements DurableStateMachine<Uint8Array, Outcome> {
       if (!isDiskFull(error)) throw error;
     }
   }
-}
-
-/** Undefined if the command that begins with `first` must have no effect. */
-function positionAfter(old: Tree['position'], first: Operation | undefined, index: number) {
-  if (first?.type === 'begin' && first.token >= old.token)
-    return { index, token: first.token, session: index, sequence: 0 };
-  const isNext =
-    first?.type === 'continue' && first.session === old.session && first.sequence === old.sequence;
-  return isNext ? { ...old, sequence: old.sequence + 1 } : undefined;
 }
 
 /** The latest entry that the replica with this state has applied, if that is known. */

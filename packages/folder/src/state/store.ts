@@ -1,11 +1,13 @@
 import { StateDamaged } from '@bellwether/cluster';
+import { assert } from '../assert.ts';
 import { isShortage } from '../errors.ts';
 import { limitGarbage, onBuffersUsed } from '../garbage.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
 import { pace } from '../pace.ts';
 import { BlockFiles } from './block-files.ts';
-import { checksumOfBlock, edit, type EditableFiles } from './edit.ts';
-import { type Entry, withAttributes, withBlocks } from './entry.ts';
+import { checksumOfBlock } from './edit.ts';
+import type { Entry } from './entry.ts';
+import { FolderState } from './folder-state.ts';
 import { decode, encode, inLists, type Operation } from './operations.ts';
 import { readTable, TableFile } from './table-file.ts';
 import { Tree } from './tree.ts';
@@ -17,8 +19,7 @@ export class StoreClosed extends Error {}
  * One replica's own copy of the folders, which the program never touches. Changes reach the table
  * only at a checkpoint. After a crash, the log has the rest.
  */
-export class Store implements EditableFiles {
-  readonly tree: Tree;
+export class Store extends FolderState {
   /** Found by any reader. The state machine reports it at its next command. */
   damage: StateDamaged | undefined;
   readonly #blocks: BlockFiles;
@@ -34,7 +35,7 @@ export class Store implements EditableFiles {
   #isClosed = false;
 
   private constructor(tree: Tree, blocks: BlockFiles, table: TableFile) {
-    this.tree = tree;
+    super(tree);
     this.#blocks = blocks;
     this.#table = table;
     this.#written = tree.position;
@@ -70,14 +71,6 @@ export class Store implements EditableFiles {
     return this.#blocks.unwrittenBytes;
   }
 
-  get(path: string): Entry | undefined {
-    return this.tree.get(path);
-  }
-
-  set(path: string, entry: Entry | undefined): void {
-    this.tree.set(path, entry);
-  }
-
   add(block: Buffer): readonly [number, number] {
     return [this.#blocks.add(block), checksumOfBlock(block)];
   }
@@ -100,11 +93,11 @@ export class Store implements EditableFiles {
     return () => this.#pins.delete(entries);
   }
 
-  apply(operation: Operation): void {
-    if (operation.type === 'blocks') throw new Error("the folder's data has misplaced blocks");
-    if ('path' in operation) return void this.#unwritten.push(...edit(this, operation));
-    this.tree.replay(operation);
-    if (operation.type !== 'position') this.#unwritten.push(operation);
+  override apply(operation: Operation): readonly Operation[] {
+    assert(!this.#isClosed, 'a closed store does not change');
+    const operations = super.apply(operation);
+    this.#unwritten.push(...operations);
+    return operations;
   }
 
   /** Writes the blocks, without a flush. After a full disk, it may be called again. */
@@ -135,7 +128,7 @@ export class Store implements EditableFiles {
     const frozen = this.tree.freeze();
     const unpin = this.pin(frozen.entries);
     try {
-      for (const list of inLists(this.#withBytes(frozen.operations()), FOLDER_LIMITS.chunkBytes)) {
+      for (const list of inLists(this.withBytes(frozen.operations()), FOLDER_LIMITS.chunkBytes)) {
         yield encode(list);
         onBuffersUsed(FOLDER_LIMITS.chunkBytes);
         await pace();
@@ -171,26 +164,11 @@ export class Store implements EditableFiles {
       for (const list of lists) yield* decode(list);
       yield { type: 'position', ...position };
     }
+    assert(this.#blocks.unwrittenBytes === 0 || !isExact, 'a checkpoint has all its blocks');
     await this.#blocks.flush();
     await (whole ? this.#table.replace(whole.operations()) : this.#table.append(operations()));
     this.#unsaved = this.#unsaved.slice(lists.length);
     if (free) free();
-  }
-
-  *#withBytes(operations: Iterable<Operation>): Generator<Operation> {
-    let file: Entry | undefined;
-    for (const operation of operations) {
-      if (operation.type === 'put') file = withAttributes(undefined, operation);
-      if (operation.type !== 'blocks') {
-        yield operation;
-        continue;
-      }
-      const { path, first, blocks } = operation;
-      const bytes = Buffer.allocUnsafe((blocks.length / 2) * BLOCK_BYTES);
-      const offset = first * BLOCK_BYTES;
-      this.read(withBlocks(file!, 0, blocks), 0, bytes);
-      yield { type: 'write', path, offset, bytes: bytes.subarray(0, file!.size - offset) };
-    }
   }
 
   #noting(read: () => void): void {

@@ -1,8 +1,9 @@
 import { crc32 } from 'node:zlib';
+import { assert } from '../assert.ts';
 import { BLOCK_BYTES, FOLDER_LIMITS } from '../limits.ts';
-import { PathMap } from '../paths.ts';
+import { parentOf, PathMap } from '../paths.ts';
 import { replay } from './edit.ts';
-import { blocksOf, changedBlocks, type Entry } from './entry.ts';
+import { blocksOf, changedBlocks, type Entry, sumOf } from './entry.ts';
 import type { Operation, Position } from './operations.ts';
 
 /** A state that later operations do not change. */
@@ -96,6 +97,23 @@ export class Tree {
     }
   }
 
+  /** Computes anew what each change keeps up to date. Tests and the simulator call it after each step. */
+  checkInvariants(): void {
+    let [digest, bytes, files] = [0, 0, 0];
+    for (const [path, entry] of this.#draft.all) {
+      const parent = parentOf(path);
+      assert(parent === '' || this.get(parent)?.kind === 'directory', 'a name is in a directory');
+      assert(entry.kind === 'file' || entry.size === 0, 'only a file has bytes');
+      assert(entry.sum === sumOf(entry), "a file's sum covers its blocks");
+      digest = (digest + digestOf(path, entry)) | 0;
+      bytes += entry.size;
+      files += Number(isCounted(entry));
+    }
+    assert(digest === this.digest, 'the digest covers all entries');
+    assert(bytes === this.bytes && files === this.files, 'the totals cover all entries');
+    assert(this.position.session <= this.position.index, 'a session begins at an applied entry');
+  }
+
   freeze(): Frozen {
     const { version, position } = this;
     const [paths, entries] = [[...this.#draft.all.keys()], [...this.#draft.all.values()]];
@@ -117,6 +135,7 @@ export class Tree {
     this.digest = (this.digest - digestOf(path, old) + digestOf(path, entry)) | 0;
     this.bytes += (entry?.size ?? 0) - (old?.size ?? 0);
     this.files += Number(isCounted(entry)) - Number(isCounted(old));
+    assert(this.bytes >= 0 && this.files >= 0, 'the totals count each entry once');
     this.#draft.set(path, entry);
   }
 }
