@@ -1,0 +1,4 @@
+import { describeApplication } from './suite.ts';
+import { wordpress } from './wordpress.ts';
+
+describeApplication(wordpress('aio'));
