@@ -1,6 +1,7 @@
 /* Recognizes the files that the usual databases keep open for writing. */
-import { open, stat } from 'node:fs/promises';
+import { open, readdir, realpath, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 const NAMES = [
   /\/pg_wal\/[\dA-F]{24}$/, // PostgreSQL
@@ -21,6 +22,22 @@ const SIGNATURES = [
   [16, '\xed\xda\x0c\xed'], // bbolt, as in etcd
   [16, '\xde\xc0\xef\xbe'], // LMDB
 ] as const;
+
+/** Where Django, Rails, Prisma, Flask, Laravel and Symfony keep SQLite files, from their project on. */
+const USUAL_DIRECTORIES = ['.', 'db', 'storage', 'prisma', 'instance', 'database', 'var'];
+
+/** Finds databases that are open only during a request, and so escape a look at the descriptors. */
+export async function changedInProject(project: string, sinceMs: number): Promise<string[]> {
+  const changed: string[] = [];
+  for (const directory of USUAL_DIRECTORIES.map((it) => join(project, it))) {
+    const names = await readdir(directory).catch(() => []);
+    for (const name of names.filter((it) => /\.(db|sqlite)3?$/i.test(it))) {
+      const path = await realpath(join(directory, name)).catch(() => '');
+      if (((await stat(path).catch(() => undefined))?.mtimeMs ?? 0) > sinceMs) changed.push(path);
+    }
+  }
+  return changed;
+}
 
 export async function isDatabase(path: string): Promise<boolean> {
   try {

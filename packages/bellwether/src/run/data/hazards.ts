@@ -6,13 +6,15 @@ import { Descriptor, exclusionsOf, type FolderReplica, ofProcess } from '@bellwe
 import { isLoopback } from '../../node/http/origin-rule.ts';
 import { listeningAddresses } from '../process/listening.ts';
 import type { RunSettings } from '../settings.ts';
-import { isDatabase, isScratch } from './database-files.ts';
+import { changedInProject, isDatabase, isScratch } from './database-files.ts';
 
 export interface Hazards {
   /** The program's own addresses for forwarded ports, if other machines can reach them. */
   readonly exposed: readonly string[];
   /** Databases outside the folders that it has open for writing. */
   readonly outside: readonly string[];
+  /** Those in its working directory that have changed since its start, perhaps by another process. */
+  readonly changed: readonly string[];
   /** The names of its Redis servers that have no append-only file open in the folders. */
   readonly volatile: readonly string[];
 }
@@ -24,7 +26,11 @@ const OF_APPEND_ONLY = /\.(aof|base\.rdb)$/;
 /** @param startedMs a temporary directory from after this time is the program's scratch space */
 export async function findHazards(
   pids: readonly number[],
-  { ports, data }: Pick<RunSettings, 'ports' | 'data'>,
+  {
+    ports,
+    data,
+    workingDirectory = '.',
+  }: Partial<RunSettings> & Pick<RunSettings, 'ports' | 'data'>,
   replica: FolderReplica,
   startedMs: number,
 ): Promise<Hazards> {
@@ -55,12 +61,17 @@ export async function findHazards(
   const outside: string[] = [];
   for (const path of written)
     if ((await isDatabase(path)) && !(await isScratch(path, startedMs))) outside.push(path);
+  const changed: string[] = [];
+  for (const path of await changedInProject(workingDirectory, startedMs)) {
+    const isElsewhere = replica.covers(path) === 'outside' && !isExcluded(path);
+    if (isElsewhere && (await isDatabase(path))) changed.push(path);
+  }
   const isExposed = (address: string): boolean => {
     const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!;
     return ports.some(({ target }) => target === Number(port)) && !isLoopback(host);
   };
   const exposed = data!.isShared ? [] : listeningAddresses(links).filter(isExposed);
-  return { exposed, outside, volatile: [...volatile] };
+  return { exposed, outside, changed, volatile: [...volatile] };
 }
 
 /** A bare name matches only the file's own, because one such as `tmp` is meant for the folders. */

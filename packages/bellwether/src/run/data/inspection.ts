@@ -36,7 +36,8 @@ export class Inspection {
 
   /** Resolves with the reason why a program that is ready must get no clients, if there is one. */
   async admit(): Promise<string | undefined> {
-    const [loss] = lossesOf(await this.#inspect());
+    // Another process's database must not keep the program from running.
+    const [loss] = lossesOf({ ...(await this.#inspect()), changed: [] });
     return loss && `is refused, because it ${loss.what}: ${loss.advice}`;
   }
 

@@ -165,8 +165,8 @@ const ofSetAside = ({
 });
 
 /** What a failover would lose. Each `what` completes "the program ...". */
-export const lossesOf = ({ outside, volatile }: Hazards): readonly Obstacle[] => [
-  ...outside.map(ofOutside),
+export const lossesOf = ({ outside, changed, volatile }: Hazards): readonly Obstacle[] => [
+  ...[...outside, ...changed].map(ofOutside),
   ...volatile.map(ofVolatile),
 ];
 
