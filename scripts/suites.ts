@@ -41,13 +41,14 @@ const INTEGRATION = [
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup
-     moving/import node/* plan/plan run/alone run/data run/data-backups run/forwarding run/moves
+     moving/import node/* plan/plan run/alone run/data run/data-backups run/data-safety
+     run/forwarding run/moves run/remote-clients
      security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
      security/following-keys witnesses/options`,
   ),
   ...tests('client', 'servers/*'),
-  ...tests('folder', 'property writers'),
+  ...tests('folder', 'moves property silent-writes simulation writers'),
   ...tests(
     'cluster',
     `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
