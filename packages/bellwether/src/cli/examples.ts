@@ -2,7 +2,7 @@
 export const EXAMPLES: Readonly<Record<string, string>> = {
   dev: 'bellwether dev --nodes 5 --restart',
   serve: 'bellwether serve /etc/bellwether.yaml',
-  run: 'bellwether run --port 8080:3000 --ready /healthz -- npm start',
+  run: 'bellwether run --data ./data --port 8080:3000 --ready /healthz -- npm start',
   switchover: 'bellwether switchover app2 --discovery app1,app2,app3',
   get: 'bellwether get /app/settings --stat',
   ls: 'bellwether ls /app --long',
