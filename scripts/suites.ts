@@ -42,7 +42,7 @@ const INTEGRATION = [
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan run/alone run/data run/data-backups run/data-safety
-     run/forwarding run/moves run/remote-clients
+     run/forwarding run/moves run/processes run/remote-clients server/backup-schedule
      security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
      security/following-keys witnesses/options`,
@@ -56,7 +56,7 @@ const INTEGRATION = [
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
      groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
-     groups/wrong-address
+     groups/slow-link groups/wrong-address
      membership-change
      peer-tls repair/damaged-files repair/full-disk repair/late-voter repair/lost-files
      repair/grown-cluster repair/old-disks repair/rebuild silence-watch tcp-transport`,
@@ -93,7 +93,8 @@ const LONG = [
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
      interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
      interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover
-     e2e/backup-disasters run/applications/* run/proof/* witnesses/real-*`,
+     e2e/backup-disasters e2e/hung-backup-mount run/containment run/lagging run/slow-link
+     run/applications/* run/proof/* witnesses/real-*`,
   ),
   ...tests('client', 'servers/curator'),
   ...tests('cluster', 'backup/library witness/nodes'),
