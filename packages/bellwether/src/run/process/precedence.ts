@@ -49,7 +49,9 @@ export function hasOwnCpuShare(): boolean {
   const ofVersion1 = /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)/m.exec(groups)?.[1];
   if (ofVersion1 === undefined)
     return existsSync(`/sys/fs/cgroup${/^0::(.*)/m.exec(groups)?.[1] ?? ''}/cpu.weight`);
-  return ofVersion1 !== '/' || !existsSync('/sys/fs/cgroup/cpu/release_agent');
+  // Only the machine's root has a release agent.
+  const has = (file: string): boolean => existsSync(`/sys/fs/cgroup/cpu/${file}`);
+  return ofVersion1 !== '/' || (has('cpu.shares') && !has('release_agent'));
 }
 
 function textOf(path: string): string {

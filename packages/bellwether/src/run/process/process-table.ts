@@ -36,9 +36,9 @@ export function processTable(fs: typeof FileSystem) {
     },
     linkOf: (pid: number | string, file: string): string =>
       tried(() => fs.readlinkSync(`/proc/${pid}/${file}`)) ?? '',
-    /** 0 and -1 would mean the caller's group, and every process. */
-    signal: (pid: number, signal: NodeJS.Signals): void =>
-      void (Math.abs(pid) > 1 && tried(() => process.kill(pid, signal))),
+    /** Returns false if it was not sent. 0 and -1 would mean the caller's group, and every process. */
+    signal: (pid: number, signal: NodeJS.Signals): boolean =>
+      Math.abs(pid) > 1 && tried(() => process.kill(pid, signal)) === true,
     /** Undefined if it has been reaped, or is hidden. */
     statOf(pid: number, file = 'stat') {
       const text = read(pid, file);

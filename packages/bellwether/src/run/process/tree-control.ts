@@ -59,7 +59,8 @@ export function treeControl(
         if (state === 'T') halted.add(pid);
         if (state === 'T') continue;
         signalled.add(pid);
-        table.signal(pid, 'SIGSTOP');
+        // Another user's process never stops.
+        if (!table.signal(pid, 'SIGSTOP')) awaited.add(pid);
         const threads = table.threadsOf(pid);
         if (threads.length > 1) for (const thread of threads) stopThread(pid, thread);
       }

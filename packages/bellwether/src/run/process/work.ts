@@ -4,7 +4,8 @@ import type { ProcessTable } from './process-table.ts';
 
 /** USER_HZ is 100 on every architecture that Node.js runs on. */
 const TICK_MS = 10;
-const SAMPLE_MS = 50;
+/** A sample reads /proc, which would slow a start down if it followed each check. */
+const SAMPLES_PER_WINDOW = 400;
 
 export interface Work {
   readonly cpuMs: number;
@@ -47,7 +48,7 @@ export class WorkMeter {
 
   /** Counts the work since the latest sample. */
   count(): void {
-    if (this.#program.nowMs - this.#sampledMs < SAMPLE_MS) return;
+    if (this.#program.nowMs - this.#sampledMs < this.#windowMs / SAMPLES_PER_WINDOW) return;
     const { workShare, workWrittenBytes, workReadBytes } = PROCESS_LIMITS;
     const before = this.#last;
     this.skip();
