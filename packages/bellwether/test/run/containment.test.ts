@@ -70,12 +70,14 @@ describe.skipIf(WHY_NO_QUOTA)(titled("the program's priority", WHY_NO_QUOTA), SL
     const { instance, active, standby } = await (await group.start()).roles();
     const quota = quotas[group.all.indexOf(active)]!;
     const logged = active.output.length;
-    const workers = Number((await call(standby.ports.http, '/spin?300')).body);
+    const hasLost = (): boolean => active.output.slice(logged).includes('programLostLease');
     const { throttled } = quota.periods;
-    await expect.poll(() => quota.periods.throttled - throttled, SLOW).toBeGreaterThan(150);
+    const workers = Number((await call(standby.ports.http, '/spin?100')).body);
+    await expect
+      .poll(() => quota.periods.throttled - throttled > 150 || hasLost(), SLOW)
+      .toBe(true);
     signalProcess(-workers, 'SIGKILL');
-    expect(await standby.instance()).toEqual(instance);
-    expect(active.output.slice(logged)).not.toContain('programLostLease');
+    expect([await standby.instance(), hasLost()]).toEqual([instance, false]);
   });
 
   it.skipIf(hasOwnCpuShare())('is that of any other service outside a cgroup', async () => {
