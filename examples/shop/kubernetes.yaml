@@ -27,14 +27,14 @@ spec:
       automountServiceAccountToken: true
       # The preStop hook, the end of requests and jobs, and the hand-over.
       terminationGracePeriodSeconds: 60
-      # The loss of one machine must not take both replicas with it.
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app: shop }
-          nodeTaintsPolicy: Honor
+      # The loss of one machine must not take both replicas with it. A spread constraint would
+      # allow that while a machine is drained.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app: shop }
       securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
       volumes:
         - { name: run, emptyDir: {} }
@@ -155,3 +155,39 @@ spec:
             matchLabels: { app: shop }
       ports:
         - { port: 7400, endPort: 7401 }
+---
+# A rollout ignores the disruption budget, and would stop a pod while another is down. This makes it
+# wait. The policy and its binding belong to no namespace, so creating them needs an administrator.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: shop-rollout
+spec:
+  paramKind: { apiVersion: policy/v1, kind: PodDisruptionBudget }
+  matchConstraints:
+    objectSelector:
+      matchLabels: { app: shop }
+    resourceRules:
+      - { apiGroups: [''], apiVersions: [v1], resources: [pods], operations: [DELETE] }
+  matchConditions:
+    - name: by-the-statefulset
+      expression: >-
+        request.userInfo.username in ['system:kube-controller-manager',
+        'system:serviceaccount:kube-system:statefulset-controller']
+    - name: pod-is-ready
+      expression: >-
+        !has(oldObject.metadata.deletionTimestamp) && has(oldObject.status.conditions) &&
+        oldObject.status.conditions.exists(it, it.type == 'Ready' && it.status == 'True')
+  validations:
+    - expression: params.status.currentHealthy >= params.status.expectedPods
+      message: another replica is down, so this one must keep running
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: shop-rollout
+spec:
+  policyName: shop-rollout
+  # The budget in the pod's namespace.
+  paramRef: { name: shop, parameterNotFoundAction: Allow }
+  validationActions: [Deny]

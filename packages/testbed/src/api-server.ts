@@ -153,7 +153,8 @@ export class ApiServer {
       const api = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
       const resource = `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
       const query = `fieldValidation=Strict${RBAC_KINDS.includes(kind) ? '' : '&dryRun=All'}`;
-      await this.ask('POST', `${api}/namespaces/${namespace}/${resource}?${query}`, object);
+      const scope = kind.startsWith('ValidatingAdmission') ? '' : `/namespaces/${namespace}`;
+      await this.ask('POST', `${api}${scope}/${resource}?${query}`, object);
     }
     const pod = objects.find(({ apiVersion }) => apiVersion === 'apps/v1')?.spec?.template?.spec;
     return this.#mount(namespace, pod?.serviceAccountName ?? 'default');

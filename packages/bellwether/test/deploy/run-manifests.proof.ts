@@ -22,12 +22,7 @@ it('an API server accepts the manifests of bellwether run', { timeout: 240_000 }
   const account = 'apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: default }\n';
   const files = ['kubernetes-backups.yaml', 'kubernetes-import.yaml', 'kubernetes.yaml'];
   const manifests = [account, ...files.map(runFile)];
-  // The next test creates the objects that belong to no namespace.
-  const namespaced = manifests
-    .join('---\n')
-    .split('---\n')
-    .filter((it) => !it.includes('kind: Validating'));
-  await api.install('shop', namespaced.join('---\n'));
+  await api.install('shop', manifests.join('---\n'));
 
   await api.ask('PATCH', NAMESPACE, { metadata: { labels: RESTRICTED } });
   const objects = parseAllDocuments(manifests.join('---\n')).map((it) => it.toJS() as Manifest);
@@ -51,8 +46,8 @@ interface Pod {
 
 const WAIT = { timeout: 60_000, interval: 200 };
 
-/** A control plane with three machines, on which the test plays the kubelets. */
-async function install(manifest: string) {
+/** A control plane with a machine for each replica, on which the test plays the kubelets. */
+async function install(manifest: string, replicas: number) {
   const directory = scratchDirectory();
   const network = Network.create(1);
   onTestFinished(() => network.destroy());
@@ -79,7 +74,8 @@ async function install(manifest: string) {
     expect
       .poll(() => kubectl('get pdb shop -o jsonpath={.status.currentHealthy}'), WAIT)
       .toBe(`${count}`);
-  await kubectl('delete nodes machine-3 machine-4 machine-5');
+  const spare = [2, 3, 4, 5].filter((it) => it >= replicas).map((it) => `machine-${it}`);
+  await kubectl(`delete nodes ${spare.join(' ')}`);
   await kubectl('label namespace proof pod-security.kubernetes.io/enforce-');
   const shared = { capacity: { storage: '24Gi' }, accessModes: ['ReadWriteMany'] };
   const spec = { ...shared, hostPath: { path: directory } };
@@ -87,16 +83,21 @@ async function install(manifest: string) {
   await kubectl(
     `apply -f ${join(ROOT, 'deploy/run/kubernetes-backups.yaml')} -f ${join(ROOT, manifest)}`,
   );
-  for (const name of ['shop-0', 'shop-1', 'shop-2']) await setReady(name, 'True');
-  await untilHealthy(3);
-  return { kubectl, pods, pod, setReady, untilHealthy };
+  const names = Array.from({ length: replicas }, (_, at) => `shop-${at}`);
+  for (const name of names) await setReady(name, 'True');
+  await untilHealthy(replicas);
+  return { names, kubectl, pods, pod, setReady, untilHealthy };
 }
 
-it.each(['deploy/run/kubernetes.yaml', 'deploy/application/disks/kubernetes.yaml'])(
+it.each([
+  ['deploy/run/kubernetes.yaml', 3],
+  ['deploy/application/disks/kubernetes.yaml', 3],
+  ['examples/shop/kubernetes.yaml', 2],
+])(
   'neither a drain nor a rollout ends the majority of %s',
   { timeout: 240_000 },
-  async (manifest) => {
-    const { kubectl, pods, pod, setReady, untilHealthy } = await install(manifest);
+  async (manifest, replicas) => {
+    const { names, kubectl, pods, pod, setReady, untilHealthy } = await install(manifest, replicas);
     const stopping = async () =>
       (await pods()).filter((it) => it.metadata.deletionTimestamp).map((it) => it.metadata.name);
     const machine = (await pod('shop-0'))!.spec.nodeName!;
@@ -111,7 +112,7 @@ it.each(['deploy/run/kubernetes.yaml', 'deploy/application/disks/kubernetes.yaml
     };
     await expect.poll(placement, WAIT).toBeDefined();
     expect.soft(await placement()).toBe('Unschedulable');
-    await untilHealthy(2);
+    await untilHealthy(replicas - 1);
 
     await kubectl('set image statefulset/shop shop=shop:2');
     const refusals = () => kubectl('get events --field-selector=reason=FailedDelete');
@@ -122,10 +123,10 @@ it.each(['deploy/run/kubernetes.yaml', 'deploy/application/disks/kubernetes.yaml
     await kubectl(`${taint}-`);
     await kubectl(`uncordon ${machine}`);
     await setReady('shop-0', 'True');
-    await expect.poll(stopping, WAIT).toEqual(['shop-2']);
+    await expect.poll(stopping, WAIT).toEqual(names.slice(-1));
     // A restore stops all pods, also while one is down.
     await kubectl('scale statefulset/shop --replicas=0');
-    await kubectl('delete pod shop-2 --force --wait=false');
-    await expect.poll(stopping, WAIT).toEqual(['shop-0', 'shop-1']);
+    await kubectl(`delete pod ${names.at(-1)} --force --wait=false`);
+    await expect.poll(stopping, WAIT).toEqual(names.slice(0, -1));
   },
 );
