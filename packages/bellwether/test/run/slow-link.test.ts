@@ -65,16 +65,11 @@ it.skipIf(WHY_NOT)(
     const variables = Object.entries(clusterOf(network)).map((it) => it.join('='));
     // One of them leads the folder's group, and then both of its links are full.
     for (const host of network.hosts) {
+      const move = [...variables, process.execPath, BUILT_COMMAND, 'switchover', `${host}`];
+      const switchOver = () => runToEnd(network.commandOn(host, ['env', ...move]));
+      // It is refused while that replica still receives the previous write.
       if ((await instanceVia(host)).replica !== `${host}`)
-        await onHost(
-          host,
-          'env',
-          ...variables,
-          process.execPath,
-          BUILT_COMMAND,
-          'switchover',
-          `${host}`,
-        );
+        await expect.poll(switchOver, WAIT).toMatchObject({ code: 0 });
       const before = await instanceVia(host);
       await onHost(host, 'tc', 'qdisc', 'add', 'dev', 'eth0', 'root', ...SLOW);
       const logged = supervisors.map(({ output }) => output.length);
@@ -83,6 +78,8 @@ it.skipIf(WHY_NOT)(
       const news = supervisors.map(({ output }, at) => output.slice(logged[at])).join('\n');
       expect(answer.status, news).toBe(200);
       expect(await instanceVia(host), news).toEqual(before);
+      // A frozen program continues with the same pid.
+      expect(news).not.toContain('event=programLostLease');
       await onHost(host, 'tc', 'qdisc', 'del', 'dev', 'eth0', 'root');
     }
   },
