@@ -1,28 +1,41 @@
-import { createReadStream, rmSync, statSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { basename, join, resolve, sep } from 'node:path';
+import { createReadStream, statSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { ClusterError, isClusterError, type CallOptions } from '@bellwether/cluster';
 import {
   ARCHIVE_LIMITS,
   type CallLink,
   checkPath,
+  chunksOf,
+  factsOf,
+  type FileCalls,
   followLinks,
+  freeBytes,
   historyTag,
   type IncomingCall,
-  unfinishedPath,
-  untilMountResponds,
+  isRegular,
+  isStreamOn,
+  OWN_CALLS,
+  succeeds,
+  targetOf,
+  withMount,
+  writeNewFile,
   writeOutput,
 } from '@bellwether/cluster/internal';
 import { readTag, writeTag } from './files/history-tag.ts';
-import type { Snapshot } from './files/snapshot.ts';
 import { makeStandalone } from './files/standalone.ts';
 import { JOURNAL_SUFFIXES, removeJournals } from './files/journals.ts';
 import type { OpenState } from './machine/open-state.ts';
 import type { Reply, Request } from './remote/messages.ts';
 import { inSteps, readCurrent, type Replica } from './replica.ts';
 
+/** The copy, and twice its rows. As much again stays free for the log and the database. */
+const STAGED_SIZES = 6;
+
 /** The files being written. Two backups to one file would share a temporary file. */
 const targets = new Set<string>();
+/** A database's backups use its room in the data directory in turn. */
+const lastStaged = new WeakMap<object, Promise<void>>();
 
 /** @param dataLogDir the node's option, if it is known */
 export function writeBackup(
@@ -36,9 +49,11 @@ export function writeBackup(
       const dataDir = dataDirOf(replica);
       const timeoutMs = options.timeoutMs ?? majorityMsMax(replica);
       checkPath('the file', file);
-      await untilMountResponds(file, signal);
-      return await withTarget(file, [dataDir, resolve(dataLogDir ?? dataDir)], (target) =>
-        copyTo(target, replica, { signal, timeoutMs }),
+      const directories = [dataDir, resolve(dataLogDir ?? dataDir)];
+      return await withMount(file, signal, (files) =>
+        withTarget(files, file, directories, (target) =>
+          copyTo(target, replica, { signal, timeoutMs, files }),
+        ),
       );
     } catch (cause) {
       throw failureOf(file, cause, replica);
@@ -76,10 +91,10 @@ export function receiveBackup(
   options: CallOptions,
 ): Promise<{ index: number; bytes: number }> {
   return inSteps('the backup', options, (signal) =>
-    withTarget(file, [], async (target) => {
+    withTarget(OWN_CALLS, file, [], async (target) => {
       const verify = async (): Promise<void> => {
         signal.throwIfAborted();
-        removePlaceholder(target);
+        await removePlaceholder(OWN_CALLS, target);
       };
       const request: Request = { type: 'backup' };
       const reply = await link.download(
@@ -96,16 +111,18 @@ export function receiveBackup(
 
 /** @param write returns the index of the state that it has written */
 async function withTarget(
+  files: FileCalls,
   file: string,
   directories: readonly string[],
   write: (target: string) => Promise<number>,
 ): Promise<{ index: number; bytes: number }> {
   checkPath('the file', file);
-  const target = followLinks(resolve(file));
-  checkTarget(file, target, directories);
+  const target = await targetOf(files, resolve(file));
+  await checkTarget(files, file, target, directories);
+  if (targets.has(target)) refuse(file, 'another backup is writing it. Wait for that one');
   targets.add(target);
   const index = await write(target).finally(() => targets.delete(target));
-  return { index, bytes: statSync(target).size };
+  return { index, bytes: (await factsOf(files, target))!.size };
 }
 
 function failureOf(place: string, cause: unknown, replica: Replica | undefined): ClusterError {
@@ -123,36 +140,52 @@ const majorityMsMax = ({ cluster }: Replica): number =>
 /** A state directory is `<dataDir>/durable-state/<group>`. */
 const dataDirOf = ({ machine }: Replica): string => resolve(machine.directory, '..', '..');
 
-function checkTarget(file: string, target: string, directories: readonly string[]): void {
-  const refuse = (why: string): never => {
-    throw new ClusterError('BAD_OPTIONS', `cannot write the backup ${file}: ${why}`);
-  };
+function refuse(file: string, why: string): never {
+  throw new ClusterError('BAD_OPTIONS', `cannot write the backup ${file}: ${why}`);
+}
+
+async function checkTarget(
+  files: FileCalls,
+  file: string,
+  target: string,
+  directories: readonly string[],
+): Promise<void> {
   const inside = directories.find((it) => `${target}${sep}`.startsWith(followLinks(it) + sep));
-  if (inside !== undefined) refuse(`it is in the data directory ${inside}. Choose another place`);
-  const stats = statSync(target, { throwIfNoEntry: false });
-  if (unfinishedPath(file) === undefined || stats?.isFile() === false) {
-    refuse('it is not a regular file. Name a file');
+  if (inside !== undefined)
+    refuse(file, `it is in the data directory ${inside}. Choose another place`);
+  const facts = await factsOf(files, target);
+  if ((await isStreamOn(files, file)) || (facts !== undefined && !isRegular(facts))) {
+    refuse(file, 'it is not a regular file. Name a file');
   }
-  if (targets.has(target)) refuse('another backup is writing it. Wait for that one');
   for (const journal of JOURNAL_SUFFIXES.map((suffix) => target + suffix)) {
-    if ((statSync(journal, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
-    refuse(`SQLite would apply ${journal} to it. Close that database, or choose another name`);
+    if (((await factsOf(files, journal))?.size ?? 0) === 0) continue;
+    refuse(
+      file,
+      `SQLite would apply ${journal} to it. Close that database, or choose another name`,
+    );
   }
+}
+
+interface CopyOptions {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+  readonly files?: FileCalls;
 }
 
 /** @returns the index of the state that was copied */
 async function copyTo(
   target: string,
   replica: Replica,
-  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
+  { signal, timeoutMs, files = OWN_CALLS }: CopyOptions,
 ): Promise<number> {
+  const dataDir = dataDirOf(replica);
+  const isElsewhere = (await deviceOf(files, target)) !== statSync(dataDir).dev;
   const pin = async (state: OpenState) => {
     const index = state.writer.appliedIndex;
     return { store: state.store, index, snapshot: await state.beginSnapshot() };
   };
   const { store, index, snapshot } = await readCurrent(replica, pin, { signal, timeoutMs });
-  const dataDir = dataDirOf(replica);
-  const verify = async (copy: string): Promise<void> => {
+  const finish = async (copy: string): Promise<void> => {
     store.endSnapshot(snapshot);
     await removeJournals(copy);
     try {
@@ -163,30 +196,62 @@ async function copyTo(
     const groupId = Number(basename(replica.machine.directory)) || undefined;
     const tag = historyTag({ dataDir, groupId, identity: replica.cluster.status.history?.id });
     if (tag !== undefined) await writeTag(copy, tag);
-    signal.throwIfAborted();
-    removePlaceholder(target);
+  };
+  const write = (chunks: AsyncIterable<Uint8Array>, onWritten?: typeof finish) => {
+    const verify = async (copy: string): Promise<void> => {
+      await onWritten?.(copy);
+      signal.throwIfAborted();
+      await removePlaceholder(files, target);
+    };
+    return writeOutput(target, chunksUntil(signal, chunks), { readTag, verify, dataDir, files });
   };
   try {
-    await writeOutput(target, chunksUntil(signal, snapshot), { readTag, verify, dataDir });
+    // SQLite runs in this process, so it is kept off a mount that may hang.
+    if (isElsewhere && files !== OWN_CALLS && freeBytes(dataDir) > STAGED_SIZES * snapshot.bytes) {
+      await withStagedFile(replica, async (staged) => {
+        await writeNewFile(staged, chunksUntil(signal, snapshot.chunks()));
+        await finish(staged);
+        await write(chunksOf(OWN_CALLS, staged));
+      });
+    } else await write(snapshot.chunks(), finish);
     return index;
   } finally {
     store.endSnapshot(snapshot);
   }
 }
 
-/** An empty file, as from `mktemp`, would be filled in place, which blocks the event loop. */
-function removePlaceholder(target: string): void {
-  const stats = statSync(target, { throwIfNoEntry: false });
-  if (stats?.size !== 0 || stats.uid !== (process.getuid?.() ?? stats.uid)) return;
-  try {
-    rmSync(target);
-  } catch {
-    // A mount point, or a file in a read-only directory, can only be filled in place.
-  }
+async function deviceOf(files: FileCalls, path: string): Promise<number | undefined> {
+  const facts = await factsOf(files, path);
+  return facts?.dev ?? (path === dirname(path) ? undefined : deviceOf(files, dirname(path)));
 }
 
-async function* chunksUntil(signal: AbortSignal, snapshot: Snapshot): AsyncGenerator<Uint8Array> {
-  for await (const chunk of snapshot.chunks()) {
+/** The next backup deletes what a crash has left here, and so does the removal of the group. */
+async function withStagedFile({ machine }: Replica, use: (file: string) => Promise<void>) {
+  const folder = `${machine.directory}.staged`;
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  const run = async (): Promise<void> => {
+    await remove();
+    await mkdir(folder, { mode: 0o700 });
+    await use(join(folder, 'backup.db')).finally(remove);
+  };
+  const done = (lastStaged.get(machine) ?? Promise.resolve()).then(run, run);
+  lastStaged.set(machine, done);
+  await done;
+}
+
+/** An empty file, as from `mktemp`, would be filled in place, which is not atomic. */
+async function removePlaceholder(files: FileCalls, target: string): Promise<void> {
+  const facts = await factsOf(files, target);
+  if (facts?.size !== 0 || facts.uid !== (process.getuid?.() ?? facts.uid)) return;
+  // A mount point, or a file in a read-only directory, can only be filled in place.
+  await succeeds(files.call('rm', target));
+}
+
+async function* chunksUntil(
+  signal: AbortSignal,
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
     signal.throwIfAborted();
     yield chunk;
   }

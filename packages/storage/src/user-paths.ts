@@ -64,7 +64,7 @@ export function copyOwner(model: string, path: string): boolean {
  * Renames `from` over the existing `file`, keeping its owner and the mode bits in `mask`. Returns
  * false for a file that must be written in place: a mount point, or another user's.
  */
-export function renameOver(from: string, file: string, mask: number): boolean {
+function renameOver(from: string, file: string, mask: number): boolean {
   if (!copyOwner(file, from)) return false;
   try {
     chmodSync(from, statSync(file).mode & mask);

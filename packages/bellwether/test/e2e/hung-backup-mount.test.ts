@@ -1,19 +1,32 @@
 /* The directory of the backups is a FUSE mount that nothing serves, so every call on it hangs. */
 import { execFileSync } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import {
   BUILT_COMMAND,
   findFreePortBlock,
   ServerProcess,
+  SlowDisk,
   titled,
   whyNoSlowDisks,
 } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { call, Supervisors } from '../run/supervisors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
 const WHY_NOT = whyNoSlowDisks();
+const FILE_STORE = fileURLToPath(new URL('../run/programs/file-store.mjs', import.meta.url));
+const SQLITE = new URL('../../dist/sqlite.js', import.meta.url).href;
 const LIBRARY = new URL('../../dist/index.js', import.meta.url).href;
 
 /** Closing the device fails the calls that wait, so that no process is left behind. */
@@ -99,4 +112,89 @@ describe.skipIf(WHY_NOT)(titled('a backup directory that hangs', WHY_NOT), () =>
     await server.end('SIGTERM');
     expect(server.exitCode).toBe(0);
   });
+
+  it(
+    'fails only the backups of supervisors, which start, serve and stop',
+    { timeout: 240_000 },
+    async () => {
+      const backups = hungDirectory();
+      const environment = { UV_THREADPOOL_SIZE: '1' };
+      const group = await Supervisors.create({
+        program: [process.execPath, FILE_STORE],
+        environment,
+      });
+      onTestFinished(() => group.destroy());
+      for (const { name, args } of group.all) {
+        const data = join(group.directory, 'files', name, 'data');
+        mkdirSync(data, { recursive: true });
+        args.push('--data', data, '--backup-dir', backups, '--backup-every', '1s');
+      }
+      const { instance } = await (await group.start()).roles();
+      const output = () => group.all.map((it) => it.process!.output).join('\n');
+      const writeThroughEach = async (): Promise<void> => {
+        for (const it of group.all) {
+          const bytes = Buffer.from(`${performance.now()}`);
+          const { status } = await call(it.ports.http, '/data/file', { method: 'PUT' }, bytes);
+          expect(status, output()).toBe(200);
+          expect(await it.instance(), output()).toEqual(instance);
+        }
+      };
+      while (!/scheduled backup failed.*has not responded/.test(output())) await writeThroughEach();
+      await writeThroughEach();
+      for (const { process: running } of group.all) {
+        await running!.end('SIGTERM');
+        expect(running!.exitCode, running!.output).toBe(0);
+      }
+    },
+  );
+
+  it(
+    'fails only the backups that a program requests, if it hangs in their writes',
+    { timeout: 150_000 },
+    async () => {
+      const [directory, port] = [scratchDirectory(), await findFreePortBlock(2)];
+      // A frozen file system answers every call that changes nothing.
+      const disk = new SlowDisk(tmpdir(), 0);
+      onTestFinished(() => disk.remove());
+      const options = {
+        name: 'shop',
+        discovery: `127.0.0.1:${port}`,
+        port,
+        dataDir: join(directory, 'data'),
+      };
+      const program = join(directory, 'program.mjs');
+      writeFileSync(
+        program,
+        `import { stat } from 'node:fs/promises';
+       import { once } from 'node:events';
+       import { joinCluster } from '${LIBRARY}';
+       import { openDatabase } from '${SQLITE}';
+       const app = await joinCluster(${JSON.stringify(options)});
+       const db = await openDatabase({ app, name: 'orders' });
+       await db.exec('CREATE TABLE counts (count)');
+       const backUp = () =>
+         Promise.allSettled([app.backup('${disk.directory}/app'), db.backup('${disk.directory}/db')]);
+       console.log('saved:', (await backUp()).map((it) => it.reason ?? it.status).join());
+       await once(process.stdin, 'data');
+       process.stdin.destroy();
+       let results;
+       backUp().then((it) => (results = it));
+       while (results === undefined) {
+         await Promise.all([db.exec('INSERT INTO counts VALUES (1)'), stat('.')]);
+         await new Promise((resolve) => setTimeout(resolve, 100));
+       }
+       for (const { reason } of results) console.log(reason.code, reason.message);
+       await app.close();`,
+      );
+      const app = start(program);
+      await app.waitForOutput(/saved:/);
+      expect(app.output).toContain('saved: fulfilled,fulfilled');
+      disk.hang();
+      app.child.stdin!.write('\n');
+      await app.waitForEnd();
+      expect(app.output).toMatch(/BACKUP_FAILED .*app has not responded/);
+      expect(app.output).toMatch(/BACKUP_FAILED .*db has not responded/);
+      expect(app.exitCode).toBe(0);
+    },
+  );
 });

@@ -3,6 +3,7 @@
  * only compares that number with its copy, "version-valid-for". A write to the file changes the tag.
  */
 import { open } from 'node:fs/promises';
+import { headOf, OWN_CALLS } from '@bellwether/cluster/internal';
 
 const COUNTER_AT = 24;
 const VALID_FOR_AT = 92;
@@ -23,12 +24,7 @@ export async function writeTag(file: string, tag: string): Promise<void> {
   }
 }
 
-export async function readTag(file: string): Promise<string | undefined> {
-  const handle = await open(file, 'r');
-  try {
-    const { buffer } = await handle.read(Buffer.alloc(TAG_BYTES), 0, TAG_BYTES, COUNTER_AT);
-    return buffer.readUInt8() >= IS_TAG ? buffer.toString('hex') : undefined;
-  } finally {
-    await handle.close();
-  }
+export async function readTag(file: string, files = OWN_CALLS): Promise<string | undefined> {
+  const tag = (await headOf(files, file, COUNTER_AT + TAG_BYTES)).subarray(COUNTER_AT);
+  return (tag[0] ?? 0) >= IS_TAG ? tag.toString('hex') : undefined;
 }

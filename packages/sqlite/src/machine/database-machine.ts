@@ -244,7 +244,7 @@ export class DatabaseMachine
   }
 
   restore(chunks: AsyncIterable<Uint8Array>, directory: string): Promise<void> {
-    return writeNewFile(join(directory, DATABASE_FILE), chunks);
+    return writeNewFile(join(directory, DATABASE_FILE), chunks).then(() => undefined);
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { backupStoppedNodes } from '@bellwether/cluster';
 import { SmallDisk, titled, whyNoMounts } from '@bellwether/testbed';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Pin } from '../../src/files/pin.ts';
 import { databaseStateMachine } from '../../src/index.ts';
 import { countOf, fileIn, fill, NOTES, open, PATIENT } from '../node/support.ts';
@@ -67,17 +67,28 @@ it('no kind of backup has free pages or deleted rows', async () => {
 
 const noMounts = whyNoMounts();
 
-it.skipIf(noMounts)(titled('a backup succeeds without room to compact it', noMounts), async () => {
-  const directory = temporaryDirectory();
-  const disk = new SmallDisk(directory, 3 * 2 ** 20);
-  onTestFinished(() => disk.remove());
-  const db = await open({
-    dataDir: temporaryDirectory(),
-    migrations: [NOTES, fill('notes', 2000)],
-  });
-  const warned = once(process, 'warning');
+/** Backs a database of 2 MB up to a disk that has no room for a second copy. */
+async function backUpTightly(dataDiskBytes: number): Promise<void> {
+  const [directory, dataDir] = [temporaryDirectory(), temporaryDirectory()];
+  const disks = [new SmallDisk(directory, 3 * 2 ** 20), new SmallDisk(dataDir, dataDiskBytes)];
+  onTestFinished(() => disks.forEach((it) => it.remove()));
+  const migrations = [NOTES, fill('notes', 2000)];
+  const db = await open({ dataDir, migrations, retention: { segmentBytes: 64 * 1024 } });
   await db.backup(join(directory, 'tight.db'));
-  expect(String(await warned)).toContain('could not be compacted');
   expect(readdirSync(directory)).toEqual(['tight.db']);
+  expect(readdirSync(join(dataDir, 'durable-state'))).toHaveLength(1);
   expect(queryFile(join(directory, 'tight.db'), 'SELECT count(*) FROM notes')).toEqual([[2000]]);
+}
+
+it.skipIf(noMounts)(titled('a backup succeeds without room to compact it', noMounts), async () => {
+  const warned = once(process, 'warning');
+  await backUpTightly(12 * 2 ** 20);
+  expect(String(await warned)).toContain('could not be compacted');
+});
+
+it.skipIf(noMounts)(titled('a backup is compacted in the data directory', noMounts), async () => {
+  const emitWarning = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => emitWarning.mockRestore());
+  await backUpTightly(256 * 2 ** 20);
+  expect(emitWarning).not.toHaveBeenCalledWith(expect.anything(), 'DatabaseWarning');
 });

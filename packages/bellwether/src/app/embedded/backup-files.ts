@@ -13,6 +13,7 @@ import {
   saveRunning,
   unpackedFile,
   untilMountResponds,
+  withMount,
   writeOutput,
 } from '@bellwether/cluster/internal';
 import { ZookeeperFileError } from '@bellwether/zookeeper-files';
@@ -78,11 +79,12 @@ export function backupFilesOf(
       return take('schedule', (it) => write('parts' in it ? it : verifiedTree(it.chunks)));
     },
     write: (file) =>
-      take('user', async (backup) => {
-        await untilMountResponds(file);
-        if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir! });
-        else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir });
-      }).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
+      withMount(file, undefined, (files) =>
+        take('user', async (backup) => {
+          if ('parts' in backup) await saveRunning(backup, file, { dataDir: dataDir!, files });
+          else await writeOutput(file, backup.chunks, { readTag: readTreeTag, dataDir, files });
+        }),
+      ).catch((cause: unknown) => fail(`cannot back up to ${file}`, cause)),
     read: (use) =>
       take('user', async (backup) => {
         if (!('parts' in backup)) return use(backup.chunks);

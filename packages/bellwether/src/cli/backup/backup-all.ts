@@ -56,7 +56,11 @@ export async function backUpAll(
     const image = survivors.image('omitted');
     // A server's directory lacks the groups that are placed elsewhere. An application's should not.
     const isPartial = image.manifest.kind === 'app' && image.manifest.missing !== undefined;
-    const saved = await saveAll(image, isPartial ? pathFor(image.manifest, file) : file, progress);
+    const saved = await saveAll(
+      image,
+      isPartial ? await pathFor(image.manifest, file) : file,
+      progress,
+    );
     const from = new Set(survivors.report.groups.flatMap((group) => group.from));
     return { ...reportOf(saved, [...from].join(', '), survivorNotes(survivors.report)), isPartial };
   });
@@ -69,7 +73,7 @@ export async function saveOnline(
   from: string,
   progress: Progress,
 ): Promise<Report> {
-  const saved = await saveAll(image, pathFor(image.manifest, file), progress);
+  const saved = await saveAll(image, await pathFor(image.manifest, file), progress);
   if (saved.missing === undefined) return reportOf(saved, from, []);
   return { ...reportOf(saved, from, [missingText(saved.missing)]), isPartial: true };
 }

@@ -2,10 +2,9 @@
  * ZooKeeper's format has no field for the tag of a history. It is therefore the first entry of the
  * ACL table, to which no znode refers, and which ZooKeeper discards when it loads the file.
  */
-import { historyTag } from '@bellwether/cluster/internal';
+import { historyTag, OWN_CALLS, unpackedFile } from '@bellwether/cluster/internal';
 import type { Acl } from '@bellwether/protocol';
 import type { Replica } from '../../node/replica.ts';
-import { unpacked } from './file-content.ts';
 
 const SCHEME = 'bellwether-history';
 const TAG = new RegExp(`${SCHEME}.{4}([0-9a-f]{8})`, 's');
@@ -22,10 +21,10 @@ export function tagOfReplica({ settings, status }: Replica): string | undefined 
   return historyTag({ dataDir, groupId, identity });
 }
 
-/** Reads only the beginning of the file. @throws ZookeeperFileError; system errors */
-export async function readTreeTag(path: string): Promise<string | undefined> {
+/** Reads only the beginning of the file. @throws ClusterError; system errors */
+export async function readTreeTag(path: string, files = OWN_CALLS): Promise<string | undefined> {
   let start = Buffer.alloc(0);
-  for await (const chunk of unpacked({ path, bytes: 0 }, () => undefined)) {
+  for await (const chunk of unpackedFile(path, files)) {
     start = Buffer.concat([start, chunk]);
     if (start.length < SESSIONS_AT) continue;
     if (start.toString('latin1', 0, 4) !== 'ZKSN') return undefined;

@@ -31,11 +31,22 @@ export * from '../../service/backup/new-cluster.ts';
 export * from '../../service/backup/online-parts.ts';
 export { historyTag, tagOf } from '../../service/backup/other-history.ts';
 export {
+  isStreamOn,
   unfinishedPath,
-  writeNewFile,
   writeOutput,
   type Written,
 } from '../../service/backup/output.ts';
+export { writeNewFile } from '../../service/backup/new-file.ts';
+export {
+  chunksOf,
+  factsOf,
+  type FileCalls,
+  headOf,
+  isRegular,
+  OWN_CALLS,
+  succeeds,
+  targetOf,
+} from '../../service/backup/file-calls.ts';
 export { PeerStreamError, PeerStreams } from '../../service/backup/peer-streams.ts';
 export { GroupBackups, saveRunning } from './running-node.ts';
 export { writeRecovered } from './recovery.ts';
@@ -43,6 +54,7 @@ export { checkIsNotInnerFolder, checkIsNotJournal } from '../../service/backup/s
 export { Survivors } from './survivors.ts';
 export { areOfOneHistory } from '../../service/backup/one-history.ts';
 export {
+  freeBytes,
   hasRoomLike,
   isWritable,
   temporaryDirectoryOr,
@@ -58,5 +70,5 @@ export * from '../../service/backup/settings.ts';
 export type { BackupStatus } from '../../service/backup/schedule/backup-record.ts';
 export { BackupSchedule } from '../../service/backup/schedule/backup-schedule.ts';
 export type { BackupSource } from '../../service/backup/schedule/backup-source.ts';
-export { untilMountResponds } from '../../service/backup/mount-process.ts';
+export { untilMountResponds, withMount } from '../../service/backup/mount-process.ts';
 export { lastBackupDirectory } from '../../service/backup/schedule/backup-store.ts';

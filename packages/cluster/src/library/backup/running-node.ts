@@ -6,8 +6,9 @@ import { withTimeout } from '../../service/call-timeout.ts';
 import { ClusterError, isClusterError } from '../../shared/errors.ts';
 import { type Catalogue, type GroupRecord, isUnused } from '../../service/groups/catalogue.ts';
 import { participants } from '../../shared/membership/members.ts';
-import { pathFor, saveArchive } from '../../service/backup/archive-file.ts';
-import { untilMountResponds } from '../../service/backup/mount-process.ts';
+import { pathFor, saveArchive, type SaveOptions } from '../../service/backup/archive-file.ts';
+import { succeeds } from '../../service/backup/file-calls.ts';
+import { withMount } from '../../service/backup/mount-process.ts';
 import type { BackupInfo, HostBackupOptions } from './backup-options.ts';
 import {
   groupLabel,
@@ -306,8 +307,11 @@ function writeBackup(
     const { signal } = controller;
     const work = async (): Promise<BackupInfo> => {
       checkPath('the file', file);
-      await untilMountResponds(file, signal);
-      return saveRunning(await imageOf(signal), file, { signal, dataDir });
+      return await withMount(file, signal, async (files) => {
+        // No state is pinned for a mount that hangs already.
+        await succeeds(files.call('stat', file));
+        return saveRunning(await imageOf(signal), file, { signal, dataDir, files });
+      });
     };
     withClusterErrors('BACKUP_FAILED', work).then(
       (info) => waiter.resolve(info),
@@ -321,9 +325,9 @@ function writeBackup(
 export async function saveRunning(
   image: Image,
   file: string,
-  options: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
+  options: SaveOptions = {},
 ): Promise<BackupInfo> {
-  const path = pathFor(image.manifest, file);
+  const path = await pathFor(image.manifest, file, options.files);
   const info = infoOf(await saveArchive(image, path, options));
   if (info.missing === undefined) return info;
   const message = `${missingText(info.missing)}. The other groups were saved to ${path}`;

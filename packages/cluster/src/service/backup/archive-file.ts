@@ -1,13 +1,13 @@
-import { createReadStream, existsSync, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
-import { pipeline as connect } from 'node:stream';
+import { statSync } from 'node:fs';
+import { pipeline as connect, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { ClusterError } from '../../shared/errors.ts';
 import { ARCHIVE_MAGIC, decodeArchive, encodeArchive } from './archive.ts';
+import { chunksOf, factsOf, type FileCalls, headOf, isRegular, OWN_CALLS } from './file-calls.ts';
 import type { Image, Manifest, PartHead } from './image.ts';
 import { REMOVED_GROUPS_TAG, tagOf } from './other-history.ts';
-import { unfinishedPath, writeOutput, type Written } from './output.ts';
+import { isStreamOn, writeOutput, type Written } from './output.ts';
 
 /** The contents of a backup file. */
 export interface ArchiveSummary {
@@ -27,6 +27,12 @@ const GZIP_MAGIC = '\u001F\u008B';
 /** True if a backup with this name is compressed. */
 export const isPacked = (file: string): boolean => file.endsWith('.gz');
 
+export interface SaveOptions {
+  readonly signal?: AbortSignal;
+  readonly dataDir?: string;
+  readonly files?: FileCalls;
+}
+
 /**
  * Writes a backup. The file is read back and verified before it gets its final name, so a failure
  * leaves an earlier backup intact. Refuses to overwrite any other kind of file.
@@ -37,9 +43,9 @@ export const isPacked = (file: string): boolean => file.endsWith('.gz');
 export async function saveArchive(
   image: Image,
   file: string,
-  { signal, dataDir }: { readonly signal?: AbortSignal; readonly dataDir?: string } = {},
+  { signal, dataDir, files = OWN_CALLS }: SaveOptions = {},
 ): Promise<ArchiveSummary & Written & { readonly bytes: number }> {
-  if (unfinishedPath(file) !== undefined) await checkIsReplaceable(file, image.manifest);
+  if (!(await isStreamOn(files, file))) await checkIsReplaceable(files, file, image.manifest);
   const parts: PartSummary[] = [];
   let bytes = 0;
   async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -50,25 +56,29 @@ export async function saveArchive(
     }
   }
   const verify = async (path: string): Promise<void> =>
-    void (await summaryOf(await openArchive(path)));
+    void (await summaryOf(await openArchive(path, files)));
   const readTag = async (path: string): Promise<string | undefined> =>
-    tagAgainst(await readManifest(path), image.manifest);
+    tagAgainst(await readManifest(path, files), image.manifest);
   const write = (chunks: AsyncIterable<Uint8Array>): Promise<Written> =>
-    writeOutput(file, counted(chunks), { readTag, verify, dataDir });
+    writeOutput(file, counted(chunks), { readTag, verify, dataDir, files });
   const encoded = encodeArchive(measured(image, parts));
   const written = await (isPacked(file) ? pipeline(encoded, createGzip(), write) : write(encoded));
   return { manifest: image.manifest, parts, bytes, ...written };
 }
 
 /** The path for a running cluster's backup. One that lacks groups never replaces a complete one. */
-export function pathFor({ missing }: Manifest, file: string): string {
-  if (missing === undefined || unfinishedPath(file) === undefined) return file;
+export async function pathFor(
+  { missing }: Manifest,
+  file: string,
+  files = OWN_CALLS,
+): Promise<string> {
+  if (missing === undefined || (await isStreamOn(files, file))) return file;
   return file.replace(/(\.gz)?$/, '.partial$1');
 }
 
 /** Reads only the beginning of a backup file. @throws as `openArchive` */
-export async function readManifest(file: string): Promise<Manifest> {
-  const chunks = unpackedFile(file);
+export async function readManifest(file: string, files = OWN_CALLS): Promise<Manifest> {
+  const chunks = unpackedFile(file, files);
   try {
     return (await decodeArchive(file, chunks)).manifest;
   } finally {
@@ -103,8 +113,8 @@ export const startsArchive = (bytes: Uint8Array): boolean =>
   Buffer.from(bytes.subarray(0, ARCHIVE_MAGIC.length)).toString() === ARCHIVE_MAGIC;
 
 /** Opens a backup file, compressed or not. @throws as `decodeArchive`; system errors */
-export async function openArchive(file: string): Promise<Image> {
-  return await decodeArchive(file, unpackedFile(file));
+export async function openArchive(file: string, files = OWN_CALLS): Promise<Image> {
+  return await decodeArchive(file, unpackedFile(file, files));
 }
 
 /** Reads an image to its end, which verifies one that comes from a file. */
@@ -135,12 +145,14 @@ function measured({ manifest, parts }: Image, summaries: PartSummary[]): Image {
 }
 
 /** The bytes of a regular file, without any gzip compression. */
-export async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
-  const isGzip = (await beginningOf(file)).startsWith(GZIP_MAGIC);
-  const stream = createReadStream(file);
+export async function* unpackedFile(file: string, files = OWN_CALLS): AsyncGenerator<Uint8Array> {
+  const isGzip = (await beginningOf(files, file)).startsWith(GZIP_MAGIC);
+  const stream = chunksOf(files, file);
   try {
     // The iterator reports the errors of both streams.
-    yield* isGzip ? connect(stream, createGunzip(), () => undefined) : stream;
+    yield* isGzip
+      ? connect(Readable.from(stream, { objectMode: false }), createGunzip(), () => undefined)
+      : stream;
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code?.startsWith('Z_') !== true) throw cause;
     const message = `${file} is damaged or cut off (gzip: ${(cause as Error).message})`;
@@ -148,10 +160,15 @@ export async function* unpackedFile(file: string): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function checkIsReplaceable(file: string, { kind }: Manifest): Promise<void> {
-  if (!existsSync(file)) return;
-  if (statSync(file).isFile()) {
-    const start = await beginningOf(file);
+async function checkIsReplaceable(
+  files: FileCalls,
+  file: string,
+  { kind }: Manifest,
+): Promise<void> {
+  const facts = await factsOf(files, file);
+  if (facts === undefined) return;
+  if (isRegular(facts)) {
+    const start = await beginningOf(files, file);
     // The application wrote that format until it had its first group.
     if (start.startsWith(TREE_MAGIC)) {
       if (kind === 'app') return;
@@ -166,15 +183,9 @@ async function checkIsReplaceable(file: string, { kind }: Manifest): Promise<voi
 }
 
 export async function isTreeBackup(file: string): Promise<boolean> {
-  return (await beginningOf(file)).startsWith(TREE_MAGIC);
+  return (await beginningOf(OWN_CALLS, file)).startsWith(TREE_MAGIC);
 }
 
-async function beginningOf(file: string): Promise<string> {
-  const handle = await open(file, 'r');
-  try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(ARCHIVE_MAGIC.length));
-    return buffer.toString('latin1', 0, bytesRead);
-  } finally {
-    await handle.close();
-  }
+async function beginningOf(files: FileCalls, file: string): Promise<string> {
+  return (await headOf(files, file, ARCHIVE_MAGIC.length)).toString('latin1');
 }

@@ -4,16 +4,17 @@
  * So a child process makes these calls, and is killed if one takes too long.
  */
 import type { ChildProcess } from 'node:child_process';
-import fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { realTime } from '@bellwether/basics';
 import { ClusterError } from '../../shared/errors.ts';
+import { type CallName, type FileCalls, OWN_CALLS, succeeds } from './file-calls.ts';
 
 const CALL_MS_MAX = 60_000;
 /** While its owner stops, a call gets only the time to remove an unfinished file. */
 const LAST_CALL_MS_MAX = 1_000;
 const CHECK_MS = 250;
-const READ_BYTES = 256 * 1024;
+/** Standard output, and paths that mean something else in another process. */
+const OF_THIS_PROCESS = /^(?:-$|\/dev\/(?:std|fd\/)|\/proc\/)/;
 /** A process that waits in the kernel may outlive SIGKILL. No more are added to this many. */
 const UNDEAD_MAX = 4;
 
@@ -21,13 +22,11 @@ const UNDEAD_MAX = 4;
 const PROGRAM = `
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
-process.on('message', ({ name, args }) => require('fs')[name](...args, (error, ...values) => {
+const find = (name) => name.split('.').reduce((owner, key) => owner[key], require('fs'));
+process.on('message', ({ name, args }) => find(name)(...args, (error, ...values) => {
   process.send({ values, error: error && { ...error, message: error.message } });
 }));
 process.send({});`;
-
-type Name = 'readdir' | 'mkdir' | 'rm' | 'rename' | 'statfs' | OfFile;
-type OfFile = 'open' | 'read' | 'writeFile' | 'fdatasync' | 'fsync' | 'close';
 
 interface Reply {
   readonly values?: readonly unknown[];
@@ -37,12 +36,14 @@ interface Reply {
 const undead = new Set<ChildProcess>();
 
 /** The file operations of one task, one at a time. Call `end` when it is done. */
-export class MountProcess {
+export class MountProcess implements FileCalls {
   readonly #path: string;
   readonly #isStopping: () => boolean;
   /** Resolves with undefined where no process can be started, as in a single executable. */
   #child: Promise<ChildProcess | undefined> | undefined;
   #failure: Error | undefined;
+  #hasEnded = false;
+  #lastCall: Promise<unknown> = Promise.resolve();
 
   /** @param path for messages */
   constructor(path: string, isStopping: () => boolean = () => false) {
@@ -55,12 +56,15 @@ export class MountProcess {
     return this.#failure !== undefined;
   }
 
-  /**
-   * Calls a function of `node:fs`, and resolves with the values that its callback gets.
-   *
-   * @throws ClusterError BACKUP_FAILED; system errors
-   */
-  async call(name: Name, ...args: readonly unknown[]): Promise<readonly unknown[]> {
+  call(name: CallName, ...args: readonly unknown[]): Promise<readonly unknown[]> {
+    const reply = this.#lastCall.then(() => this.#call(name, args));
+    this.#lastCall = reply.catch(() => undefined);
+    return reply;
+  }
+
+  async #call(name: CallName, args: readonly unknown[]): Promise<readonly unknown[]> {
+    // A stream may read ahead of a reader that has finished.
+    if (this.#hasEnded) throw this.#failed('is no longer in use');
     if (undead.size >= UNDEAD_MAX) this.#failure ??= this.#failed('does not respond');
     if (this.#failure !== undefined) throw this.#failure;
     const child = await (this.#child ??= startChild());
@@ -69,23 +73,10 @@ export class MountProcess {
     return values;
   }
 
-  async *read(file: string): AsyncGenerator<Uint8Array> {
-    const [fd] = await this.call('open', file, 'r');
-    try {
-      for (;;) {
-        const reply = await this.call('read', fd, Buffer.alloc(READ_BYTES), 0, READ_BYTES, null);
-        const [length, bytes] = reply as [number, Uint8Array];
-        if (length === 0) return;
-        yield bytes.subarray(0, length);
-      }
-    } finally {
-      await this.call('close', fd).catch(() => undefined);
-    }
-  }
-
   async end(): Promise<void> {
     const child = await this.#child;
     this.#child = undefined;
+    this.#hasEnded = true;
     if (child === undefined || !child.kill('SIGKILL')) return;
     const exited = new Promise((onExit) => child.once('exit', onExit));
     // A container may have no init process that collects orphans.
@@ -96,7 +87,7 @@ export class MountProcess {
     if (child.connected) child.disconnect();
   }
 
-  #ask(child: ChildProcess | undefined, name: Name, args: readonly unknown[]): Promise<Reply> {
+  #ask(child: ChildProcess | undefined, name: CallName, args: readonly unknown[]): Promise<Reply> {
     return new Promise((onReply, onFailed) => {
       // Counted in checks, so that a pause of this process blames no mount.
       let waitedMs = 0;
@@ -113,8 +104,8 @@ export class MountProcess {
           end(`has not responded for ${waitedMs / 1000} s: check its mount`);
       }, CHECK_MS);
       if (child === undefined) {
-        const onDone = (error: Error | null, ...values: unknown[]) => end({ error, values });
-        return void Reflect.apply(fs[name], fs, [...args, onDone]);
+        const onError = (error: Error): void => end({ error });
+        return void OWN_CALLS.call(name, ...args).then((values) => end({ values }), onError);
       }
       child.once('message', end).once('exit', onExit);
       child.send({ name, args }, (error) => error && onExit());
@@ -144,24 +135,31 @@ function startChild(): Promise<ChildProcess | undefined> {
   }).catch(() => undefined);
 }
 
-/**
- * Resolves when the file system of `file` has answered, even with an error. Call it before a running
- * node touches a path of the user's.
- *
- * @throws ClusterError BACKUP_FAILED
- */
-export async function untilMountResponds(file: string, signal?: AbortSignal): Promise<void> {
-  const mount = new MountProcess(file, () => signal?.aborted === true);
+/** Gives `use` the calls with which a running node may touch a path of the user's. */
+export async function withMount<T>(
+  path: string,
+  signal: AbortSignal | undefined,
+  use: (files: FileCalls) => Promise<T>,
+): Promise<T> {
+  if (OF_THIS_PROCESS.test(path)) return await use(OWN_CALLS);
+  const mount = new MountProcess(path, () => signal?.aborted === true);
   try {
-    // No cache answers `statfs`. A directory that does not exist yet is on the mount of its parent.
-    for (let path = resolve(file); path !== dirname(path); path = dirname(path)) {
-      try {
-        return void (await mount.call('statfs', path));
-      } catch (error) {
-        if (mount.hasFailed) throw error;
-      }
-    }
+    return await use(mount);
   } finally {
     await mount.end();
   }
+}
+
+/**
+ * Resolves when the file system of `file` has answered, even with an error. It is for a node that
+ * has to touch a path of the user's itself.
+ *
+ * @throws ClusterError BACKUP_FAILED
+ */
+export function untilMountResponds(file: string): Promise<void> {
+  return withMount(file, undefined, async (files) => {
+    // No cache answers `statfs`. A directory that does not exist yet is on the mount of its parent.
+    for (let path = resolve(file); path !== dirname(path); path = dirname(path))
+      if (await succeeds(files.call('statfs', path))) return;
+  });
 }

@@ -3,15 +3,15 @@
  * its predecessor's backup by writing to the same path.
  */
 import { createHash } from 'node:crypto';
-import { constants, statSync } from 'node:fs';
-import { copyFile, link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { copyOwner, readIdentity, RealFileSystem } from '@bellwether/storage';
+import { readIdentity, RealFileSystem } from '@bellwether/storage';
 import { ClusterError } from '../../shared/errors.ts';
-import { isWritable } from './temporary-directory.ts';
+import { chunksOf, codeOf, type Facts, factsOf, type FileCalls } from './file-calls.ts';
+import { flushDirectory, giveOwner, mayWrite } from './file-calls.ts';
+import { writeNewFile } from './new-file.ts';
 
 /** Reads the tag of a backup file; undefined for a file from ZooKeeper or from an older release. */
-export type ReadTag = (file: string) => Promise<string | undefined>;
+export type ReadTag = (file: string, files: FileCalls) => Promise<string | undefined>;
 
 /** Eight hexadecimal digits. */
 export const tagOf = (text: string): string =>
@@ -41,17 +41,18 @@ export function historyTag({ dataDir, identity, groupId }: Source): string | und
  * @throws ClusterError BACKUP_FAILED if there is no place for it; system errors
  */
 export async function keepOtherHistory(
+  files: FileCalls,
   file: string,
   replacement: string,
   readTag: ReadTag,
 ): Promise<string | undefined> {
-  const stats = statSync(file, { throwIfNoEntry: false });
+  const stats = await factsOf(files, file);
   if (stats === undefined || stats.size === 0) return undefined;
-  const tag = await readTag(file).catch(() => undefined);
-  if (tag === (await readTag(replacement))) return undefined;
-  if (isWritable(dirname(file)) && !(await isMounted(file))) {
+  const tag = await readTag(file, files).catch(() => undefined);
+  if (tag === (await readTag(replacement, files))) return undefined;
+  if ((await mayWrite(files, dirname(file))) && !(await isMounted(files, file))) {
     const kept = `${file}.kept-${tag ?? Math.round(stats.mtimeMs)}`;
-    await copyDurably(file, kept);
+    await copyDurably(files, file, stats, kept);
     return kept;
   }
   // Otherwise an upgrade or a removal would stop every job that writes to a mounted file.
@@ -64,34 +65,29 @@ export async function keepOtherHistory(
 }
 
 /** A copy next to a mounted file would be lost with its container. No hard link crosses a mount. */
-async function isMounted(file: string): Promise<boolean> {
+async function isMounted(files: FileCalls, file: string): Promise<boolean> {
   const probe = `${file}.${process.pid}.link`;
   try {
-    await link(file, probe);
+    await files.call('link', file, probe);
     return false;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EXDEV';
+    return codeOf(error) === 'EXDEV';
   } finally {
-    await rm(probe, { force: true });
+    await files.call('rm', probe, { force: true });
   }
 }
 
 /** A hard link would not do, because the file may be overwritten in place. */
-async function copyDurably(file: string, target: string): Promise<void> {
+async function copyDurably(files: FileCalls, file: string, facts: Facts, target: string) {
   const unfinished = `${target}.tmp`;
   try {
-    await rm(unfinished, { force: true });
-    await copyFile(file, unfinished, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
-    copyOwner(file, unfinished);
-    const handle = await open(unfinished, process.platform === 'win32' ? 'r+' : 'r');
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(unfinished, target);
-    new RealFileSystem().syncDirectory(dirname(target));
+    await files.call('rm', unfinished, { force: true });
+    await writeNewFile(unfinished, chunksOf(files, file), files);
+    await giveOwner(files, facts, unfinished);
+    await files.call('chmod', unfinished, facts.mode & 0o777).catch(() => undefined);
+    await files.call('rename', unfinished, target);
+    await flushDirectory(files, dirname(target));
   } finally {
-    await rm(unfinished, { force: true });
+    await files.call('rm', unfinished, { force: true });
   }
 }

@@ -1,21 +1,19 @@
 /* Writes a backup to the target of the user's path, and never replaces a symbolic link. */
-import { accessSync, chmodSync, closeSync, constants, existsSync, fsyncSync } from 'node:fs';
-import { ftruncateSync, openSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { mkdir, open, rm } from 'node:fs/promises';
+import { constants, existsSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { followLinks, isStandardOutput, isStream, renameOver } from '@bellwether/storage';
-import { OWNER_AND_GROUP, PRIVATE_DIRECTORY, PRIVATE_FILE } from '@bellwether/storage';
-import { RealFileSystem } from '@bellwether/storage';
+import { followLinks, isStandardOutput, isStream } from '@bellwether/storage';
+import { OWNER_AND_GROUP, PRIVATE_DIRECTORY } from '@bellwether/storage';
 import { ClusterError } from '../../shared/errors.ts';
+import { BLOCKING_CALLS, chunksOf, type Facts, factsOf, type FileCalls } from './file-calls.ts';
+import { flushDirectory, giveOwner, isSequential, mayWrite, OWN_CALLS } from './file-calls.ts';
+import { succeeds, targetOf } from './file-calls.ts';
+import { fill, writeNewFile } from './new-file.ts';
 import { keepOtherHistory, type ReadTag } from './other-history.ts';
 import { isWritable, temporaryDirectoryOr } from './temporary-directory.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
-
-const COPY_BYTES = 2 ** 20;
-const BLOCK_BYTES = 2 * 2 ** 20;
-export const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
 
 /**
  * The temporary path of an incomplete backup; undefined for a stream. The leading dot keeps
@@ -24,9 +22,18 @@ export const UNFLUSHED_BYTES_MAX = 4 * BLOCK_BYTES;
 export function unfinishedPath(path: string, dataDir?: string): string | undefined {
   if (isStandardOutput(path) || isStream(path)) return undefined;
   const file = followLinks(path);
-  const isBeside = !existsSync(file) || isWritable(dirname(file));
+  return unfinishedOf(file, !existsSync(file) || isWritable(dirname(file)), dataDir);
+}
+
+function unfinishedOf(file: string, isBeside: boolean, dataDir: string | undefined): string {
   const directory = isBeside ? dirname(file) : temporaryDirectoryOr(dataDir);
   return join(directory, `.${basename(file)}.${process.pid}.tmp`);
+}
+
+/** True for standard output, a pipe or a device. */
+export async function isStreamOn(files: FileCalls, path: string): Promise<boolean> {
+  if (files === OWN_CALLS && isStandardOutput(path)) return true;
+  return isSequential(await factsOf(files, path));
 }
 
 export interface Written {
@@ -37,7 +44,8 @@ export interface Written {
 interface OutputOptions {
   readonly readTag: ReadTag;
   /** Checks the complete file before it gets its final name. */
-  readonly verify?: (path: string) => Promise<void>;
+  readonly verify?: ((path: string) => Promise<void>) | undefined;
+  readonly files?: FileCalls;
   /** May hold the incomplete file if the target's directory is read-only. */
   readonly dataDir?: string | undefined;
 }
@@ -50,28 +58,31 @@ interface OutputOptions {
 export async function writeOutput(
   path: string,
   chunks: Chunks,
-  { readTag, verify, dataDir }: OutputOptions,
+  { readTag, verify, dataDir, files = OWN_CALLS }: OutputOptions,
 ): Promise<Written> {
-  const unfinished = unfinishedPath(path, dataDir);
-  if (unfinished === undefined) return await writeStream(path, chunks).then(() => ({}));
-  const file = followLinks(path);
-  const discard = (): Promise<void> => rm(unfinished, { force: true }).catch(() => undefined);
+  if (await isStreamOn(files, path)) return await writeStream(path, chunks).then(() => ({}));
+  const file = await targetOf(files, path);
+  const isBeside = !(await factsOf(files, file)) || (await mayWrite(files, dirname(file)));
+  const unfinished = unfinishedOf(file, isBeside, dataDir);
+  const discard = () => files.call('rm', unfinished, { force: true }).catch(() => undefined);
   let written: Written;
   try {
-    await mkdir(dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
+    await files.call('mkdir', dirname(file), { ...PRIVATE_DIRECTORY, recursive: true });
     // A killed run may have left this file: in a container every run has the same pid.
     await discard();
-    await writeNewFile(unfinished, chunks);
+    await writeNewFile(unfinished, chunks, files);
     await verify?.(unfinished);
-    const kept = await keepOtherHistory(file, unfinished, readTag);
+    const kept = await keepOtherHistory(files, file, unfinished, readTag);
     written = kept === undefined ? {} : { kept };
-    if (await moveIntoPlace(unfinished, file)) return written;
-    accessSync(file, constants.W_OK);
+    if (await moveIntoPlace(files, unfinished, file)) return written;
+    await files.call('access', file, constants.W_OK);
   } catch (error) {
     await discard();
     throw error;
   }
-  copyInto(unfinished, file);
+  const old = (await factsOf(files, file))!;
+  // No signal handler of a command may remove the only complete copy meanwhile.
+  await copyInto(files === OWN_CALLS ? BLOCKING_CALLS : files, unfinished, file, old);
   await discard();
   return written;
 }
@@ -90,85 +101,33 @@ async function writeStream(path: string, chunks: Chunks): Promise<void> {
 }
 
 /**
- * Writes a private file. It is flushed as it grows, because one flush at the end would occupy the
- * disk for long enough to delay those of the log.
- */
-export async function writeNewFile(
-  path: string,
-  chunks: Chunks | Iterable<Uint8Array>,
-): Promise<void> {
-  const handle = await open(path, 'wx', PRIVATE_FILE.mode);
-  try {
-    let unflushedBytes = 0;
-    for await (const block of blocksOf(chunks)) {
-      for (let at = 0; at < block.length;) at += (await handle.write(block, at)).bytesWritten;
-      unflushedBytes += block.length;
-      if (unflushedBytes < UNFLUSHED_BYTES_MAX) continue;
-      await handle.datasync();
-      unflushedBytes = 0;
-    }
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-/** Each write costs a turn of a busy event loop, so they are large. The blocks share one buffer. */
-export async function* blocksOf(chunks: Chunks | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  let filled = 0;
-  for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length;) {
-      const part = chunk.subarray(at, at + block.length - filled);
-      block.set(part, filled);
-      at += part.length;
-      filled = (filled + part.length) % block.length;
-      if (filled === 0) yield block;
-    }
-  }
-  yield block.subarray(0, filled);
-}
-
-/**
  * Returns false if the file must be written in place, such as an empty one prepared by the user.
  */
-async function moveIntoPlace(from: string, file: string): Promise<boolean> {
-  if (!existsSync(file)) renameSync(from, file);
-  else if (statSync(file).size === 0 || dirname(from) !== dirname(file)) return false;
-  else if (!(await replace(from, file))) return false;
-  new RealFileSystem().syncDirectory(dirname(file));
+async function moveIntoPlace(files: FileCalls, from: string, file: string): Promise<boolean> {
+  const old = await factsOf(files, file);
+  if (old === undefined) await files.call('rename', from, file);
+  else if (old.size === 0 || dirname(from) !== dirname(file)) return false;
+  else if (!(await giveOwner(files, old, from))) return false;
+  else if (!(await succeeds(files.call('chmod', from, old.mode & OWNER_AND_GROUP)))) return false;
+  // It fails for a mount point.
+  else if (!(await succeeds(files.call('rename', from, file)))) return false;
+  await flushDirectory(files, dirname(file));
   return true;
 }
 
-/** Freeing gigabytes takes seconds. Holding the old file open leaves that to a thread. */
-async function replace(from: string, file: string): Promise<boolean> {
-  // Windows cannot replace an open file.
-  const old = process.platform === 'win32' ? undefined : await open(file).catch(() => undefined);
+async function copyInto(files: FileCalls, from: string, file: string, { uid, mode }: Facts) {
+  const [target] = await files.call('open', file, constants.O_WRONLY);
   try {
-    return renameOver(from, file, OWNER_AND_GROUP);
-  } finally {
-    await old?.close();
-  }
-}
-
-/** Synchronous, so that no signal handler removes the only complete copy meanwhile. */
-function copyInto(from: string, file: string): void {
-  const [source, target] = [openSync(from, 'r'), openSync(file, constants.O_WRONLY)];
-  try {
-    const { uid, mode } = statSync(file);
-    if ([0, uid].includes(process.getuid?.() ?? -1)) chmodSync(file, mode & OWNER_AND_GROUP);
-    const chunk = Buffer.alloc(COPY_BYTES);
-    for (let bytes; (bytes = readSync(source, chunk)) > 0;) {
-      writeFileSync(target, chunk.subarray(0, bytes));
-    }
-    ftruncateSync(target, statSync(from).size);
-    fsyncSync(target);
+    if ([0, uid].includes(process.getuid?.() ?? -1))
+      await files.call('chmod', file, mode & OWNER_AND_GROUP);
+    await files.call('ftruncate', target, await fill(files, target, chunksOf(files, from)));
+    await files.call('fsync', target);
   } catch (error) {
     throw new ClusterError(
       'BACKUP_FAILED',
       `${file} is incomplete (${(error as Error).message}): the backup is in ${from}`,
     );
   } finally {
-    for (const fd of [source, target]) closeSync(fd);
+    await files.call('close', target).catch(() => undefined);
   }
 }

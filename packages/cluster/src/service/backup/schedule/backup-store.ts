@@ -6,7 +6,9 @@ import { nameInClusterId } from '../../../shared/generated-id.ts';
 import { MountProcess } from '../mount-process.ts';
 import { historyTag, tagOf } from '../other-history.ts';
 import type { BackupsConfig } from '../settings.ts';
-import { isArchiveOn, manifestOn, writeBackup } from './backup-files.ts';
+import { readManifest } from '../archive-file.ts';
+import { chunksOf } from '../file-calls.ts';
+import { isArchiveOn, writeBackup } from './backup-files.ts';
 import type { BackupRecord } from './backup-record.ts';
 import type { Backup, BackupSource, EarlierBackup } from './backup-source.ts';
 
@@ -160,10 +162,10 @@ export class BackupStore {
   async #examine(mount: MountProcess, name: string, source: BackupSource): Promise<Examined> {
     const file = join(this.#config.directory, name);
     if (source.recognizes !== undefined && !(await isArchiveOn(mount, file))) {
-      const isOwn = await source.recognizes(file, mount.read(file));
+      const isOwn = await source.recognizes(file, chunksOf(mount, file));
       return isOwn ? { file, timeMs: timeInName(name), hasManifest: false } : 'unrelated';
     }
-    const { clusterId, createdMs } = await manifestOn(mount, file);
+    const { clusterId, createdMs } = await readManifest(file, mount);
     const isOwn = nameInClusterId(clusterId) === nameInClusterId(this.#node.clusterId);
     return isOwn ? { file, timeMs: createdMs, hasManifest: true } : 'unrelated';
   }
@@ -172,7 +174,7 @@ export class BackupStore {
   async #withLastCopies(mount: MountProcess, names: readonly string[]): Promise<readonly string[]> {
     const newest = new Map<number, string>();
     for (const name of names) {
-      const manifest = await manifestOn(mount, join(this.#config.directory, name)).catch(
+      const manifest = await readManifest(join(this.#config.directory, name), mount).catch(
         () => undefined,
       );
       for (const { id } of manifest?.groups ?? []) newest.set(id, name);
