@@ -39,6 +39,7 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'coordination',
     'bellwether',
     'client',
+    'folder',
   ],
   testbed: [],
   dashboard: ['basics', 'raft', 'storage', 'cluster', 'bellwether', 'simulator', 'client'],
@@ -77,7 +78,7 @@ const PROTOCOL_NEUTRAL: ReadonlySet<string> = new Set(['common', 'tls', 'node'])
 const ZOOKEEPER_PACKAGES = ['protocol', 'coordination', 'client', 'zookeeper-files'];
 
 /** Any package's tests may import these, but no package's source may. */
-const FOR_TESTS: ReadonlySet<string> = new Set(['simulator', 'testbed']);
+const FOR_TESTS: ReadonlySet<string> = new Set(['testbed']);
 
 /** These packages bundle their dependencies, so users do not install those. */
 const BUILT_INTO_ONE: ReadonlySet<string> = new Set(['bellwether', 'dashboard']);

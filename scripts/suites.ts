@@ -48,7 +48,7 @@ const INTEGRATION = [
      security/following-keys witnesses/options`,
   ),
   ...tests('client', 'servers/*'),
-  ...tests('folder', 'moves property silent-writes simulation writers'),
+  ...tests('folder', 'moves property silent-writes writers'),
   ...tests(
     'cluster',
     `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
@@ -65,7 +65,7 @@ const INTEGRATION = [
   ...tests('dashboard', 'playground/stories'),
   ...tests(
     'simulator',
-    `cluster-time disks faulty-parts formation groups running-repairs seeds-3 shrink witness`,
+    `cluster-time disks faulty-parts folder formation groups running-repairs seeds-3 shrink witness`,
   ),
   ...tests(
     'sqlite',

@@ -5,14 +5,22 @@
  */
 import { crc32 } from 'node:zlib';
 import type { CommandContext } from '@bellwether/cluster';
-import { type RandomSource, simulate, type WorkloadContext } from '@bellwether/simulator';
+import {
+  BLOCK_BYTES,
+  blocksIn,
+  checksumOfBlock,
+  decode,
+  type Edit,
+  encode,
+  type Entry,
+  FolderState,
+  inLists,
+  type Operation,
+  slotOf,
+  Tree,
+} from '@bellwether/folder/testing';
 import { expect, test } from 'vitest';
-import { BLOCK_BYTES } from '../src/limits.ts';
-import { checksumOfBlock } from '../src/state/edit.ts';
-import { blocksIn, type Entry, slotOf } from '../src/state/entry.ts';
-import { FolderState } from '../src/state/folder-state.ts';
-import { decode, type Edit, encode, inLists, type Operation } from '../src/state/operations.ts';
-import { Tree } from '../src/state/tree.ts';
+import { type RandomSource, simulate, type WorkloadContext } from '../src/index.ts';
 
 const SEEDS = Number(process.env['BELLWETHER_FOLDER_SEEDS'] ?? 6);
 const FILES = ['data/a', 'data/b', 'data/sub/c'];
@@ -59,7 +67,9 @@ class Machine {
 
   snapshot(): Iterable<Uint8Array> {
     const operations = this.state.withBytes(this.state.tree.freeze().operations());
-    return inLists(operations, BLOCK_BYTES).map((list) => encode(list));
+    return (function* () {
+      for (const list of inLists(operations, BLOCK_BYTES)) yield encode(list);
+    })();
   }
 
   restore() {
