@@ -33,8 +33,16 @@ export interface DataSettings {
   readonly isShared: boolean;
 }
 
+/** Each is absent if the user has given the timeout that it extends. */
+export interface Extensions {
+  /** The time for a start that keeps working. */
+  readonly workingStartMs?: number | undefined;
+  /** The time for a planned drain and stop together. */
+  readonly moveTimeoutMs?: number | undefined;
+}
+
 /** The settings of one supervisor, with the defaults applied. */
-export interface RunSettings {
+export interface RunSettings extends Extensions {
   readonly command: readonly [program: string, ...args: string[]];
   /** As the shell has named it, so that a start follows a link to the current release. */
   readonly workingDirectory: string | undefined;

@@ -3,8 +3,7 @@ import type { Logger } from '../common/log/logger.ts';
 import { ActiveData, type Ending } from './data/active-data.ts';
 import type { ProgramData } from './data/program-data.ts';
 import type { Failure, RunEvent, StartTimes } from './decisions/events.ts';
-import type { ProgramPorts } from './forward/program-ports.ts';
-import { InstancePorts } from './instance-ports.ts';
+import { ProgramPorts } from './forward/program-ports.ts';
 import { PROCESS_LIMITS } from './limits.ts';
 import { Checks, takenPort } from './process/checks.ts';
 import { deletedDirectory } from './process/command.ts';
@@ -35,7 +34,7 @@ export class Tenure {
   #stopped = new AbortController();
   #waits = 0;
   #instance: Instance | undefined;
-  #ports: InstancePorts | undefined;
+  #ports: ProgramPorts | undefined;
   /** Resolves when the latest freeze has ended, in either way. */
   #reclaimed: Promise<void> | undefined;
 
@@ -158,7 +157,7 @@ export class Tenure {
     signal.throwIfAborted();
     if (failure !== undefined) return failure;
     this.#data?.onReady();
-    this.#ports = new InstancePorts(token, settings.ports, log, this.#data?.gate);
+    this.#ports = new ProgramPorts(token, settings.ports, log, this.#data?.gate);
     log.event('programReady', 'the program is ready');
     onEvent({ type: 'ready' });
     return checks.untilUnhealthy(this.#ports, warn);

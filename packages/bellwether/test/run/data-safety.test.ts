@@ -153,22 +153,52 @@ describe.skipIf(WHY_NO_RUN)(titled('data that no folder has', WHY_NO_RUN), SLOW,
   });
 });
 
+describe.skipIf(WHY_NO_RUN)(titled('--sqlite-wal', WHY_NO_RUN), SLOW, () => {
+  afterEach(() => group.destroy());
+
+  it('gives the successor a database in WAL mode, and an upload as it was', async () => {
+    await create({}, { flags: ['--sqlite-wal'] });
+    await group.start();
+    await expect.poll(async () => (await health()).code, WAIT).toBe(0);
+    const { active, standby } = await group.roles();
+    const database = new DatabaseSync(join(folderOf(active), 'app.db'));
+    database.exec('CREATE TABLE t (v)');
+    database.close();
+    const upload = fs.readFileSync(join(folderOf(active), 'app.db'));
+    fs.writeFileSync(join(folderOf(active), 'upload.db'), upload);
+    expect((await group.command('switchover', standby.name)).code).toBe(0);
+    expect(fs.readFileSync(join(folderOf(standby), 'upload.db'))).toEqual(upload);
+    const versionAt = 18;
+    expect(fs.readFileSync(join(folderOf(standby), 'app.db'))[versionAt]).toBe(2);
+  });
+});
+
 describe.skipIf(WHY_NO_RUN)(titled('a backup in every stopped folder', WHY_NO_RUN), SLOW, () => {
   afterEach(() => group.destroy());
 
-  it('makes the start ask which data counts', async () => {
-    await create({});
-    await group.start();
-    const [first, second] = group.all as [Supervisor, Supervisor];
-    await ask(first, 'POST');
-    const backup = fs.readFileSync(join(folderOf((await group.roles()).active), 'number'));
-    await ask(first, 'POST');
-    await Promise.all(group.all.map((it) => it.stop()));
-    for (const it of group.all) fs.writeFileSync(join(folderOf(it), 'number'), backup);
-    for (const it of group.all) it.start();
-    for (const it of group.all) await it.said(/does not know which data counts.*touch/);
-    fs.writeFileSync(join(folderOf(second), '.bellwether-adopt'), '');
-    expect((await ask(first)).number).toBe(1);
-    await expect.poll(async () => (await health()).code, WAIT).toBe(0);
-  });
+  it.each(['stop', 'kill'] as const)(
+    'makes the start ask which data counts, after a %s',
+    async (end) => {
+      await create({});
+      await group.start();
+      const [first, second] = group.all as [Supervisor, Supervisor];
+      await ask(first, 'POST');
+      const backup = fs.readFileSync(join(folderOf((await group.roles()).active), 'number'));
+      await ask(first, 'POST');
+      await Promise.all(group.all.map((it) => it[end]()));
+      // A change within a second of a crash counts as the replica's own.
+      const laterMs = Date.now() + (end === 'kill' ? 1_100 : 1);
+      const restore = (it: Supervisor): number => {
+        fs.writeFileSync(join(folderOf(it), 'number'), backup);
+        return fs.statSync(join(folderOf(it), 'number')).ctimeMs;
+      };
+      for (const it of group.all)
+        await expect.poll(() => restore(it), WAIT).toBeGreaterThan(laterMs);
+      for (const it of group.all) it.start();
+      for (const it of group.all) await it.said(/does not know which data counts.*touch/);
+      fs.writeFileSync(join(folderOf(second), '.bellwether-adopt'), '');
+      expect((await ask(first)).number).toBe(1);
+      await expect.poll(async () => (await health()).code, WAIT).toBe(0);
+    },
+  );
 });

@@ -1,8 +1,9 @@
 /* A model of several supervisors: real deciders, with a lock, stale views, guards and programs. */
 import { expect } from 'vitest';
-import { Decider, type Extensions } from '../../src/run/decisions/decider.ts';
+import { Decider } from '../../src/run/decisions/decider.ts';
 import type { Effect, RunEvent, View } from '../../src/run/decisions/events.ts';
 import type { Standing } from '../../src/run/decisions/standing.ts';
+import type { Extensions } from '../../src/run/settings.ts';
 
 const LEASE_MS = 6_000;
 const TIMES = { startTimeoutMs: 20_000, drainTimeoutMs: 15_000, stopTimeoutMs: 10_000 };

@@ -9,7 +9,6 @@ import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
 import { stateHomeOf } from '../../common/state-home.ts';
 import { UserError } from '../../common/user-error.ts';
-import type { Extensions } from '../../run/decisions/decider.ts';
 import { RUN_DEFAULTS } from '../../run/limits.ts';
 import type { ForwardedPort, ReadyCheck, RunSettings } from '../../run/settings.ts';
 import { type DataFlags, dataSettingsOf } from './data-flags.ts';
@@ -51,7 +50,7 @@ export function runSettingsOf(
   command: RunSettings['command'],
   flags: RunFlags,
   environment: NodeJS.ProcessEnv,
-): RunSettings & Extensions {
+): RunSettings {
   const { port: ports = [] } = flags;
   const cluster = clusterOf(flags, environment);
   const workingDirectory = logicalDirectory(environment);

@@ -95,7 +95,11 @@ export class ActiveData {
   async flush(ending: Ending): Promise<void> {
     const follower = this.#follower;
     if (follower?.isStarted !== true) return;
-    const { app, hold } = this.#parts;
+    const { app, hold, data, log } = this.#parts;
+    if (data.settings.convertsToWal)
+      await data.replica
+        .convertToWal()
+        .catch((error: unknown) => log.warn('a database cannot be converted', { error }));
     const isReplaced = (): boolean =>
       replicasOf(app).some((it) => it.tenure! > hold().fencingToken);
     const mayWait = (): boolean => {
@@ -115,7 +119,7 @@ export class ActiveData {
     if (isSent) return;
     const text =
       "the program's last changes could not be replicated; no client has had an answer since";
-    this.#parts.log.event('dataStalled', text);
+    log.event('dataStalled', text);
     await this.#keepUnsent();
   }
 

@@ -18,6 +18,7 @@ export interface InspectionParts {
 
 /** A Redis that starts, stops or rewrites its log has no such file open for a moment. */
 const REDIS_LOOKS = 10;
+const INSPECT_MS_MAX = 10_000;
 
 /** Looks for what the program does outside the gate, during one tenure. */
 export class Inspection {
@@ -25,9 +26,7 @@ export class Inspection {
   readonly #startedMs = Date.now();
   /** A program may open its database only for a moment, so each counts for as long as it exists. */
   readonly #outside = new Set<string>();
-  #dueMs = 0;
-  /** The time that the latest look has taken. */
-  #lookMs = 0;
+  readonly #dueMs = { inspect: 0, scan: 0 };
   #isClosed = false;
 
   constructor(parts: InspectionParts) {
@@ -43,7 +42,8 @@ export class Inspection {
 
   /** Call it at short intervals. */
   look(follower: Follower): void {
-    if (performance.now() >= this.#dueMs) void this.#inspectInTurn(follower);
+    void this.#whenDue('inspect', INSPECT_MS_MAX, () => this.#inspect());
+    void this.#whenDue('scan', Infinity, () => follower.scan(DATA_LIMITS.inspectMs / 2));
   }
 
   close(): void {
@@ -51,15 +51,16 @@ export class Inspection {
     this.#parts.data.warnings.onHazards(undefined);
   }
 
-  async #inspectInTurn(follower: Follower): Promise<void> {
-    this.#dueMs = Infinity;
-    await this.#inspect().catch((error: unknown) =>
+  /** Keeps a job below 1 % of the time. */
+  async #whenDue(name: 'inspect' | 'scan', restMsMax: number, job: () => Promise<unknown>) {
+    const startedMs = performance.now();
+    if (startedMs < this.#dueMs[name]) return;
+    this.#dueMs[name] = Infinity;
+    await job().catch((error: unknown) =>
       this.#parts.log.debug('cannot inspect the program', { error }),
     );
-    const startedMs = performance.now();
-    await follower.scan(DATA_LIMITS.inspectMs / 2);
-    const busyMs = performance.now() - startedMs + this.#lookMs;
-    this.#dueMs = performance.now() + Math.max(DATA_LIMITS.inspectMs, 100 * busyMs);
+    const restMs = Math.max(DATA_LIMITS.inspectMs, 100 * (performance.now() - startedMs));
+    this.#dueMs[name] = performance.now() + Math.min(restMs, restMsMax);
   }
 
   async #inspect(): Promise<Hazards> {
@@ -75,16 +76,8 @@ export class Inspection {
     return hazards;
   }
 
-  async #find(): Promise<Hazards> {
+  #find(): Promise<Hazards> {
     const { data, settings, instance } = this.#parts;
-    const startedMs = performance.now();
-    const found = await findHazards(
-      instance()?.pids() ?? [],
-      settings,
-      data.replica,
-      this.#startedMs,
-    );
-    this.#lookMs = performance.now() - startedMs;
-    return found;
+    return findHazards(instance()?.pids() ?? [], settings, data.replica, this.#startedMs);
   }
 }

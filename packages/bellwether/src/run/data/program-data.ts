@@ -16,7 +16,7 @@ import { UserError } from '../../common/user-error.ts';
 import type { Obstacle } from '../decisions/standing.ts';
 import { DATA_LIMITS } from '../limits.ts';
 import type { DataSettings, RunSettings } from '../settings.ts';
-import { holderAmong, replicasOf, type RunApp } from '../shared-state.ts';
+import { holderAmong, type Replica, replicasOf, type RunApp } from '../shared-state.ts';
 import { COPYING, type DataStanding, obstacleOf } from './fitness.ts';
 import { Lag, LAGGING } from './lag.ts';
 import { Offers } from './offers.ts';
@@ -44,6 +44,7 @@ export class ProgramData {
   #onChange = (): void => undefined;
   #obstacleSinceMs = performance.now();
   #isAnnounced = false;
+  #isAsking = false;
   /** The tenure whose replica this one has asked to lead the group. */
   #followed: number | undefined;
 
@@ -131,8 +132,8 @@ export class ProgramData {
   readonly #look = (): void => {
     if (this.#closed.signal.aborted) return;
     const holder = holderAmong(replicasOf(this.#app));
-    if (holder?.stage === 'running') this.replica.discardEdits();
     const status = (this.status = this.#currentStatus());
+    if (status?.edited.length && holder?.stage === 'running') void this.#yieldTo(holder);
     if (status?.isActive === false) this.#lag!.look(holder, this.#app);
     const hasRival = (): boolean =>
       replicasOf(this.#app).some((it) => it.id !== this.#app.replica.id && it.data?.offer?.files);
@@ -151,6 +152,16 @@ export class ProgramData {
     this.#followProgram();
     this.#onChange();
   };
+
+  /** A holder that has crashed stays listed for a while, so only an answer proves that the program runs. */
+  async #yieldTo({ address = '' }: Replica): Promise<void> {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    const signal = AbortSignal.timeout(DATA_LIMITS.quietMs);
+    const socket = await this.#app.connect(address, { signal }).catch(() => undefined);
+    this.#isAsking = false;
+    if (socket?.destroy()) this.replica.discardEdits();
+  }
 
   #obstacleOf(status: FolderStatus | undefined): Obstacle | undefined {
     if (status === undefined) return COPYING;
@@ -192,7 +203,8 @@ export class ProgramData {
     const { obstacle } = this;
     if (obstacle === undefined || this.#isAnnounced) return;
     const isPassing = obstacle.name === 'dataCopying' || obstacle.name === 'dataWaiting';
-    if (isPassing && performance.now() - this.#obstacleSinceMs < DATA_LIMITS.quietMs) return;
+    const mayPass = isPassing || obstacle.name === 'dataEdited';
+    if (mayPass && performance.now() - this.#obstacleSinceMs < DATA_LIMITS.quietMs) return;
     this.#isAnnounced = true;
     this.#log.event(
       isPassing ? 'dataWaiting' : 'dataObstacle',

@@ -1,5 +1,6 @@
 import { assert } from '../../common/assert.ts';
 import { DECISION_LIMITS } from '../limits.ts';
+import type { Extensions } from '../settings.ts';
 import type { Cause, Effect, Failure, RunEvent, View } from './events.ts';
 import { Shutdown } from './shutdown.ts';
 import {
@@ -11,14 +12,6 @@ import {
   type Standing,
   succession,
 } from './standing.ts';
-
-/** Each is absent if the user has given the timeout that it extends. */
-export interface Extensions {
-  /** The time for a start that keeps working. */
-  readonly workingStartMs?: number | undefined;
-  /** The time for a planned drain and stop together. */
-  readonly moveTimeoutMs?: number | undefined;
-}
 
 export interface DeciderSettings extends Extensions {
   readonly id: string;

@@ -5,6 +5,7 @@ import { connectLocally, isShortage, whyOutOfReach } from '../process/listening.
 import type { Gate } from '../process/program-socket.ts';
 import type { ForwardedPort, PortKind } from '../settings.ts';
 import { remoteSources } from './remote-clients.ts';
+import { reset } from './splice.ts';
 import { TcpSession } from './tcp-session.ts';
 
 /** The port that a client has reached, as its replica knows it. */
@@ -32,7 +33,7 @@ export class ProgramPorts {
   readonly #finite = new Set<Socket>();
   /** Those that no drain waits for. */
   readonly #endless = new Set<Socket>();
-  readonly #sessions = new Set<TcpSession>();
+  readonly #sessions = new Map<Socket, TcpSession>();
   #awaited: { readonly sockets: Set<Socket>; readonly onClosed: () => void } | undefined;
   #state: 'open' | 'settling' | 'closed' = 'open';
   #heard = { bytes: 0, atMs: 0 };
@@ -68,9 +69,8 @@ export class ProgramPorts {
     if (this.#state === 'closed') socket.destroy();
     this.#checkOpen();
     if (kind !== 'http') {
-      const session = new TcpSession(socket);
-      this.#sessions.add(session);
-      return socket.once('close', () => this.#sessions.delete(session));
+      this.#sessions.set(socket, new TcpSession(socket));
+      return socket.once('close', () => this.#sessions.delete(socket));
     }
     this.#finite.add(socket);
     return socket.once('close', () => {
@@ -121,10 +121,16 @@ export class ProgramPorts {
   /** The program is being stopped. Many would wait for their clients until they are killed. */
   close(stopTimeoutMs: number): void {
     this.#state = 'closed';
-    for (const session of this.#sessions) session.onStopping(stopTimeoutMs);
+    for (const session of this.#sessions.values()) session.onStopping(stopTimeoutMs);
     setTimeout(() => this.#reportSessions(), stopTimeoutMs * FORWARD_LIMITS.tcpLateShare).unref();
     const closeEndless = (): void => this.#endless.forEach((socket) => socket.destroy());
     setTimeout(closeEndless, FORWARD_LIMITS.endlessMs).unref();
+  }
+
+  /** Ends all connections, although the program lives on. A reset keeps a part from passing for the whole. */
+  cut(): void {
+    for (const socket of [...this.#finite, ...this.#endless, ...this.#sessions.keys()])
+      reset(socket);
   }
 
   #reportSessions(): void {
