@@ -80,6 +80,7 @@ it.skipIf(WHY_NOT)(
       expect(await instanceVia(host), news).toEqual(before);
       // A frozen program continues with the same pid.
       expect(news).not.toContain('event=programLostLease');
+      expect(news).not.toContain('event=dataStalled');
       await onHost(host, 'tc', 'qdisc', 'del', 'dev', 'eth0', 'root');
     }
   },

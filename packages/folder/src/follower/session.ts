@@ -35,7 +35,7 @@ export interface SessionParts {
  */
 export class Session {
   readonly outbox: Outbox;
-  /** The time of the latest step. */
+  /** The time of the latest step, or of the latest command that the cluster has accepted. */
   progressMs = 0;
   readonly #parts: SessionParts;
   readonly #store: Store;
@@ -48,7 +48,13 @@ export class Session {
 
   /** @param id the result of `begin`. What `local` knows must be true of the store's draft */
   constructor(parts: SessionParts, store: Store, id: number) {
-    const { local, propose, onNotice } = parts;
+    const { local, onNotice } = parts;
+    // On a slow link, the commands of one send commit seconds apart.
+    const propose: Propose = async (command) => {
+      const outcome = await parts.propose(command);
+      if (outcome.isAccepted) this.progressMs = performance.now();
+      return outcome;
+    };
     this.#parts = parts;
     this.#store = store;
     const outbox = (this.outbox = new Outbox(store, propose, id));
