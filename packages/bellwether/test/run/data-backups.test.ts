@@ -158,6 +158,8 @@ describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout
     const { active, standby } = await group.roles();
     const from = ['--from', stateOf(active)];
     const time = new Date().toISOString();
+    // A change in the same millisecond would count as made by then.
+    await succeeds('history', '--data', ...from);
     await send('DELETE', 'uploads/a.png');
     await put('data/new.txt', 'two');
     expect(await succeeds('history', '--data', ...from)).toMatch(
