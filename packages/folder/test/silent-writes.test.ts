@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeDirectory, titled, whyNoMounts } from '@bellwether/testbed';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { unlessGone } from '../src/errors.ts';
 import { isSettled } from '../src/local/files.ts';
 import { lowerLimits, TestCluster, WHY_NO_FOLDERS } from './cluster.ts';
 import { describeFolder } from './describe-folder.ts';
@@ -56,6 +57,14 @@ function opened(path: string, flags = 'r+'): number {
 const readBytes = (): number =>
   Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))![1]);
 
+/** Those of this process. */
+function countWatches(): number {
+  const texts = fs
+    .readdirSync('/proc/self/fdinfo')
+    .map((it) => unlessGone(() => fs.readFileSync(`/proc/self/fdinfo/${it}`, 'utf8')));
+  return texts.join().split('inotify wd:').length - 1;
+}
+
 for (const type of ['its own file system', 'tmpfs', 'overlay']) {
   const whyNot = WHY_NO_FOLDERS ?? (type.includes(' ') ? undefined : whyNoMounts());
   const startThere = () => start(type.includes(' ') ? undefined : mounted(type));
@@ -89,6 +98,15 @@ for (const type of ['its own file system', 'tmpfs', 'overlay']) {
       }
       mapping.write(randomBytes(9), MIB).close();
       await expectCopied();
+    });
+
+    test('costs no comparison after it was only read', async () => {
+      const { follower, path } = await startThere();
+      await follower.untilReplicated();
+      const before = readBytes();
+      opened(path, 'r');
+      for (let count = 0; count < 5; count++) await follower.untilReplicated();
+      expect(readBytes() - before).toBeLessThan(MIB);
     });
   });
 }
@@ -143,6 +161,19 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('a file', WHY_NO_FOLDERS), () => {
     fs.closeSync(fs.openSync(path, 'r+'));
     for (let count = 0; count < 5; count++) await follower.untilReplicated();
     expect(readBytes() - before).toBeLessThan(MIB);
+  });
+
+  test('gives its watch back when it is closed', async () => {
+    onTestFinished(lowerLimits({ spareWatchesShare: 0 }));
+    const { member, follower } = await start();
+    await follower.untilReplicated();
+    const before = countWatches();
+    const file = fs.openSync(member.at('upload'), 'w');
+    await follower.untilReplicated();
+    expect(countWatches()).toBe(before + 1);
+    fs.closeSync(file);
+    await follower.untilReplicated();
+    expect(countWatches()).toBe(before);
   });
 
   test('is named with the cause if its mapping makes answers slow', async () => {

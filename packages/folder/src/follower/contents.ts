@@ -72,6 +72,7 @@ export class Contents {
     // SQLite maps only the index of a WAL, which is not replicated.
     if (this.#databases.has(path.replace(OF_WAL, ''))) return;
     const log = this.#appendOnly.get(path);
+    if (type === 'closed') this.#growing.delete(path);
     if (log === undefined) return this.openFiles.onAccess(path, type);
     if (type === 'closed') return this.doubt(path, 0, 'change');
     log.wasOpened = true;

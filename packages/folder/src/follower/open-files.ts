@@ -5,13 +5,15 @@
  */
 import * as fs from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { unlessGone } from '../errors.ts';
 import { FOLDER_LIMITS } from '../limits.ts';
-import { fileClockMs, mayHaveWriter } from '../linux/files.ts';
+import { fileClockMs, hasWriter } from '../linux/files.ts';
 import { hasPassed } from '../local/files.ts';
 import type { LocalFolders } from '../local/local-folders.ts';
 import { Mappings, type Silence } from '../local/mappings.ts';
 import { withFile } from '../local/sqlite-files.ts';
 import { pace } from '../pace.ts';
+import { native } from '../paths.ts';
 
 export interface OpenFilesParts {
   readonly local: LocalFolders;
@@ -24,10 +26,10 @@ export interface OpenFilesParts {
  */
 export type Verdict = 'closed' | 'timed' | 'recent' | Silence;
 
-/** By the types of statfs(2): ext4, XFS, Btrfs, F2FS and ZFS. On tmpfs, a mapped write may set no time. */
-const TIMED_TYPES = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1];
-/** It sets times too, but takes a mapped file for closed when its descriptor is. */
+/** A type of statfs(2). An overlay takes a mapped file for closed when its descriptor is. */
 const OVERLAY_TYPE = 0x794c7630;
+/** With ext4, XFS, Btrfs, F2FS and ZFS. On tmpfs, a mapped write may set no time. */
+const TIMED_TYPES = [OVERLAY_TYPE, 0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1];
 /** LMDB's readers write its lock file, which the first process to open it resets. */
 const LMDB_LOCK = /(\/lock\.mdb|\.l?mdb-lock)$/;
 
@@ -38,6 +40,8 @@ export class OpenFiles {
   readonly #closed = new Set<string>();
   /** Those with a writer, and the time that each has while it equals the draft; NaN if none tells. */
   readonly #times = new Map<string, number>();
+  /** Those whose writers no lease shows. The program's processes are searched for them. */
+  readonly #leaseless = new Set<string>();
   readonly #types = new Map<number, number>();
   #mappings: Mappings | undefined;
 
@@ -68,7 +72,9 @@ export class OpenFiles {
     const { local } = this.#parts;
     const changed: string[] = [];
     this.#mappings = undefined;
-    for (const path of this.#accessed.size > 0 ? [...this.#accessed] : []) {
+    const accessed = [...this.#accessed];
+    this.#accessed.clear();
+    for (const path of accessed) {
       if (this.#reviewAccess(path)) changed.push(path);
       await pace();
     }
@@ -79,15 +85,14 @@ export class OpenFiles {
 
   /** Call it just before a file is read, with its status from after it was opened. */
   async examine(path: string, descriptor: number, stats: fs.Stats): Promise<Verdict> {
-    const hasWriter = this.#hasWriter(path, descriptor, stats);
-    this.forget(path);
-    if (!hasWriter || LMDB_LOCK.test(path)) return 'closed';
     const { local } = this.#parts;
+    this.forget(path);
+    if (LMDB_LOCK.test(path) || !this.#hasWriter(path, descriptor, stats, true)) return 'closed';
     this.#times.set(path, NaN);
     // The writer may have opened it under a name that is gone, or under none.
     local.watch.addFile(path, local.placeOf(path));
-    const type = this.#typeOf(descriptor, stats);
-    if (type !== OVERLAY_TYPE && !TIMED_TYPES.includes(type)) return 'fileSystem';
+    const type = this.#typeOf(path, stats);
+    if (!TIMED_TYPES.includes(type)) return 'fileSystem';
     // Waiting for the next tick costs less than a further comparison of a large file.
     const endMs = performance.now() + FOLDER_LIMITS.tickMs;
     while (!hasPassed(stats.ctimeMs, fileClockMs())) {
@@ -112,61 +117,74 @@ export class OpenFiles {
     this.#times.delete(path);
     this.#accessed.delete(path);
     this.#closed.delete(path);
+    this.#leaseless.delete(path);
   }
 
   /** Returns true if the file may have changed. */
   #reviewAccess(path: string): boolean {
     const { local } = this.#parts;
-    const wasClosed = this.#closed.has(path);
-    this.#accessed.delete(path);
-    this.#closed.delete(path);
+    const hadWriter = this.#closed.delete(path) || this.#times.has(path);
     // A new name has an event, and so is read.
     const known = local.known.get(path);
-    if (known === undefined || (this.#times.has(path) && !wasClosed)) return false;
-    const review = (descriptor: number): boolean => {
-      const stats = fs.fstatSync(descriptor);
+    const review = (descriptor: number | undefined): boolean => {
+      const stats = descriptor === undefined ? local.stat(path) : fs.fstatSync(descriptor);
+      if (known === undefined || !stats?.isFile()) return false;
       // Any other name of a file is reported under its first one too.
-      if (!stats.isFile() || local.pathOfInode(stats.ino) !== path) return false;
-      const type = this.#typeOf(descriptor, stats);
-      const isTimed = type === OVERLAY_TYPE || TIMED_TYPES.includes(type);
+      if (stats.nlink > 1 && local.pathOfInode(stats.ino) !== path) return false;
+      const isTimed = TIMED_TYPES.includes(this.#typeOf(path, stats));
       const ctimeMs = isTimed ? (this.#times.get(path) ?? known.ctimeMs) : NaN;
-      if (this.#hasWriter(path, descriptor, stats)) {
+      if (this.#hasWriter(path, descriptor, stats, hadWriter)) {
+        const isNew = !this.#times.has(path);
         this.#times.set(path, ctimeMs);
-        return Number.isNaN(ctimeMs);
+        return isNew && Number.isNaN(ctimeMs);
       }
-      const hadWriter = this.#times.delete(path) || wasClosed || this.#closed.has(path);
-      this.#closed.delete(path);
-      return hadWriter && fs.fstatSync(descriptor).ctimeMs !== ctimeMs;
+      this.#times.delete(path);
+      // The writer may have come and gone just now.
+      return (hadWriter || this.#closed.has(path)) && local.stat(path)?.ctimeMs !== ctimeMs;
     };
     try {
-      return withFile(local.open(path), review) ?? false;
+      // Without a lease, an opening would only cause a further event.
+      if (this.#leaseless.has(path)) return review(undefined);
+      return (known && withFile(local.open(path), review)) ?? false;
     } catch {
       // Reading it reports the fault.
       return true;
     }
   }
 
-  /** The caller has just opened the file. That event says nothing that the lease does not. */
-  #hasWriter(path: string, descriptor: number, stats: fs.Stats): boolean {
-    this.#parts.local.watch.read();
-    this.#accessed.delete(path);
-    if (mayHaveWriter(descriptor)) return true;
-    if (this.#typeOf(descriptor, stats) !== OVERLAY_TYPE) return false;
-    this.#mappings = undefined;
-    return this.isMapped(path, stats);
+  /** @param descriptor has just been opened, unless the file is `#leaseless` */
+  #hasWriter(path: string, descriptor: number | undefined, stats: fs.Stats, mayBeMapped: boolean) {
+    const { local } = this.#parts;
+    let found: boolean | undefined;
+    if (descriptor !== undefined) {
+      local.watch.read();
+      found = hasWriter(descriptor);
+      if (!found && mayBeMapped && this.#typeOf(path, stats) === OVERLAY_TYPE) found = undefined;
+      // A lease says all that the events so far do, apart from a close. A search may be older than they.
+      if (found === undefined) for (const it of [this.#leaseless, this.#accessed]) it.add(path);
+      else if (!found || !this.#closed.has(path)) this.#accessed.delete(path);
+    }
+    if (found === undefined) {
+      const [place, mappings] = [local.placeOf(path), this.#mappingsAfter(stats, 'descriptors')];
+      const isSeen = mappings.opened!.has(place) || mappings.has(place, stats);
+      found = isSeen || mappings.mayBeHidden(stats);
+    }
+    if (!found && stats.nlink === 1) local.watch.spareFile(path);
+    return found;
   }
 
   /** A mapping that they lack was made after the file's time, and so changes that when it is written. */
-  #mappingsAfter({ ctimeMs }: fs.Stats): Mappings {
-    if (this.#mappings === undefined || !hasPassed(ctimeMs, this.#mappings.takenMs))
-      this.#mappings = new Mappings(this.#parts.pids());
-    return this.#mappings;
+  #mappingsAfter({ ctimeMs }: fs.Stats, extent: 'maps' | 'descriptors' = 'maps'): Mappings {
+    const old = this.#mappings;
+    const isEnough = old !== undefined && (extent === 'maps' || old.opened !== undefined);
+    if (isEnough && hasPassed(ctimeMs, old.takenMs)) return old;
+    return (this.#mappings = new Mappings(this.#parts.pids(), extent));
   }
 
-  #typeOf(descriptor: number, { dev }: fs.Stats): number {
-    return this.#types.getOrInsertComputed(
-      dev,
-      () => fs.statfsSync(`/proc/self/fd/${descriptor}`).type,
-    );
+  #typeOf(path: string, { dev }: fs.Stats): number {
+    const place = native(this.#parts.local.placeOf(path));
+    const type = this.#types.get(dev) ?? unlessGone(() => fs.statfsSync(place).type);
+    if (type !== undefined) this.#types.set(dev, type);
+    return type ?? 0;
   }
 }

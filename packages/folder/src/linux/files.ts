@@ -32,19 +32,21 @@ export function asOwner<T>({ uid, gid }: { uid: number; gid: number }, action: (
 
 /**
  * False if no process has the file open for writing, or mapped from such a descriptor. That is when
- * the kernel grants a read lease, which is returned at once.
+ * the kernel grants a read lease, which is returned at once. Undefined for another user's file, and
+ * on a file system without leases.
  *
  * @param descriptor open for reading only
  */
-export function mayHaveWriter(descriptor: number): boolean {
+export function hasWriter(descriptor: number): boolean | undefined {
   const lease = (): string | undefined =>
     fcntl(descriptor, F_SETLEASE, F_RDLCK) === 0
       ? void fcntl(descriptor, F_SETLEASE, F_UNLCK)
       : lastError();
   // A writer that comes meanwhile would cause SIGIO, which ends a process. SIGURG is ignored.
   fcntl(descriptor, F_SETSIG, constants.signals.SIGURG);
-  const refusal = lease();
-  return (refusal === 'EACCES' ? asOwner(fstatSync(descriptor), lease) : refusal) !== undefined;
+  let refusal = lease();
+  if (refusal === 'EACCES') refusal = asOwner(fstatSync(descriptor), lease);
+  return refusal === undefined ? false : refusal === 'EAGAIN' || undefined;
 }
 
 /** Unlike a further `open`, it causes no event. */

@@ -1,7 +1,7 @@
 /* The means by which some processes can write without an event, as /proc/PID/maps shows them. */
 import * as fs from 'node:fs';
 import { fileClockMs } from '../linux/files.ts';
-import { ofProcess } from './descriptors.ts';
+import { Descriptor, ofProcess } from './descriptors.ts';
 
 /** Permissions, offset, device, inode and path. Searching for the first is the fastest way. */
 const SHARED = / .([w-]).s \S+ \S+ (\d+) +(.*)/g;
@@ -19,9 +19,13 @@ export class Mappings {
   readonly #writable = new Set<string | number>();
   /** The users of the processes that the kernel does not show. */
   readonly #hidden = new Set<number>();
+  /** The places that are open for writing, if they were asked for. */
+  readonly opened: ReadonlySet<string> | undefined;
   #hasAio = false;
 
-  constructor(pids: readonly number[]) {
+  constructor(pids: readonly number[], extent: 'maps' | 'descriptors') {
+    // They come first, because a file may be closed once it is mapped.
+    this.opened = extent === 'maps' ? undefined : new Set(pids.flatMap(openForWriting));
     for (const pid of pids) {
       const maps = ofProcess(pid, (it) => fs.readFileSync(`${it}/maps`, 'latin1')) ?? '';
       if (maps === 'denied') this.#hidden.add(userOf(pid));
@@ -39,14 +43,26 @@ export class Mappings {
   }
 
   /** For a file that some process has open for writing. */
-  silenceOf(place: string, { ino, uid, mode }: fs.Stats): Silence | undefined {
-    if (this.#writable.has(place) || this.#writable.has(ino)) return 'mapped';
+  silenceOf(place: string, stats: fs.Stats): Silence | undefined {
+    if (this.#writable.has(place) || this.#writable.has(stats.ino)) return 'mapped';
     if (this.#hasAio) return 'aio';
+    return this.mayBeHidden(stats) ? 'hidden' : undefined;
+  }
+
+  /** True if a process that cannot be inspected could write the file. */
+  mayBeHidden({ uid, mode }: fs.Stats): boolean {
     // A process may have opened root's file before it gave up root.
     const isOthers = uid !== 0 && (mode & GROUP_OR_OTHERS_WRITE) === 0;
     const mayWrite = (user: number): boolean => !isOthers || user === 0 || user === uid;
-    return this.#hidden.values().some(mayWrite) ? 'hidden' : undefined;
+    return this.#hidden.values().some(mayWrite);
   }
+}
+
+function openForWriting(pid: number): readonly string[] {
+  return Descriptor.of(pid).flatMap((it) => {
+    const place = it.target('latin1');
+    return place.startsWith('/') && it.state().access !== 'read' ? place : [];
+  });
 }
 
 /** 0 if it is not known. */

@@ -117,6 +117,11 @@ export class Watch {
     }
   }
 
+  /** The file needs its watch only for what `addLinks` reports. */
+  spareFile(path: string): void {
+    if (this.#files.watches.size > this.#spareWatches) this.#files.set(path, undefined);
+  }
+
   remove(path: string): void {
     this.#directories.set(path, undefined);
     this.#files.set(path, undefined);
