@@ -166,8 +166,8 @@ export class OpenFiles {
     }
     if (found === undefined) {
       const [place, mappings] = [local.placeOf(path), this.#mappingsAfter(stats, 'descriptors')];
-      const isSeen = mappings.opened!.has(place) || mappings.has(place, stats);
-      found = isSeen || mappings.mayBeHidden(stats);
+      const isOpen = [place, stats.ino].some((it) => mappings.opened!.has(it));
+      found = isOpen || mappings.has(place, stats) || mappings.mayBeHidden(stats);
     }
     if (!found && stats.nlink === 1) local.watch.spareFile(path);
     return found;

@@ -42,13 +42,13 @@ export class Descriptor {
     return this.#read((it) => fs.readlinkSync(`${it}/fd/${this.#number}`, encoding));
   }
 
-  state(): { access: 'read' | 'write' | 'both'; isAppending: boolean; position: number } {
+  state(): { access: 'read' | 'write' | 'both'; isAppending: boolean; ino: number } {
     const info = this.#read((it) => fs.readFileSync(`${it}/fdinfo/${this.#number}`, 'latin1'));
     const flags = parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? '0', 8);
     return {
       access: flags & O_RDWR ? 'both' : flags & O_WRONLY ? 'write' : 'read',
       isAppending: (flags & O_APPEND) !== 0,
-      position: Number(/^pos:\s*(\d+)/m.exec(info)?.[1]),
+      ino: Number(/^ino:\s*(\d+)/m.exec(info)?.[1]),
     };
   }
 

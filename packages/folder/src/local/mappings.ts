@@ -19,8 +19,8 @@ export class Mappings {
   readonly #writable = new Set<string | number>();
   /** The users of the processes that the kernel does not show. */
   readonly #hidden = new Set<number>();
-  /** The places that are open for writing, if they were asked for. */
-  readonly opened: ReadonlySet<string> | undefined;
+  /** The places and inodes that are open for writing, if they were asked for. */
+  readonly opened: ReadonlySet<string | number> | undefined;
   #hasAio = false;
 
   constructor(pids: readonly number[], extent: 'maps' | 'descriptors') {
@@ -58,10 +58,11 @@ export class Mappings {
   }
 }
 
-function openForWriting(pid: number): readonly string[] {
+function openForWriting(pid: number): readonly (string | number)[] {
   return Descriptor.of(pid).flatMap((it) => {
     const place = it.target('latin1');
-    return place.startsWith('/') && it.state().access !== 'read' ? place : [];
+    const state = place.startsWith('/') ? it.state() : undefined;
+    return state === undefined || state.access === 'read' ? [] : [place, state.ino];
   });
 }
 
