@@ -69,7 +69,7 @@ describe.skipIf(WHY_NOT)(titled('a backup directory that hangs', WHY_NOT), () =>
       writeFileSync(
         program,
         `import { stat } from 'node:fs/promises';
-       import { joinCluster } from '${LIBRARY}';
+       import { joinCluster } from ${JSON.stringify(LIBRARY)};
        const app = await joinCluster(${JSON.stringify(options)});
        let failure;
        app.backup('${backups}/by-hand').catch((error) => (failure = error));
@@ -167,8 +167,8 @@ describe.skipIf(WHY_NOT)(titled('a backup directory that hangs', WHY_NOT), () =>
         program,
         `import { stat } from 'node:fs/promises';
        import { once } from 'node:events';
-       import { joinCluster } from '${LIBRARY}';
-       import { openDatabase } from '${SQLITE}';
+       import { joinCluster } from ${JSON.stringify(LIBRARY)};
+       import { openDatabase } from ${JSON.stringify(SQLITE)};
        const app = await joinCluster(${JSON.stringify(options)});
        const db = await openDatabase({ app, name: 'orders' });
        await db.exec('CREATE TABLE counts (count)');
