@@ -224,7 +224,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
 
   test('advises a WAL for a large database, and converts it', async () => {
     create();
-    restore = lowerLimits({ slowComparisons: 3 });
+    restore = lowerLimits({ slowComparisons: 3, longReadMs: 600_000 });
     const { database, insert } = createDatabase('DELETE');
     await cluster.start();
     for (let round = 0; round < 3; round++) expect(await costOf(insert)).toBeLessThan(3 * 4_096);
