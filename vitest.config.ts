@@ -1,6 +1,14 @@
 // `--mode` selects a suite of scripts/suites.ts. Without it, any test file can be named.
 import { defineConfig, type TestUserConfig } from 'vitest/config';
-import { APP_OBJECTS, findFiles, findSuites, ISOLATED, TESTS, without } from './scripts/suites.ts';
+import {
+  APP_OBJECTS,
+  FAILOVERS,
+  findFiles,
+  findSuites,
+  ISOLATED,
+  TESTS,
+  without,
+} from './scripts/suites.ts';
 
 const ROOT = import.meta.dirname;
 
@@ -35,7 +43,8 @@ const PROOFS: Readonly<Record<string, TestUserConfig>> = {
   },
 };
 
-function projectsFor(mode: string, files: readonly string[], maxWorkers = 2): TestUserConfig {
+function projectsFor(mode: string, all: readonly string[], maxWorkers = 2): TestUserConfig {
+  const files = without(all, mode === 'quick' ? findFiles(ROOT, FAILOVERS) : []);
   const shared = without(files, findFiles(ROOT, ISOLATED));
   const each: TestUserConfig = {
     ...COMMON,
@@ -52,6 +61,14 @@ function projectsFor(mode: string, files: readonly string[], maxWorkers = 2): Te
     isolate: false,
     env: { ...each.env, TEST_APP_BACKEND: 'embedded' },
   };
+  // Each keeps both cores busy, so together they would starve each other's failover.
+  const failovers: TestUserConfig = {
+    ...each,
+    name: 'failovers',
+    include: without(all, files),
+    maxWorkers: 1,
+    sequence: { groupOrder: 1 },
+  };
   return {
     maxWorkers,
     globalSetup: ['scripts/test/use-bundle.ts'],
@@ -59,6 +76,7 @@ function projectsFor(mode: string, files: readonly string[], maxWorkers = 2): Te
       { test: { ...each, name: 'shared', include: shared, isolate: false } },
       { test: { ...each, name: 'isolated', include: without(files, shared) } },
       { test: embedded },
+      { test: failovers },
     ],
   };
 }

@@ -23,7 +23,7 @@ const UNIT = [
 ];
 
 /** One for each product: it kills the process of a leader. These are quick tests at any cost. */
-const FAILOVERS = [
+export const FAILOVERS = [
   'examples/kv-http/test/kv-http.test.ts',
   ...tests('bellwether', 'app/crashes interop/failover'),
   ...tests('sqlite', 'sql/kills'),
