@@ -126,6 +126,16 @@ describe.skipIf(WHY_NO_FOLDERS)(titled('stopped replicas', WHY_NO_FOLDERS), () =
 
   test.each<[string, (member: Member) => void]>([
     ['new times alone', (it) => fs.chmodSync(it.at('one'), 0o644)],
+    [
+      'a folder that was restored with its state directory',
+      (it) => {
+        fs.writeFileSync(it.at('one'), 'of a replica that lagged');
+        const [stamp, copy] = [join(it.state, 'folders.json'), join(it.state, 'copy')];
+        fs.copyFileSync(stamp, copy);
+        fs.utimesSync(copy, 0, new Date(Date.now() - 60_000));
+        fs.renameSync(copy, stamp);
+      },
+    ],
     ['an emptied folder', (it) => ['one', 'two'].forEach((name) => fs.rmSync(it.at(name)))],
   ])('ask nothing for %s', async (_, change) => {
     await stopBoth();

@@ -18,6 +18,7 @@ export async function isEdited(
   root: string,
   stop: Stop,
 ): Promise<boolean> {
+  if (stop.atMs === Infinity) return false;
   const { tree } = store;
   let [hasFiles, differs] = [false, false];
   // After a crash every folder may lag, and a start script's chown must not make that an edit.

@@ -18,9 +18,15 @@ const FORMAT = 1;
 
 /** How the previous process of this replica has ended. */
 export interface Stop {
-  /** A change up to this time was made by it or its program, and may be undone. */
+  /**
+   * A change up to this time was made by it or its program, and may be undone. It is 0 for other
+   * folders or exclusions, a clock that was set back, and an unreadable file.
+   */
   readonly ownUntilMs: number;
-  /** Any change after this time is somebody else's. */
+  /**
+   * A change after this time is an edit. It is Infinity if that is not known, as for a state
+   * directory that was copied or restored together with the folders.
+   */
   readonly atMs: number;
   /** It has crashed while the folders were in use. */
   readonly wasWriting: boolean;
@@ -37,20 +43,23 @@ export class Stamp {
     this.#local = local;
   }
 
-  /** Its times are 0 for other folders or exclusions, a clock that was set back, and an unreadable file. */
   read(): Stop {
-    const unknown = { ownUntilMs: 0, atMs: 0, wasWriting: false };
+    const unknown = { ownUntilMs: 0, atMs: Infinity, wasWriting: false };
     try {
       const stored = JSON.parse(readFileSync(this.#file, 'utf8')) as Record<string, unknown>;
-      const isOurs = stored['format'] === FORMAT && stored['folders'] === this.#identity();
-      const [aliveMs, bootMs] = [statSync(this.#file).mtimeMs, Date.now() - 1_000 * uptime()];
-      if (!isOurs || aliveMs > Date.now() + FOLDER_LIMITS.pollMs) return unknown;
-      const [untilMs, lateMs] = [
-        Number(stored['untilMs']) || 0,
-        aliveMs + 2 * FOLDER_LIMITS.pollMs,
-      ];
-      const ownUntilMs = Math.min(untilMs, bootMs > aliveMs ? bootMs : lateMs, Date.now());
-      return { ownUntilMs, atMs: Math.max(ownUntilMs, aliveMs), wasWriting: untilMs > lateMs };
+      const isOurs = stored['folders'] === this.#identity();
+      const { mtimeMs: aliveMs, birthtimeMs } = statSync(this.#file);
+      if (stored['format'] !== FORMAT || aliveMs > Date.now() + FOLDER_LIMITS.pollMs)
+        return unknown;
+      const [untilMs, bootMs] = [Number(stored['untilMs']) || 0, Date.now() - 1_000 * uptime()];
+      const slackMs = 2 * FOLDER_LIMITS.pollMs;
+      const endMs = Math.min(untilMs, bootMs > aliveMs ? bootMs : aliveMs + slackMs, Date.now());
+      const isCopy = birthtimeMs > Math.min(aliveMs, untilMs) + slackMs;
+      return {
+        ownUntilMs: isOurs ? endMs : 0,
+        atMs: isCopy ? Infinity : Math.max(endMs, aliveMs),
+        wasWriting: isOurs && untilMs > aliveMs + slackMs,
+      };
     } catch {
       return unknown;
     }
