@@ -42,6 +42,7 @@ const INTEGRATION = [
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup
      moving/import node/* plan/plan run/alone run/data run/data-backups run/data-safety
+     run/direct-clients run/links-out
      run/forwarding run/moves run/processes run/remote-clients server/backup-schedule
      security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*

@@ -8,8 +8,6 @@ export type Notice =
   | { readonly type: 'missed'; readonly path: string }
   /** It is another user's, and cannot be read. Its copy, if any, stays as it was. */
   | { readonly type: 'locked'; readonly path: string }
-  /** A symbolic link, through which the program could write what is not replicated. */
-  | { readonly type: 'leadsOutside'; readonly path: string }
   /** A connection that was not the program's has been left with a deleted copy of this database. */
   | { readonly type: 'cutOff'; readonly path: string }
   /** Another directory has taken the place of one of the folders. */

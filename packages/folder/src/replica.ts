@@ -20,6 +20,7 @@ import { SetAside } from './mirror/set-aside.ts';
 import { Stamp, type Stop } from './mirror/stamp.ts';
 import { keepUnsent, type Unsent } from './mirror/unsent.ts';
 import type { OnNotice } from './notices.ts';
+import { pace } from './pace.ts';
 import { bytesOfText, native, rootOf, textOfBytes } from './paths.ts';
 import type { Outcome } from './state/folder-state.ts';
 import { FolderMachine } from './state/machine.ts';
@@ -170,6 +171,19 @@ export class FolderReplica {
     const places: string[] = [];
     for (const path of this.machine.store?.tree.draft.keys() ?? [])
       if (path.endsWith(ending) && local.roots.has(rootOf(path))) places.push(local.describe(path));
+    return places;
+  }
+
+  /** The real paths of the replicated symbolic links that point out of the folders. */
+  async linksOut(): Promise<readonly string[]> {
+    const local = this.#local;
+    const places: string[] = [];
+    for (const [path, { kind, target }] of this.machine.store?.tree.draft ?? []) {
+      if (kind !== 'symlink' || !local.roots.has(rootOf(path))) continue;
+      if (local.pointsOutside(path, target) && !local.isExcluded(path))
+        places.push(local.describe(path));
+      await pace();
+    }
     return places;
   }
 

@@ -590,7 +590,7 @@ describe.skipIf(WHY_NOT)(titled('a replicated folder', WHY_NOT), () => {
     for (const name of ['two/file', 'hard']) fs.writeFileSync(a.at(name), 'changed');
     await replicated();
     await untilMirrored(b, a);
-    expect(a.notices).toContainEqual({ type: 'leadsOutside', path: a.at('one') });
+    expect(await a.replica.linksOut()).toEqual([a.at('one')]);
     expect(describeFolder(outside)).toEqual(before);
     expect(Buffer.concat(cluster.log).includes('private')).toBe(false);
   });

@@ -255,8 +255,6 @@ export class Capture {
     this.#add(path);
     this.#links.set(path, undefined);
     outbox.put(path, attributesOf(stats!, target));
-    if (local.leadsOutside(path))
-      this.#parts.onNotice({ type: 'leadsOutside', path: local.describe(path) });
     local.remember(path, { ino: stats!.ino, ctimeMs: NaN, entry: undefined }, 'other');
   }
 

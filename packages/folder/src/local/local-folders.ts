@@ -1,4 +1,5 @@
 import * as fs from 'node:fs';
+import { posix } from 'node:path';
 import { resolve } from 'node:path';
 import { codeOf, FolderError, unlessGone } from '../errors.ts';
 import { mountGeneration } from '../linux/files.ts';
@@ -124,15 +125,9 @@ export class LocalFolders {
     return this.readOnly.values().some((it) => isWithin(it, path));
   }
 
-  /** True if a symbolic link leads to something writable outside the folders. */
-  leadsOutside(path: string): boolean {
-    try {
-      const place = fs.realpathSync.native(native(this.placeOf(path)), 'latin1');
-      fs.accessSync(native(place), fs.constants.W_OK);
-      return this.pathOf(place) === undefined && !place.startsWith('/dev/');
-    } catch {
-      return false;
-    }
+  /** True unless the text of this symbolic link names a place in the folders. */
+  pointsOutside(path: string, target: string): boolean {
+    return this.pathOf(posix.resolve(this.placeOf(parentOf(path)), target)) === undefined;
   }
 
   placeOf(path: string): string {

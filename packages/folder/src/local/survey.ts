@@ -11,6 +11,8 @@ export interface Survey {
   readonly bytes: number;
   /** Equal for equal names and contents if those were read. Otherwise it changes with any file. */
   readonly fingerprint: string;
+  /** The real paths of the symbolic links that point out of the folders. */
+  readonly links: readonly string[];
 }
 
 export async function survey(
@@ -20,6 +22,7 @@ export async function survey(
 ): Promise<Survey> {
   const hash = createHash('sha256');
   const buffer = Buffer.allocUnsafe(FOLDER_LIMITS.chunkBytes);
+  const links: string[] = [];
   let [files, bytes] = [0, 0];
   const visit = async (path: string): Promise<void> => {
     const stats = local.stat(path);
@@ -29,12 +32,15 @@ export async function survey(
     files += 1;
     bytes += stats.size;
     hash.update(`${path}\0${stats.size}\0${depth === 'names' ? stats.ctimeMs : ''}\0`);
-    if (kind === 'symlink') hash.update(local.readLink(path) ?? '');
-    else if (depth === 'contents') await addContents(hash, local.open(path), buffer);
+    if (kind === 'symlink') {
+      const target = local.readLink(path) ?? '';
+      hash.update(target);
+      if (local.pointsOutside(path, target)) links.push(local.describe(path));
+    } else if (depth === 'contents') await addContents(hash, local.open(path), buffer);
     await pace();
   };
   for (const root of roots.toSorted()) await visit(root);
-  return { files, bytes, fingerprint: hash.digest('hex').slice(0, 32) };
+  return { files, bytes, links, fingerprint: hash.digest('hex').slice(0, 32) };
 }
 
 async function addContents(hash: Hash, descriptor: number | undefined, buffer: Buffer) {

@@ -44,14 +44,18 @@ export async function isDatabase(path: string): Promise<boolean> {
     // Opening a device or a pipe could have an effect.
     if (/^\/(proc|sys)\//.test(path) || !(await stat(path)).isFile()) return false;
     if (NAMES.some((it) => it.test(path))) return true;
-    const file = await open(path);
-    const { buffer } = await file.read(Buffer.alloc(20), 0, 20, 0).finally(() => file.close());
-    return SIGNATURES.some(
-      ([at, text]) => buffer.toString('latin1', at, at + text.length) === text,
-    );
+    const head = await headOf(path);
+    return SIGNATURES.some(([at, text]) => head.startsWith(text, at));
   } catch {
     return false;
   }
+}
+
+/** The first bytes of a file, one character for each. */
+export async function headOf(path: string): Promise<string> {
+  const file = await open(path);
+  const { buffer } = await file.read(Buffer.alloc(20), 0, 20, 0).finally(() => file.close());
+  return buffer.toString('latin1');
 }
 
 /**

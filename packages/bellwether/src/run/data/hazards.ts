@@ -1,22 +1,22 @@
 /* What a running program does that the gate does not cover, as far as /proc shows it. */
 import { readFileSync, readlinkSync } from 'node:fs';
-import { basename } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Descriptor, exclusionsOf, type FolderReplica, ofProcess } from '@bellwether/folder';
-import { isLoopback } from '../../node/http/origin-rule.ts';
-import { listeningAddresses } from '../process/listening.ts';
+import { Descriptor, type FolderReplica, ofProcess } from '@bellwether/folder';
+import { type Listener, listenersOf } from '../process/listeners.ts';
 import type { RunSettings } from '../settings.ts';
 import { changedInProject, isDatabase, isScratch } from './database-files.ts';
+import { exclusionsOutside, type LinkOut } from './outside.ts';
 
 export interface Hazards {
-  /** The program's own addresses for forwarded ports, if other machines can reach them. */
-  readonly exposed: readonly string[];
+  /** The program's own sockets for forwarded ports, if other machines can reach them. */
+  readonly exposed: readonly Listener[];
   /** Databases outside the folders that it has open for writing. */
   readonly outside: readonly string[];
   /** Those in its working directory that have changed since its start, perhaps by another process. */
   readonly changed: readonly string[];
   /** The names of its Redis servers that have no append-only file open in the folders. */
   readonly volatile: readonly string[];
+  readonly link?: LinkOut | undefined;
 }
 
 const REDIS = /^(redis|valkey)-server$/;
@@ -66,21 +66,10 @@ export async function findHazards(
     const isElsewhere = replica.covers(path) === 'outside' && !isExcluded(path);
     if (isElsewhere && (await isDatabase(path))) changed.push(path);
   }
-  const isExposed = (address: string): boolean => {
-    const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!;
-    return ports.some(({ target }) => target === Number(port)) && !isLoopback(host);
-  };
-  const exposed = data!.isShared ? [] : listeningAddresses(links).filter(isExposed);
+  const isExposed = ({ port, isLocal }: Listener): boolean =>
+    !isLocal && ports.some(({ target }) => target === port);
+  const exposed = data!.isShared ? [] : listenersOf(links).filter(isExposed);
   return { exposed, outside, changed, volatile: [...volatile] };
-}
-
-/** A bare name matches only the file's own, because one such as `tmp` is meant for the folders. */
-function exclusionsOutside(patterns: readonly string[]): (place: string) => boolean {
-  const ofPaths = exclusionsOf(patterns.filter((it) => it.startsWith('/')));
-  const ofNames = exclusionsOf(patterns.filter((it) => !it.includes('/')));
-  // They expect the name of a folder first, and one character for each byte.
-  const pathOf = (place: string): string => Buffer.from(`root${place}`).toString('latin1');
-  return (place) => ofPaths.test(pathOf(place)) || ofNames.test(pathOf(`/${basename(place)}`));
 }
 
 const textOf = (pid: number, file: string): string =>

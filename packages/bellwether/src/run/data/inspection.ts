@@ -6,8 +6,9 @@ import { DATA_LIMITS } from '../limits.ts';
 import type { Instance } from '../process/instance.ts';
 import type { RunSettings } from '../settings.ts';
 import { findHazards, type Hazards } from './hazards.ts';
+import { findLinkOut, type LinkOut } from './outside.ts';
 import type { ProgramData } from './program-data.ts';
-import { lossesOf } from './warnings.ts';
+import { refusalsOf } from './warnings.ts';
 
 export interface InspectionParts {
   readonly data: ProgramData;
@@ -26,7 +27,8 @@ export class Inspection {
   readonly #startedMs = Date.now();
   /** A program may open its database only for a moment, so each counts for as long as it exists. */
   readonly #outside = new Set<string>();
-  readonly #dueMs = { inspect: 0, scan: 0 };
+  readonly #dueMs = { inspect: 0, scan: 0, links: 0 };
+  #link: LinkOut | undefined;
   #isClosed = false;
 
   constructor(parts: InspectionParts) {
@@ -35,8 +37,7 @@ export class Inspection {
 
   /** Resolves with the reason why a program that is ready must get no clients, if there is one. */
   async admit(): Promise<string | undefined> {
-    // Another process's database must not keep the program from running.
-    const [loss] = lossesOf({ ...(await this.#inspect()), changed: [] });
+    const [loss] = refusalsOf(await this.#inspect());
     return loss && `is refused, because it ${loss.what}: ${loss.advice}`;
   }
 
@@ -44,6 +45,7 @@ export class Inspection {
   look(follower: Follower): void {
     void this.#whenDue('inspect', INSPECT_MS_MAX, () => this.#inspect());
     void this.#whenDue('scan', Infinity, () => follower.scan(DATA_LIMITS.inspectMs / 2));
+    void this.#whenDue('links', INSPECT_MS_MAX, () => this.#followLinks());
   }
 
   close(): void {
@@ -52,7 +54,11 @@ export class Inspection {
   }
 
   /** Keeps a job below 1 % of the time. */
-  async #whenDue(name: 'inspect' | 'scan', restMsMax: number, job: () => Promise<unknown>) {
+  async #whenDue(
+    name: 'inspect' | 'scan' | 'links',
+    restMsMax: number,
+    job: () => Promise<unknown>,
+  ) {
     const startedMs = performance.now();
     if (startedMs < this.#dueMs[name]) return;
     this.#dueMs[name] = Infinity;
@@ -71,9 +77,15 @@ export class Inspection {
     }
     for (const path of found.outside) this.#outside.add(path);
     for (const path of this.#outside) await access(path).catch(() => this.#outside.delete(path));
-    const hazards = { ...found, outside: [...this.#outside] };
+    const hazards = { ...found, outside: [...this.#outside], link: this.#link };
     if (!this.#isClosed) this.#parts.data.warnings.onHazards(hazards);
     return hazards;
+  }
+
+  async #followLinks(): Promise<void> {
+    const { replica, settings } = this.#parts.data;
+    if (settings.isShared) return;
+    this.#link = await findLinkOut(await replica.linksOut(), settings, replica, this.#startedMs);
   }
 
   #find(): Promise<Hazards> {

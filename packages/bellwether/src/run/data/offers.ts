@@ -1,18 +1,22 @@
 import type { FolderReplica } from '@bellwether/folder';
 import { DATA_LIMITS } from '../limits.ts';
+import type { DataSettings } from '../settings.ts';
 import type { Offer } from './fitness.ts';
+import { adviceOn, findLinkOut } from './outside.ts';
 
 /** Keeps looking at the folders that wait for their adoption, since an operator may change them. */
 export class Offers {
   current: Offer | undefined;
-  /** Why they cannot be read. */
+  /** Why they cannot be read, or cannot be replicated whole. */
   problem: string | undefined;
   readonly #replica: FolderReplica;
+  readonly #settings: DataSettings;
   /** The fingerprint of the names for which `current` has that of the contents. */
   #names: string | undefined;
   #dueMs = 0;
 
-  constructor(replica: FolderReplica) {
+  constructor(replica: FolderReplica, settings: DataSettings) {
+    this.#settings = settings;
     this.#replica = replica;
   }
 
@@ -27,18 +31,28 @@ export class Offers {
     let restMs: number = DATA_LIMITS.surveyMs;
     this.#dueMs = Infinity;
     try {
-      const { files, bytes, fingerprint: names } = await this.#replica.survey(folders, 'names');
+      const survey = (depth: 'names' | 'contents') => this.#replica.survey(folders, depth);
+      const { files, bytes, links, fingerprint: names } = await survey('names');
+      this.problem = await this.#problemOf(links);
       const fingerprint = names === this.#names ? this.current?.fingerprint : undefined;
       restMs = Math.max(restMs, 4 * (performance.now() - startedMs));
       this.current = { folders, files, bytes, fingerprint };
       this.#names = names;
       if (hasRival && files > 0 && fingerprint === undefined)
-        this.current = { folders, ...(await this.#replica.survey(folders, 'contents')) };
-      this.problem = undefined;
+        this.current = { ...this.current, fingerprint: (await survey('contents')).fingerprint };
     } catch (error) {
       this.current = undefined;
       this.problem = (error as Error).message;
     }
     this.#dueMs = performance.now() + restMs;
+  }
+
+  /** Only a first start is refused. A link that a client has uploaded must not prevent a failover. */
+  async #problemOf(links: readonly string[]): Promise<string | undefined> {
+    if (this.#settings.isShared) return undefined;
+    const it = await findLinkOut(links, this.#settings, this.#replica, Infinity);
+    return (
+      it && `the link ${it.link} leads to ${it.target}, which is not replicated: ${adviceOn(it)}`
+    );
   }
 }

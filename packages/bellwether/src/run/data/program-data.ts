@@ -66,7 +66,7 @@ export class ProgramData {
     } catch (error) {
       throw new UserError(`--data: ${(error as Error).message}`);
     }
-    this.#offers = new Offers(this.replica);
+    this.#offers = new Offers(this.replica, this.settings);
   }
 
   /** Resolves when this replica has the cluster's copy, or is closed. */

@@ -4,7 +4,9 @@ import { shellWord } from '../../common/printed-commands.ts';
 import { formatBytes } from '../../common/text/bytes.ts';
 import type { Obstacle } from '../decisions/standing.ts';
 import { DATA_LIMITS } from '../limits.ts';
+import type { Listener } from '../process/listeners.ts';
 import type { Hazards } from './hazards.ts';
+import { adviceOn, type LinkOut } from './outside.ts';
 
 const GAPS = {
   cutOff:
@@ -12,9 +14,6 @@ const GAPS = {
     'end that process, and open the database only where the program runs',
   locked:
     "is another user's, and is not replicated: give it to the program's user, or add --exclude",
-  leadsOutside:
-    'is a link out of the folder, and what lies behind it is not replicated: add --data for that, ' +
-    'or --exclude for the link',
   missed:
     'had changed without an event, as by a process that is not the program, or by another machine. ' +
     'A failover can lose such changes',
@@ -101,7 +100,7 @@ export class Warnings {
     for (const { what, advice } of hazards ? lossesOf(hazards) : [])
       if (this.#isNew('loss', what))
         this.#log.event('dataNotCovered', `the program ${what}: ${advice}`);
-    for (const address of hazards?.exposed ?? []) {
+    for (const { address } of hazards?.exposed ?? []) {
       if (!this.#isNew('exposed', address)) continue;
       const risk =
         'a client that connects there can get an answer for a write that a failover loses';
@@ -165,10 +164,30 @@ const ofSetAside = ({
 });
 
 /** What a failover would lose. Each `what` completes "the program ...". */
-export const lossesOf = ({ outside, changed, volatile }: Hazards): readonly Obstacle[] => [
-  ...[...outside, ...changed].map(ofOutside),
+export const lossesOf = (hazards: Hazards): readonly Obstacle[] => [
+  ...refusalsOf(hazards),
+  ...hazards.changed.map(ofOutside),
+  ...(hazards.link ? [ofLink(hazards.link)] : []),
+  ...hazards.exposed.filter((it) => it.remoteClient).map(ofBypass),
+];
+
+/** The losses that only the program can have caused. No other may keep it from running. */
+export const refusalsOf = ({ outside, volatile }: Hazards): readonly Obstacle[] => [
+  ...outside.map(ofOutside),
   ...volatile.map(ofVolatile),
 ];
+
+const ofLink = (it: LinkOut): Obstacle => ({
+  name: 'dataNotCovered',
+  what: `can write through the link ${it.link} to ${it.target}, which a failover would lose`,
+  advice: adviceOn(it),
+});
+
+const ofBypass = ({ address, remoteClient }: Listener): Obstacle => ({
+  name: 'dataNotCovered',
+  what: `answers ${remoteClient} directly on ${address}, before its writes are replicated`,
+  advice: 'send that client to the forwarded port, and make the program listen on 127.0.0.1',
+});
 
 const ofVolatile = (name: string): Obstacle => ({
   name: 'dataNotCovered',

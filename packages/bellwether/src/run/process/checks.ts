@@ -10,13 +10,8 @@ import { remoteSources } from '../forward/remote-clients.ts';
 import { PROCESS_LIMITS } from '../limits.ts';
 import type { ReadyCheck, RunSettings } from '../settings.ts';
 import type { Instance } from './instance.ts';
-import {
-  connectLocally,
-  isShortage,
-  linksOf,
-  listeningAddresses,
-  whyOutOfReach,
-} from './listening.ts';
+import { linksOf, listenersOf } from './listeners.ts';
+import { connectLocally, isShortage, whyOutOfReach } from './listening.ts';
 import { WorkMeter } from './work.ts';
 
 /** A check that has failed before the program could answer it. */
@@ -174,10 +169,11 @@ export class Checks {
 
   #explain(fault: string): string {
     if (fault !== NOT_LISTENING) return fault;
-    const addresses = listeningAddresses(new Set(this.#instance.pids().flatMap(linksOf)));
+    const listeners = listenersOf(new Set(this.#instance.pids().flatMap(linksOf)));
+    const addresses = listeners.map((it) => it.address);
     const port = `port ${this.#port}`;
     if (addresses.length === 0) return `it does not listen on ${port}, or on any other`;
-    const isOtherHost = addresses.some((it) => it.endsWith(`:${this.#port}`));
+    const isOtherHost = listeners.some((it) => it.port === this.#port);
     const remedy = isOtherHost ? 'make it listen on 127.0.0.1' : 'correct --port';
     return `it listens on ${addresses.join(', ')}, and not on loopback ${port}: ${remedy}`;
   }

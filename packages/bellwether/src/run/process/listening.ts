@@ -1,13 +1,9 @@
-/* The ports on which a program listens. */
-import { readFileSync } from 'node:fs';
-import { SocketAddress } from 'node:net';
-import { endianness } from 'node:os';
-import { Descriptor, socketWithLatePort } from '@bellwether/folder';
+/* Connections to the ports on which a program listens. */
+import { socketWithLatePort } from '@bellwether/folder';
 import { ProgramSocket } from './program-socket.ts';
 
 /** A program that listens on "localhost" may have either. */
 const LOOPBACK = { IPv4: '127.0.0.1', IPv6: '::1' } as const;
-const LISTEN_STATE = '0A';
 const SHORTAGES = ['EADDRNOTAVAIL', 'EADDRINUSE', 'EMFILE', 'ENFILE', 'ENOBUFS', 'ENOMEM'];
 
 type Family = keyof typeof LOOPBACK;
@@ -87,41 +83,4 @@ function connectTo(
       reject(Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' }));
     });
   });
-}
-
-/**
- * The TCP addresses on which some processes listen, such as `0.0.0.0:3000`.
- *
- * @param links what their descriptors refer to
- */
-export function listeningAddresses(links: ReadonlySet<string>): readonly string[] {
-  const rows = ['tcp', 'tcp6'].flatMap((table) =>
-    orEmpty(() => readFileSync(`/proc/net/${table}`, 'latin1').split('\n')),
-  );
-  return rows
-    .map((row) => row.trim().split(/\s+/))
-    .filter((fields) => fields[3] === LISTEN_STATE && links.has(`socket:[${fields[9]}]`))
-    .map((fields) => addressOf(fields[1]!));
-}
-
-export const linksOf = (pid: number): readonly string[] =>
-  Descriptor.of(pid).map((it) => it.target());
-
-/** The kernel prints an address as hexadecimal words in the machine's byte order. */
-function addressOf(text: string): string {
-  const [words = '', hexPort = ''] = text.split(':');
-  const bytes = Buffer.from(words, 'hex');
-  if (endianness() === 'LE') bytes.swap32();
-  const port = parseInt(hexPort, 16);
-  if (bytes.length === 4) return `${bytes.join('.')}:${port}`;
-  const address = bytes.toString('hex').match(/.{4}/g)!.join(':');
-  return `[${new SocketAddress({ address, family: 'ipv6' }).address}]:${port}`;
-}
-
-function orEmpty<T>(read: () => readonly T[]): readonly T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
 }
