@@ -41,8 +41,8 @@ const INTEGRATION = [
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup
-     moving/import node/* plan/plan run/alone run/data run/data-backups run/data-safety
-     run/direct-clients run/links-out
+     moving/import node/* plan/plan run/alone run/data run/data-backups run/data-mounts
+     run/data-safety run/direct-clients run/links-out
      run/forwarding run/moves run/processes run/remote-clients server/backup-schedule
      security/both-port security/check-keys security/renewed-keys
      security/renewal-check server/limits server/long-replies server/session-model testing/*
@@ -94,8 +94,8 @@ const LONG = [
      interop/slow-disks interop/spreading interop/stronger-digest interop/systemd
      interop/takeover/* interop/tls-clients interop/tls-switch interop/two-processes
      interop/whole-cluster interop/zkcli moving/import-groups takeover/takeover
-     e2e/backup-disasters e2e/hung-backup-mount run/containment run/lagging run/slow-link
-     run/applications/* run/proof/* witnesses/real-*`,
+     e2e/backup-disasters e2e/hung-backup-mount run/containment run/lagging run/long-start
+     run/slow-link run/applications/* run/proof/* witnesses/real-*`,
   ),
   ...tests('client', 'servers/curator'),
   ...tests('cluster', 'backup/library witness/nodes'),

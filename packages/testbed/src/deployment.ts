@@ -1,10 +1,9 @@
 import { chmodSync, lchownSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUILT_COMMAND } from './built-command.ts';
 import { CertificateFiles } from './certificate-files.ts';
 import type { Command } from './commands.ts';
 import { environmentWith, whyNot, type Environment } from './environment.ts';
-import { findInstalledPackage, type InstalledPackage } from './installed-package.ts';
+import { commandOf, findInstalledPackage, type InstalledPackage } from './installed-package.ts';
 import { NameServer } from './name-server.ts';
 import type { Network } from './network.ts';
 import { NodeFaults } from './node-faults.ts';
@@ -102,8 +101,7 @@ export class Deployment {
    * Node.js and the command line program of this checkout, installed if the environment says so.
    */
   get bellwether(): Command {
-    const installed = this.#installed;
-    return installed ? [installed.node, installed.program] : [process.execPath, BUILT_COMMAND];
+    return commandOf(this.#installed);
   }
 
   addressOf(id: number): string {

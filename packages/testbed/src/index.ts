@@ -81,6 +81,7 @@ export {
   type Trait,
 } from './environment.ts';
 export {
+  commandOf,
   findInstalledPackage,
   installCommit,
   installPackage,

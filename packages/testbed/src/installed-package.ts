@@ -4,6 +4,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { BUILT_COMMAND } from './built-command.ts';
+import type { Command } from './commands.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 const PRELOAD = 'faults-preload.js';
@@ -54,6 +56,11 @@ function isCurrent(directory: string, stamp: string): boolean {
 export function findInstalledPackage(): InstalledPackage | undefined {
   const directory = cacheFor('checkout');
   return isCurrent(directory, buildStamp()) ? packageIn(directory) : undefined;
+}
+
+/** Node.js and the command line program of that package, or else of the checkout. */
+export function commandOf(installed: InstalledPackage | undefined): Command {
+  return installed ? [installed.node, installed.program] : [process.execPath, BUILT_COMMAND];
 }
 
 /** Packs and installs this checkout's build, unless that is done. Packing rewrites its bundle. */

@@ -2,7 +2,6 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import {
-  BUILT_COMMAND,
   findFreePortBlock,
   isAlive,
   nodeProcesses,
@@ -13,6 +12,7 @@ import {
 } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
+  BELLWETHER,
   bellwether,
   call,
   type Instance,
@@ -127,15 +127,8 @@ describe.skipIf(WHY_NO_RUN)(titled('a program that runs alone', WHY_NO_RUN), () 
     const [link, first, second] = ['current', '1', '2'].map((it) => join(group.directory, it));
     for (const release of [first!, second!]) mkdirSync(release);
     symlinkSync(first!, link!);
-    const run = `"$1" "$2" run --admin ${one.ports.admin} -- sh -c 'echo "in $(pwd -P) as $$"; exec sleep 1000'`;
-    const command = [
-      'sh',
-      '-c',
-      `cd "$0"; ${run}; true`,
-      link!,
-      process.execPath,
-      BUILT_COMMAND,
-    ] as const;
+    const run = `"$@" run --admin ${one.ports.admin} -- sh -c 'echo "in $(pwd -P) as $$"; exec sleep 1000'`;
+    const command = ['sh', '-c', `cd "$0"; ${run}; true`, link!, ...BELLWETHER] as const;
     const npx = new ServerProcess(command, { npm_lifecycle_script: 'bellwether' });
     const [, pid] = await npx.waitForOutput(/in .*\/1 as (\d+)/);
     const [, supervisor] = nodeProcesses(npx.pid!);
@@ -285,12 +278,9 @@ describe.skipIf(WHY_NO_RUN)(titled('a mistake names its cause', WHY_NO_RUN), () 
 it.skipIf(WHY_NO_RUN)(titled('--local survives the kill of a replica', WHY_NO_RUN), async () => {
   const first = await findFreePortBlock(20);
   const flags = ['--local', '--lease=2s', '--port', `${first + 1}:${first}`];
-  const local = new ServerProcess(
-    [process.execPath, BUILT_COMMAND, 'run', ...flags, '--', ...SERVER],
-    {
-      BELLWETHER_PORT: `${first + 5}`,
-    },
-  );
+  const local = new ServerProcess([...BELLWETHER, 'run', ...flags, '--', ...SERVER], {
+    BELLWETHER_PORT: `${first + 5}`,
+  });
   onTestFinished(() => void (local.isRunning && signalNode(local.pid!, 'SIGKILL')));
   await local.waitForOutput(/programElsewhere[^]*programElsewhere/);
   const rows = [...local.output.matchAll(/^([abc]) +(\d+) +http:\/\/127.0.0.1:(\d+)/gm)];

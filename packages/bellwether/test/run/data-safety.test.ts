@@ -10,6 +10,7 @@ import {
   bellwether,
   call,
   type Options,
+  SERVER,
   type Supervisor,
   Supervisors,
   WAIT,
@@ -38,6 +39,11 @@ async function create(environment: NodeJS.ProcessEnv, options: Options = {}): Pr
   });
   onTestFailed(() => group.all.forEach((it) => console.error(it.logTail)));
   for (const it of group.all) it.args.push('--data', folderOf(it));
+}
+
+async function restartAll(): Promise<void> {
+  await Promise.all(group.all.map((it) => it.stop()));
+  await group.start();
 }
 
 async function ask(via: Supervisor, method = 'GET', path = '/') {
@@ -116,13 +122,15 @@ describe.skipIf(WHY_NO_RUN)(titled('data that no folder has', WHY_NO_RUN), SLOW,
       return join(group.directory, 'outside.db');
     }
 
-    it('fails the start, unless it is excluded', async () => {
+    it('fails the start, also after a restart of all, unless it is excluded', async () => {
       const database = await createWith({ OPENS_AT_START: 'yes' });
-      for (const it of group.all) it.start();
       const refusal = `refused, because it writes the database ${database}.*--exclude ${database}`;
-      await expect.poll(async () => (await health()).output, WAIT).toMatch(new RegExp(refusal));
-      expect(group.all.map((it) => it.logTail).join()).not.toMatch(/the program is ready/);
-      await Promise.all(group.all.map((it) => it.stop()));
+      for (let starts = 0; starts < 2; starts++) {
+        for (const it of group.all) it.start();
+        await expect.poll(async () => (await health()).output, WAIT).toMatch(new RegExp(refusal));
+        expect(group.all.map((it) => it.output).join()).not.toMatch(/the program is ready/);
+        await Promise.all(group.all.map((it) => it.stop()));
+      }
       for (const it of group.all) it.args.push('--exclude', database);
       await group.start();
       await expect.poll(async () => (await health()).code, WAIT).toBe(0);
@@ -153,6 +161,20 @@ describe.skipIf(WHY_NO_RUN)(titled('data that no folder has', WHY_NO_RUN), SLOW,
   });
 });
 
+describe.skipIf(WHY_NO_RUN)(titled('a pause for busy files', WHY_NO_RUN), SLOW, () => {
+  afterEach(() => group.destroy());
+
+  it('does not end a shell with job control', async () => {
+    const script = `cd "$(dirname "$JOURNAL")/files/$BELLWETHER_REPLICA/data"
+      while :; do for it in 1 2 3; do echo $RANDOM >$it; done; done &
+      set -m; "$@" & fg`;
+    await create({}, { program: ['bash', '-c', script, 'bash', ...SERVER] });
+    const { instance, active } = await (await group.start()).roles();
+    for (let count = 0; count < 50; count++) expect(await active.instance()).toEqual(instance);
+    expect(await active.metric('run_data_pause_seconds_total')).toBeGreaterThan(0);
+  });
+});
+
 describe.skipIf(WHY_NO_RUN)(titled('--sqlite-wal', WHY_NO_RUN), SLOW, () => {
   afterEach(() => group.destroy());
 
@@ -167,9 +189,14 @@ describe.skipIf(WHY_NO_RUN)(titled('--sqlite-wal', WHY_NO_RUN), SLOW, () => {
     const upload = fs.readFileSync(join(folderOf(active), 'app.db'));
     fs.writeFileSync(join(folderOf(active), 'upload.db'), upload);
     expect((await group.command('switchover', standby.name)).code).toBe(0);
-    expect(fs.readFileSync(join(folderOf(standby), 'upload.db'))).toEqual(upload);
-    const versionAt = 18;
-    expect(fs.readFileSync(join(folderOf(standby), 'app.db'))[versionAt]).toBe(2);
+    const expectBothOn = (it: Supervisor): void => {
+      expect(fs.readFileSync(join(folderOf(it), 'upload.db'))).toEqual(upload);
+      const versionAt = 18;
+      expect(fs.readFileSync(join(folderOf(it), 'app.db'))[versionAt]).toBe(2);
+    };
+    expectBothOn(standby);
+    await restartAll();
+    expectBothOn((await group.roles()).active);
   });
 });
 
@@ -199,6 +226,8 @@ describe.skipIf(WHY_NO_RUN)(titled('a backup in every stopped folder', WHY_NO_RU
       fs.writeFileSync(join(folderOf(second), '.bellwether-adopt'), '');
       expect((await ask(first)).number).toBe(1);
       await expect.poll(async () => (await health()).code, WAIT).toBe(0);
+      await restartAll();
+      expect((await ask(first)).number).toBe(1);
     },
   );
 });

@@ -63,7 +63,7 @@ function writing(...through: readonly Supervisor[]): () => Promise<readonly unkn
 
 describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN), () => {
   it('moves on switchover and SIGTERM without a failed request, and is reported', async () => {
-    const group = await started({ flags: ['--ready', '/healthz'] });
+    const group = await started({ flags: ['--ready', '/healthz'], hasSecret: true });
     const { instance, active, standby, other } = await group.roles();
     expect((await call(other.ports.http, '/environment')).body).not.toContain(SECRET);
     const stopWriting = writing(active, other);
@@ -351,7 +351,7 @@ describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN),
   it.skipIf(whyNoCertificates())(
     titled('is reached over TLS, also after the certificates are replaced', whyNoCertificates()),
     async () => {
-      const group = await Supervisors.create({ environment: { BELLWETHER_SECRET: undefined } });
+      const group = await Supervisors.create();
       onTestFinished(() => group.destroy());
       const [ca, own] = [join(group.directory, 'ca.pem'), join(group.directory, 'own.pem')];
       const issue = (): void => {

@@ -3,16 +3,9 @@ import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import {
-  BUILT_COMMAND,
-  Network,
-  runToEnd,
-  ServerProcess,
-  titled,
-  whyNoNetworks,
-} from '@bellwether/testbed';
+import { Network, runToEnd, ServerProcess, titled, whyNoNetworks } from '@bellwether/testbed';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { call } from './supervisors.ts';
+import { BELLWETHER, call } from './supervisors.ts';
 
 const PROGRAM = fileURLToPath(new URL('programs/echo-peer.mjs', import.meta.url));
 const [HTTP, TCP, PROXY] = [8080, 8081, 8082];
@@ -46,7 +39,7 @@ describe.skipIf(WHY_NOT)(titled('clients on another machine', WHY_NOT), () => {
 
   function launch(programHost: string, ...flags: readonly string[]): ServerProcess {
     const run = ['run', ...PORTS.flatMap((it) => ['--port', it]), ...flags];
-    const command = [process.execPath, BUILT_COMMAND, ...run, '--', 'node', PROGRAM] as const;
+    const command = [...BELLWETHER, ...run, '--', 'node', PROGRAM] as const;
     const supervisor = new ServerProcess(network.commandOn(1, command), { HOST: programHost });
     onTestFinished(async () => void (await supervisor.end('SIGTERM')));
     return supervisor;

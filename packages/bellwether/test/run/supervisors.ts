@@ -1,14 +1,18 @@
-/* Real supervisors on loopback, with the server of programs/server.mjs. */
+/* Installed supervisors on loopback, with host names, TLS and programs/server.mjs. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { request as sendRequest, type RequestOptions } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
-  BUILT_COMMAND,
+  BARE,
   type Command,
+  commandOf,
+  Deployment,
   findFreePortBlock,
+  findInstalledPackage,
   ManagedProcess,
+  type Network,
   poll,
   ServerProcess,
   whyNoLinux,
@@ -19,6 +23,12 @@ export const SERVER = [
   process.execPath,
   fileURLToPath(new URL('programs/server.mjs', import.meta.url)),
 ] as const;
+/** The installed package if there is one, without the checkout's code for its threads. */
+export const BELLWETHER: Command = [
+  'env',
+  ...['TEST_THREAD_MODULE', 'TEST_SQL_PROGRAM'].flatMap((it) => ['-u', it]),
+  ...commandOf(findInstalledPackage()),
+];
 export const SECRET = 'the secret of these supervisors';
 export const WAIT = { timeout: 30_000 };
 
@@ -52,6 +62,20 @@ export function call(port: number, path: string, options: RequestOptions = {}, b
   });
 }
 
+/** With `hasSecret`, or without `openssl`, it has no certificates. */
+export function deploy(directory: string, options: { network?: Network; hasSecret?: boolean }) {
+  const environment = { ...BARE, names: true, tls: options.hasSecret !== true };
+  return Deployment.create({ directory, environment, network: options.network });
+}
+
+/** The variables with which the supervisor of a host, or a command there, proves who it is. */
+export function credentialsOf(deployment: Deployment, host: number): NodeJS.ProcessEnv {
+  const { certificates } = deployment;
+  if (certificates === undefined) return { BELLWETHER_SECRET: SECRET };
+  const own = certificates.node(host, [deployment.hostOf(host)]);
+  return { BELLWETHER_TLS_CA: certificates.ca, BELLWETHER_TLS_CERT: own };
+}
+
 export class Supervisor extends ManagedProcess {
   /** The flags of its next start. */
   readonly args: string[];
@@ -65,8 +89,13 @@ export class Supervisor extends ManagedProcess {
     flags.push('--admin', `${admin}`, '--replica-name', name, ...(options.flags ?? []));
     // A later --data takes its place.
     flags.unshift('--no-data');
+    const at = NAMES.indexOf(name);
     const environment = {
-      ...(options.count !== 1 && { ...group.environment, BELLWETHER_PORT: `${cluster}` }),
+      ...(options.count !== 1 && {
+        ...group.environment,
+        ...credentialsOf(group.deployment, at + 1),
+        BELLWETHER_PORT: `${cluster}`,
+      }),
       XDG_STATE_HOME: directory,
       TCP_PORT: `${own + 1}`,
       PROXY_PORT: `${own + 2}`,
@@ -75,15 +104,8 @@ export class Supervisor extends ManagedProcess {
       ...options.environment,
     };
     const program = options.program ?? SERVER;
-    const command = (): Command => [
-      process.execPath,
-      BUILT_COMMAND,
-      'run',
-      ...flags,
-      '--',
-      ...program,
-    ];
-    super(() => options.wrap?.(command(), NAMES.indexOf(name)) ?? command(), { name, environment });
+    const command = (): Command => [...BELLWETHER, 'run', ...flags, '--', ...program];
+    super(() => options.wrap?.(command(), at) ?? command(), { name, environment });
     this.args = flags;
     this.ports = { http, tcp, proxy, admin, cluster };
   }
@@ -114,6 +136,8 @@ export class Supervisor extends ManagedProcess {
 export interface Options {
   /** Default: 3. One runs alone. */
   readonly count?: number;
+  /** The replicas share `SECRET`, and have no certificates. */
+  readonly hasSecret?: boolean;
   readonly flags?: readonly string[];
   readonly program?: readonly string[];
   readonly environment?: NodeJS.ProcessEnv;
@@ -122,24 +146,29 @@ export interface Options {
 }
 
 export class Supervisors {
-  readonly directory = mkdtempSync(join(tmpdir(), 'bellwether-run-test-'));
+  readonly directory: string;
+  readonly deployment: Deployment;
   readonly programPort: number;
+  /** The variables of a command. */
   readonly environment: NodeJS.ProcessEnv;
   readonly all: readonly Supervisor[];
 
-  private constructor(first: number, options: Options) {
+  private constructor(directory: string, deployment: Deployment, first: number, options: Options) {
     const names = NAMES.slice(0, options.count ?? 3);
     const firstOf = (at: number): number => first + 3 + at * PORTS_EACH;
+    const places = names.map((_, at) => `${deployment.hostOf(at + 1)}:${firstOf(at) + 4}`);
+    this.directory = directory;
+    this.deployment = deployment;
     this.programPort = first;
-    this.environment = {
-      BELLWETHER_DISCOVERY: names.map((_, at) => `127.0.0.1:${firstOf(at) + 4}`).join(),
-      BELLWETHER_SECRET: SECRET,
-    };
+    this.environment = { BELLWETHER_DISCOVERY: places.join(), ...credentialsOf(deployment, 1) };
     this.all = names.map((name, at) => new Supervisor(name, firstOf(at), this, options));
   }
 
   static async create(options: Options = {}): Promise<Supervisors> {
-    return new Supervisors(await findFreePortBlock(3 + 3 * PORTS_EACH), options);
+    const directory = mkdtempSync(join(tmpdir(), 'bellwether-run-test-'));
+    const deployment = await deploy(directory, options);
+    const first = await findFreePortBlock(3 + 3 * PORTS_EACH);
+    return new Supervisors(directory, deployment, first, options);
   }
 
   /** Resolves when all forward to the program. */
@@ -170,12 +199,13 @@ export class Supervisors {
   async destroy(onKilled?: () => void): Promise<void> {
     await Promise.all(this.all.map((it) => it.kill()));
     onKilled?.();
+    this.deployment.destroy();
     rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
 export async function bellwether(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
-  const running = new ServerProcess([process.execPath, BUILT_COMMAND, ...args], environment);
+  const running = new ServerProcess([...BELLWETHER, ...args], environment);
   await running.waitForEnd();
   return { code: running.exitCode, output: running.output };
 }
