@@ -1,7 +1,12 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { FRAME, Tunnel } from '../../src/run/forward/tunnel.ts';
 import { TunnelPool } from '../../src/run/forward/tunnel-pool.ts';
 import { FORWARD_LIMITS } from '../../src/run/limits.ts';
+
+const REQUEST = { token: 1, from: 'b', port: 80, target: 81, kind: 'http' } as const;
 
 it('a standby opens few tunnels at once, and gives none up with its request', async () => {
   const dials: AbortSignal[] = [];
@@ -14,10 +19,7 @@ it('a standby opens few tunnels at once, and gives none up with its request', as
       }),
   });
   const late = new AbortController();
-  const open = () =>
-    pool
-      .open({ token: 1, from: 'b', port: 80, target: 81, kind: 'http' }, late.signal)
-      .catch(() => 'refused');
+  const open = () => pool.open(REQUEST, late.signal).catch(() => 'refused');
   const requests = Array.from({ length: FORWARD_LIMITS.dialsMax }, open);
   await nextTurn();
   late.abort();
@@ -27,4 +29,21 @@ it('a standby opens few tunnels at once, and gives none up with its request', as
   );
   pool.close();
   expect(new Set(await Promise.all(requests))).toEqual(new Set(['refused']));
+});
+
+it('a tunnel that a request gets at its last moment has time for its answer', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  onTestFinished(() => void (socket.destroy(), server.close()));
+  const active = new Tunnel(((await once(server, 'connection')) as [Socket])[0]);
+  const late = new AbortController();
+  active.onControl = () => {
+    late.abort();
+    active.send(FRAME.accept);
+  };
+  const pool = new TunnelPool('active', { peers: () => [], connect: async () => socket });
+  await pool.open(REQUEST, late.signal);
+  expect(socket.destroyed).toBe(false);
+  pool.close();
 });

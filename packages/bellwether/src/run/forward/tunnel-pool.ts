@@ -39,12 +39,20 @@ export class TunnelPool {
     );
   }
 
-  /** If this rejects, nothing has reached the program. */
+  /**
+   * If this rejects, nothing has reached the program.
+   *
+   * @param signal ends only the wait for a tunnel. The answer has its own time, or a request that
+   * has waited long would take a sound tunnel for silent, and close all.
+   */
   async open(request: OpenRequest, signal: AbortSignal): Promise<TunnelStream> {
     const tunnel = this.#take() ?? (await this.#obtain(signal));
     try {
       tunnel.onIdle = () => this.#keep(tunnel);
-      return await ask(tunnel, FRAME.open, JSON.stringify(request), signal, () => tunnel.begin());
+      const body = JSON.stringify(request);
+      return await this.#inTime((over) =>
+        ask(tunnel, FRAME.open, body, over, () => tunnel.begin()),
+      );
     } catch (error) {
       if (error instanceof Refused) this.#keep(tunnel);
       else {
@@ -95,18 +103,33 @@ export class TunnelPool {
     for (let tunnel; (tunnel = this.#take());) tunnel.socket.destroy();
   }
 
-  /** While only the link between two replicas is bad, the consensus is relayed, and so is this. */
-  async #dial(): Promise<Tunnel> {
-    const { dialMsMax, relayAfterMs, idleTunnelMs } = FORWARD_LIMITS;
+  /** The signal aborts after `dialMsMax`, when the pool closes, or when `step` has ended. */
+  async #inTime<T>(step: (over: AbortSignal) => Promise<T>): Promise<T> {
     const over = new AbortController();
-    const timer = setTimeout(() => over.abort(), dialMsMax);
+    const timer = setTimeout(() => over.abort(), FORWARD_LIMITS.dialMsMax);
     const stopListening = onceAborted(this.#closed.signal, () => over.abort());
+    try {
+      return await step(over.signal);
+    } finally {
+      clearTimeout(timer);
+      stopListening();
+      over.abort();
+    }
+  }
+
+  #dial(): Promise<Tunnel> {
+    return this.#inTime((over) => this.#dialAnyWay(over));
+  }
+
+  /** While only the link between two replicas is bad, the consensus is relayed, and so is this. */
+  async #dialAnyWay(signal: AbortSignal): Promise<Tunnel> {
+    const { relayAfterMs, idleTunnelMs } = FORWARD_LIMITS;
     const waitMs = performance.now() - this.#relayedMs < idleTunnelMs ? 0 : relayAfterMs;
-    const direct = this.#linkVia(this.#address).open(over.signal);
+    const direct = this.#linkVia(this.#address).open(signal);
     const relays = this.#network.peers().filter((it) => it !== this.#address);
     const relayed = relays.slice(0, 2).map(async (relay) => {
-      await delay(waitMs, undefined, { signal: over.signal });
-      const tunnel = await this.#linkVia(relay).open(over.signal);
+      await delay(waitMs, undefined, { signal });
+      const tunnel = await this.#linkVia(relay).open(signal);
       if (waitMs > 0) this.#relayedMs = performance.now();
       return tunnel;
     });
@@ -119,10 +142,6 @@ export class TunnelPool {
     } catch (error) {
       const [{ message }] = (error as AggregateError).errors as [Error];
       throw new Error(`the active replica cannot be reached: ${message}`, { cause: error });
-    } finally {
-      clearTimeout(timer);
-      stopListening();
-      over.abort();
     }
   }
 
