@@ -8,8 +8,6 @@ import { constant, meanMsOf, type Term } from './terms.ts';
 export const SUPERVISOR = {
   /** The voters wait this many leases after the last renewal. */
   expiryLeases: 1.07,
-  /** The program is stopped after this part of a lease without a renewal. */
-  noticeLeases: 5 / 6,
   renewMs: 200,
   /** After a restart of all voters, none knows the lease, so the lock lasts as long as its session. */
   sessionLeases: 2.5,
@@ -61,8 +59,10 @@ export function coldStartMs(program: ProgramFigures): number {
   return Math.max(sessionMsMin, sessionLeases * program.leaseMs) + resumeMs(program, 0);
 }
 
-/** Returns the mean cost in ms of a stall of the active replica, which a long one loses. */
+/**
+ * Returns the mean cost in ms of a stall of the active replica. The program is frozen at the end of
+ * its lease, but continues unless the lock has expired and gone to another replica.
+ */
 export function programStallMs(program: ProgramFigures, lastsMs: number): number {
-  const noticeMs = SUPERVISOR.noticeLeases * program.leaseMs;
-  return stallCost(lastsMs, noticeMs, resumeMs(program, 1) - noticeMs).meanMs;
+  return stallCost(lastsMs, meanMsOf(expiry(program)), resumeMs(program, 0)).meanMs;
 }

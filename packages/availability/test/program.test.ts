@@ -67,6 +67,10 @@ describe('a program under bellwether run', () => {
       causeOf(predict({ program, stalls: { everyMs: DAY_MS, lastsMs } }), 'stall').meanMs;
     expect(costMs(100)).toBeCloseTo(100);
     expect(costMs(DAY_MS) / 14_465).toBeCloseTo(1, 3);
+    // Only a stall that outlasts the lock costs the move and the start.
+    const restartMs = 120 + program.startMs;
+    const moved = Math.exp(-(14_465 - restartMs) / 5_000);
+    expect(costMs(5_000)).toBeCloseTo(5_000 * (1 - moved) + moved * restartMs, 0);
   });
 
   it('gains most from fewer crashes and a quicker start if it crashes daily', () => {
