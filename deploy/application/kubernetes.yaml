@@ -35,7 +35,9 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: DoNotSchedule
+          # The number of replicas. Otherwise two would share a machine while another is drained.
+          minDomains: 3
           labelSelector:
             matchLabels: { app: shop }
           # Counts only the pods of this revision, because the others are about to stop.

@@ -8,7 +8,7 @@ export const NAMESPACE = 'proof';
 export const IN_NAMESPACE = `/api/v1/namespaces/${NAMESPACE}`;
 const HOST = 1;
 const CONTROLLERS =
-  'statefulset,job,disruption,garbagecollector,serviceaccount,persistentvolume-binder,pvc-protection';
+  'statefulset,deployment,replicaset,job,disruption,garbagecollector,serviceaccount,persistentvolume-binder,pvc-protection';
 /** The zone of each machine: pods that ignore zones would meet in the first. */
 const MACHINES = ['a', 'a', 'a', 'a', 'b', 'c'];
 const DISKS = 16;

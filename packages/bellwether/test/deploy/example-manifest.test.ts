@@ -15,6 +15,15 @@ describe("an application's Deployment", () => {
     expect(inPod('spec topologySpreadConstraints 0 matchLabelKeys 0')).toBe('pod-template-hash');
   });
 
+  it.for(['kubernetes', 'kubernetes-witness'])('lets no drain join two pods: %s', (name) => {
+    const [own] = parseAllDocuments(
+      readFileSync(join(ROOT, `deploy/application/${name}.yaml`), 'utf8'),
+    );
+    const { spec } = own!.toJS() as { spec: { replicas: number } };
+    const spread = { maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', minDomains: spec.replicas };
+    expect(spec).toMatchObject({ template: { spec: { topologySpreadConstraints: [spread] } } });
+  });
+
   it.for(['Inbound', 'Outbound'])("keeps the replicas' %s traffic out of the sidecar", (way) => {
     const { port } = FORMATION_LIMITS;
     const excluded = inPod(`metadata annotations traffic.sidecar.istio.io/exclude${way}Ports`);

@@ -83,7 +83,8 @@ async function install(manifest: string, replicas: number) {
   await kubectl(
     `apply -f ${join(ROOT, 'deploy/run/kubernetes-backups.yaml')} -f ${join(ROOT, manifest)}`,
   );
-  const names = Array.from({ length: replicas }, (_, at) => `shop-${at}`);
+  await expect.poll(pods, WAIT).toHaveLength(replicas);
+  const names = (await pods()).map((it) => it.metadata.name);
   for (const name of names) await setReady(name, 'True');
   await untilHealthy(replicas);
   return { names, kubectl, pods, pod, setReady, untilHealthy };
@@ -128,5 +129,35 @@ it.each([
     await kubectl('scale statefulset/shop --replicas=0');
     await kubectl(`delete pod ${names.at(-1)} --force --wait=false`);
     await expect.poll(stopping, WAIT).toEqual(names.slice(0, -1));
+  },
+);
+
+it.each([
+  ['deploy/application/kubernetes.yaml', 3],
+  ['deploy/application/kubernetes-witness.yaml', 2],
+])(
+  'a drain joins no two pods of %s, and a rollout needs no spare machine',
+  { timeout: 240_000 },
+  async (manifest, replicas) => {
+    const { names, kubectl, pods, pod, setReady } = await install(manifest, replicas);
+    const newest = async () => (await pods()).find((it) => !names.includes(it.metadata.name));
+    const placement = async () => {
+      const { spec, status } = (await newest()) ?? {};
+      return spec?.nodeName ?? status?.conditions?.[0]?.reason;
+    };
+    const machine = (await pod(names[0]!))!.spec.nodeName!;
+    const taint = `taint node ${machine} node.kubernetes.io/unschedulable:NoSchedule`;
+    await kubectl(taint);
+    await kubectl(`delete pod ${names[0]} --force --wait=false`);
+    await expect.poll(placement, WAIT).toBeDefined();
+    expect(await placement()).toBe('Unschedulable');
+
+    await kubectl(`${taint}-`);
+    await expect.poll(placement, WAIT).toBe(machine);
+    names.push((await newest())!.metadata.name);
+    await setReady(names.at(-1)!, 'True');
+    await kubectl('set image deployment/shop shop=shop:2');
+    await expect.poll(placement, WAIT).toMatch(/^machine-/);
+    expect((await pods()).filter((it) => it.metadata.deletionTimestamp)).toEqual([]);
   },
 );
