@@ -52,7 +52,7 @@ const INTEGRATION = [
   ...tests('folder', 'moves property silent-writes writers'),
   ...tests(
     'cluster',
-    `backup/damage cluster durable/backups durable/replicas durable/restart embedding/divergence
+    `backup/damage backup/mount-process cluster durable/backups durable/replicas durable/restart embedding/divergence
      embedding/engines
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery

@@ -27,7 +27,7 @@ import { makeStandalone } from './files/standalone.ts';
 import { JOURNAL_SUFFIXES, removeJournals } from './files/journals.ts';
 import type { OpenState } from './machine/open-state.ts';
 import type { Reply, Request } from './remote/messages.ts';
-import { inSteps, readCurrent, type Replica } from './replica.ts';
+import { chunksUntil, inSteps, readCurrent, type Replica } from './replica.ts';
 
 /** The copy, and twice its rows. As much again stays free for the log and the database. */
 const STAGED_SIZES = 6;
@@ -185,28 +185,24 @@ async function copyTo(
     return { store: state.store, index, snapshot: await state.beginSnapshot() };
   };
   const { store, index, snapshot } = await readCurrent(replica, pin, { signal, timeoutMs });
-  const finish = async (copy: string): Promise<void> => {
+  const finish = async (copy: string, calls = OWN_CALLS): Promise<void> => {
     store.endSnapshot(snapshot);
-    await removeJournals(copy);
-    try {
-      await makeStandalone(copy);
-    } finally {
-      await removeJournals(copy);
-    }
+    await removeJournals(copy, calls);
+    await makeStandalone(copy, calls);
     const groupId = Number(basename(replica.machine.directory)) || undefined;
     const tag = historyTag({ dataDir, groupId, identity: replica.cluster.status.history?.id });
-    if (tag !== undefined) await writeTag(copy, tag);
+    if (tag !== undefined) await writeTag(copy, tag, calls);
   };
   const write = (chunks: AsyncIterable<Uint8Array>, onWritten?: typeof finish) => {
     const verify = async (copy: string): Promise<void> => {
-      await onWritten?.(copy);
+      await onWritten?.(copy, isElsewhere ? files : OWN_CALLS);
       signal.throwIfAborted();
       await removePlaceholder(files, target);
     };
     return writeOutput(target, chunksUntil(signal, chunks), { readTag, verify, dataDir, files });
   };
   try {
-    // SQLite runs in this process, so it is kept off a mount that may hang.
+    // Compacting on another file system is the second choice: it may be remote, or lack the room.
     if (isElsewhere && files !== OWN_CALLS && freeBytes(dataDir) > STAGED_SIZES * snapshot.bytes) {
       await withStagedFile(replica, async (staged) => {
         await writeNewFile(staged, chunksUntil(signal, snapshot.chunks()));
@@ -245,14 +241,4 @@ async function removePlaceholder(files: FileCalls, target: string): Promise<void
   if (facts?.size !== 0 || facts.uid !== (process.getuid?.() ?? facts.uid)) return;
   // A mount point, or a file in a read-only directory, can only be filled in place.
   await succeeds(files.call('rm', target));
-}
-
-async function* chunksUntil(
-  signal: AbortSignal,
-  chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    signal.throwIfAborted();
-    yield chunk;
-  }
 }

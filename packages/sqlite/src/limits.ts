@@ -195,8 +195,9 @@ export const NODE_LIMITS = {
   announcementsKept: 64,
   importChunksInFlight: 8,
   importHeartbeatMs: 1000,
-  /** The replica that has imported a file looks for later writes to it at this interval. */
+  /** The replica that has imported a file looks for later writes to it, at growing intervals. */
   importedCheckMs: 1000,
+  importedCheckMsMax: 60_000,
   /** Another replica takes over an import that has been silent for this long. */
   importSilenceMsMax: 5000,
   /** How long a replica that lacks the file waits for another to begin the import. */

@@ -92,4 +92,14 @@ export function logTo(onEvent: ((text: string) => void) | undefined): Log {
   };
 }
 
+export async function* chunksUntil(
+  signal: AbortSignal | undefined,
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    signal?.throwIfAborted();
+    yield chunk;
+  }
+}
+
 export const ignore = (): void => undefined;

@@ -6,21 +6,26 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
+  readdirSync,
   rmdirSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Coordinator } from '@bellwether/coordination';
 import {
   BUILT_COMMAND,
   findFreePortBlock,
   ServerProcess,
   SlowDisk,
+  SmallDisk,
   titled,
   whyNoSlowDisks,
 } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { saveAbandonedState } from '../../src/app/embedded/abandoned-state.ts';
 import { call, Supervisors } from '../run/supervisors.ts';
 import { scratchDirectory } from '../support/scratch.ts';
 
@@ -197,4 +202,78 @@ describe.skipIf(WHY_NOT)(titled('a backup directory that hangs', WHY_NOT), () =>
       expect(app.exitCode).toBe(0);
     },
   );
+
+  it(
+    'fails only a restore, an import, and a backup that is compacted there',
+    { timeout: 150_000 },
+    async () => {
+      const [hung, directory, port] = [
+        hungDirectory(),
+        scratchDirectory(),
+        await findFreePortBlock(6),
+      ];
+      // It can be looked at, and never opens.
+      const pipe = join(directory, 'pipe');
+      execFileSync('mkfifo', [pipe]);
+      const tight = join(directory, 'tight');
+      mkdirSync(tight);
+      const [small, disk] = [new SmallDisk(tight, 12 * 2 ** 20), new SlowDisk(tmpdir(), 500)];
+      onTestFinished(() => [small, disk].forEach((it) => it.remove()));
+      const options = {
+        name: 'shop',
+        discovery: `127.0.0.1:${port}`,
+        port,
+        dataDir: join(directory, 'data'),
+      };
+      const alone = {
+        id: 1,
+        peers: [{ id: 1, host: '127.0.0.1', port: port + 2 }],
+        dataDir: tight,
+        retention: { segmentBytes: 65_536 },
+      };
+      const program = join(directory, 'program.mjs');
+      writeFileSync(
+        program,
+        `import { stat } from 'node:fs/promises';
+       import { joinCluster } from ${JSON.stringify(LIBRARY)};
+       import { openDatabase } from ${JSON.stringify(SQLITE)};
+       const app = await joinCluster(${JSON.stringify(options)});
+       const db = await openDatabase(${JSON.stringify(alone)});
+       await db.exec('CREATE TABLE notes (body)');
+       await db.exec("INSERT INTO notes SELECT printf('%.2000000c', 'x')");
+       let results;
+       Promise.allSettled([
+         app.restore('${pipe}', { keepGroups: true }),
+         openDatabase({ app, name: 'orders', importFrom: '${hung}/orders' }),
+         db.backup('${disk.directory}/db'),
+       ]).then((it) => (results = it));
+       while (results === undefined) {
+         await Promise.all([db.exec('INSERT INTO notes VALUES (1)'), app.map('a').set('b', 1), stat('.')]);
+         await new Promise((resolve) => setTimeout(resolve, 1000));
+       }
+       for (const { reason } of results) console.log(reason.code, reason.message);
+       await Promise.all([app.close(), db.close()]);`,
+      );
+      const app = start(program);
+      await expect
+        .poll(() => `${readdirSync(disk.directory).join()} ${app.output}`, { timeout: 45_000 })
+        .toContain('scratch-compact');
+      disk.hang();
+      await app.waitForEnd();
+      expect(app.output).toMatch(/BACKUP_FAILED .*pipe has not responded/);
+      expect(app.output).toMatch(/BAD_OPTIONS .*orders has not responded/);
+      expect(app.output).toMatch(/BACKUP_FAILED .*db has not responded/);
+      expect(app.exitCode).toBe(0);
+    },
+  );
+
+  it('does not keep an abandoned state from the next place', { timeout: 90_000 }, async () => {
+    const disk = new SlowDisk(tmpdir(), 0);
+    onTestFinished(() => disk.remove());
+    disk.hang();
+    const file = await saveAbandonedState(new Coordinator(), disk.directory);
+    onTestFinished(() => rmSync(dirname(file), { recursive: true }));
+    expect(dirname(dirname(file))).toBe(tmpdir());
+    expect(existsSync(file)).toBe(true);
+  });
 });

@@ -1,5 +1,5 @@
-import { type FileHandle, open } from 'node:fs/promises';
 import { realTime } from '@bellwether/basics';
+import { OWN_CALLS } from '@bellwether/cluster/internal';
 import { UPKEEP_LIMITS } from './limits.ts';
 
 /**
@@ -12,11 +12,12 @@ import { UPKEEP_LIMITS } from './limits.ts';
 export async function whileFlushing(
   paths: readonly string[],
   work: () => Promise<void>,
+  files = OWN_CALLS,
 ): Promise<void> {
   let flushing: Promise<void> | undefined;
   const timer = realTime.setInterval(() => {
     if (flushing !== undefined) return;
-    flushing = flush(paths);
+    flushing = flush(paths, files);
     flushing.then(
       () => (flushing = undefined),
       () => undefined,
@@ -29,20 +30,17 @@ export async function whileFlushing(
     await Promise.allSettled([flushing]);
   }
   await flushing;
-  await flush(paths);
+  await flush(paths, files);
 }
 
 /** Uses descriptors of its own, so that a failure is also reported to the files' other users. */
-export async function flush(paths: readonly string[]): Promise<void> {
+export async function flush(paths: readonly string[], files = OWN_CALLS): Promise<void> {
   for (const path of paths) {
-    let file: FileHandle | undefined;
     try {
-      file = await open(path, 'r+');
-      await file.datasync();
+      const [fd] = await files.call('open', path, 'r+');
+      await files.call('fdatasync', fd).finally(() => files.call('close', fd));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    } finally {
-      await file?.close();
     }
   }
 }

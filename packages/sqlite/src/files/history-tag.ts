@@ -2,7 +2,6 @@
  * A backup has no table of ours, so the tag of its history is the change counter in its header. SQLite
  * only compares that number with its copy, "version-valid-for". A write to the file changes the tag.
  */
-import { open } from 'node:fs/promises';
 import { headOf, OWN_CALLS } from '@bellwether/cluster/internal';
 
 const COUNTER_AT = 24;
@@ -12,15 +11,16 @@ const TAG_BYTES = 4;
 const IS_TAG = 0x80;
 
 /** The database must be closed. */
-export async function writeTag(file: string, tag: string): Promise<void> {
+export async function writeTag(file: string, tag: string, files = OWN_CALLS): Promise<void> {
   const bytes = Buffer.from(tag, 'hex');
   bytes.writeUInt8(bytes.readUInt8() | IS_TAG);
-  const handle = await open(file, 'r+');
+  const [fd] = await files.call('open', file, 'r+');
   try {
-    for (const at of [COUNTER_AT, VALID_FOR_AT]) await handle.write(bytes, 0, TAG_BYTES, at);
-    await handle.sync();
+    for (const at of [COUNTER_AT, VALID_FOR_AT])
+      await files.call('write', fd, bytes, 0, TAG_BYTES, at);
+    await files.call('fsync', fd);
   } finally {
-    await handle.close();
+    await files.call('close', fd);
   }
 }
 

@@ -1,18 +1,19 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { RealFileSystem } from '@bellwether/cluster/internal';
+import { OWN_CALLS, RealFileSystem } from '@bellwether/cluster/internal';
 import { UPKEEP_LIMITS } from './limits.ts';
 
 /** What SQLite may keep beside a database, and would apply to any file with that name. */
 export const JOURNAL_SUFFIXES = ['-wal', '-journal'] as const;
 
-export async function removeJournals(path: string): Promise<void> {
-  for (const suffix of [...JOURNAL_SUFFIXES, '-shm']) await rm(path + suffix, { force: true });
+export async function removeJournals(path: string, files = OWN_CALLS): Promise<void> {
+  for (const suffix of [...JOURNAL_SUFFIXES, '-shm'])
+    await files.call('rm', path + suffix, { force: true });
 }
 
-export async function removeDatabase(path: string): Promise<void> {
-  await removeJournals(path);
-  await rm(path, { force: true });
+export async function removeDatabase(path: string, files = OWN_CALLS): Promise<void> {
+  await removeJournals(path, files);
+  await files.call('rm', path, { force: true });
 }
 
 /** Removes a file that nothing reads. Freeing a large one at once would stall the log's disk. */

@@ -4,7 +4,6 @@ import { readDatabase } from '../sql/connection.ts';
 import { checkFormat, TABLES_FORMAT } from '../sql/format.ts';
 import { quoteName } from '../sql/values.ts';
 import { readTag } from './history-tag.ts';
-import { removeJournals } from './journals.ts';
 import { makeStandalone } from './standalone.ts';
 
 /** The contents of an SQLite file. */
@@ -59,12 +58,5 @@ export function summarizeDatabase(file: string): DatabaseSummary {
 
 /** Saves a replica's snapshot as a file like that of `db.backup`. @throws as `makeStandalone` */
 export async function saveDatabase(bytes: AsyncIterable<Uint8Array>, file: string): Promise<void> {
-  const verify = async (copy: string): Promise<void> => {
-    try {
-      await makeStandalone(copy);
-    } finally {
-      await removeJournals(copy);
-    }
-  };
-  await writeOutput(file, bytes, { readTag, verify });
+  await writeOutput(file, bytes, { readTag, verify: makeStandalone });
 }

@@ -1,9 +1,11 @@
+import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { realTime } from '@bellwether/basics';
-import { threadOptions } from '@bellwether/cluster/internal';
+import { type FileCalls, OWN_CALLS, threadOptions } from '@bellwether/cluster/internal';
 import { FILE_LIMITS } from '../limits.ts';
 import { loadDriver } from '../sql/driver.ts';
 import { atStatement, CANNOT_OPEN, translate } from '../sql/failures.ts';
+import { quoteText } from '../sql/values.ts';
 import {
   type Access,
   type Failure,
@@ -20,6 +22,15 @@ interface Job {
   /** An existing database. */
   readonly file: string;
   readonly script: string;
+}
+
+/** A string, because a bundle has no file for it. */
+const threadSource = (): string => `(${String(serveRequests)})()`;
+
+function rowsOf(reply: Reply): unknown[][] {
+  if ('rows' in reply) return reply.rows;
+  const { at = 0, ...failure } = reply.failure;
+  throw atStatement(translate(Object.assign(new Error(failure.message), failure)), at);
 }
 
 /** Runs jobs in order on a thread that exists, and keeps the process alive, only as needed. */
@@ -50,10 +61,7 @@ class SqlThread {
     const worker = (this.#worker ??= this.#start());
     worker.ref();
     worker.postMessage(request);
-    const reply = await new Promise<Reply>((resolve) => this.#waiting.push(resolve));
-    if ('rows' in reply) return reply.rows;
-    const { at = 0, ...failure } = reply.failure;
-    throw atStatement(translate(Object.assign(new Error(failure.message), failure)), at);
+    return rowsOf(await new Promise<Reply>((resolve) => this.#waiting.push(resolve)));
   }
 
   /** Ends the thread, which must be idle. */
@@ -68,8 +76,7 @@ class SqlThread {
     const options = { ...threadOptions(), eval: true, workerData, name: 'sqlite' };
     // The main thread has already warned that node:sqlite is experimental.
     options.execArgv?.push('--disable-warning=ExperimentalWarning');
-    // From a string, because a bundle has no file for it.
-    const worker = new Worker(`(${String(serveRequests)})()`, options);
+    const worker = new Worker(threadSource(), options);
     worker.on('message', (reply: Reply) => this.#onReply(reply));
     worker.on('error', ({ message }: Error) => {
       this.#worker = undefined;
@@ -94,6 +101,8 @@ export const checkpointThread = /* @__PURE__ */ new SqlThread(FILE_LIMITS.thread
 
 /** A connection for trusted SQL on another thread. Its methods throw as a Connection does. */
 export interface ThreadConnection {
+  /** For all other access to its files. */
+  readonly files: FileCalls;
   /** Closes the current file, and opens this one. */
   open(file: string, access: Access): Promise<void>;
   close(): Promise<void>;
@@ -108,18 +117,34 @@ export interface ThreadConnection {
   copyTo(file: string): Promise<void>;
 }
 
+/** Undefined if `files` has no process of its own. The thread ends with that process. */
+async function threadBeside(
+  files: FileCalls,
+  file: string,
+): Promise<Pick<SqlThread, 'request' | 'end'> | undefined> {
+  const ask = await files.startThread?.(threadSource(), loadDriver().specifier, file);
+  if (ask === undefined) return undefined;
+  const request = async (it: Request) => rowsOf((await ask(it)) as Reply);
+  // The system's directory may be read-only, or on the full disk. The setting is for the process.
+  const script = `PRAGMA temp_store_directory = ${quoteText(dirname(file))}`;
+  await request({ type: 'job', file, script });
+  return { request, end: () => undefined };
+}
+
 /**
  * Gives long work its own thread, so that it delays no checkpoint.
  *
  * @param signal ends the work before its next statement
+ * @param files has the thread in its process, if `first` is a private file on a mount that may hang
  */
 export async function withThread<T>(
   first: string,
   firstAccess: Access,
   work: (connection: ThreadConnection) => Promise<T>,
   signal?: AbortSignal,
+  files = OWN_CALLS,
 ): Promise<T> {
-  const thread = new SqlThread();
+  const thread = (await threadBeside(files, first)) ?? new SqlThread();
   const ask = async (request: Request): Promise<unknown[]> => {
     signal?.throwIfAborted();
     return thread.request(request);
@@ -131,6 +156,7 @@ export async function withThread<T>(
     isOpen = false;
   };
   const connection: ThreadConnection = {
+    files,
     async open(file, access) {
       await close();
       await ask({ type: 'open', file, access });

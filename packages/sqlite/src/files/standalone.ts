@@ -1,9 +1,11 @@
 /* Turns a private copy of a database into a backup. */
+import { OWN_CALLS } from '@bellwether/cluster/internal';
 import { isSqlError } from '../errors.ts';
 import { readDatabase } from '../sql/connection.ts';
 import { checkFormat } from '../sql/format.ts';
 import { quoteName } from '../sql/values.ts';
 import { checkStructure } from './integrity.ts';
+import { removeJournals } from './journals.ts';
 import { withThread, type ThreadConnection } from './sql-thread.ts';
 import { schemaOf, sqlErrorOf } from './stored-schema.ts';
 import { vacuumPrivate } from './vacuum.ts';
@@ -18,17 +20,23 @@ const DETACH = 'DROP TABLE IF EXISTS _bellwether_meta; DROP TABLE IF EXISTS _bel
  */
 export async function detach(connection: ThreadConnection, file: string): Promise<void> {
   await connection.exec('PRAGMA journal_mode = DELETE');
-  readDatabase(file, checkFormat);
+  // A copy on a mount is that of an open replica, which has checked its format.
+  if (connection.files === OWN_CALLS) readDatabase(file, checkFormat);
   await connection.exec(DETACH);
   await checkStructure(connection);
 }
 
 /** As `detach`, and removes what is left of deleted rows. */
-export async function makeStandalone(file: string): Promise<void> {
-  await withThread(file, 'write', async (connection) => {
+export async function makeStandalone(file: string, files = OWN_CALLS): Promise<void> {
+  const work = async (connection: ThreadConnection): Promise<void> => {
     await detach(connection, file);
     await purge(connection, file);
-  });
+  };
+  try {
+    await withThread(file, 'write', work, undefined, files);
+  } finally {
+    await removeJournals(file, files);
+  }
 }
 
 /** Removes what is left of deleted rows. Without room for that, a larger backup beats none. */

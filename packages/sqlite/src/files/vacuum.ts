@@ -2,11 +2,10 @@
  * Rewrites a database without its free pages and the remains of deleted rows. SQLite's VACUUM
  * renumbers the rows of a table without an index, but VACUUM INTO does not.
  */
-import { rename } from 'node:fs/promises';
+import { type FileCalls, OWN_CALLS, writeNewFile } from '@bellwether/cluster/internal';
 import { CREATE_SEQUENCE } from '../sql/dump.ts';
 import { fold, nameOf, replaceTokens } from '../sql/tokens.ts';
 import { quoteText } from '../sql/values.ts';
-import { FileSet } from './file-set.ts';
 import { whileFlushing } from './flushing.ts';
 import { removeDatabase, removeGradually, scratchPathOf } from './journals.ts';
 import type { ThreadConnection } from './sql-thread.ts';
@@ -33,8 +32,8 @@ export function vacuum(connection: ThreadConnection, file: string): Promise<void
 /** As `vacuum`, for a file that has no other connection and no WAL. The result replaces it. */
 export function vacuumPrivate(connection: ThreadConnection, file: string): Promise<void> {
   return rewrite(connection, file, async (compact) => {
-    await removeGradually(file);
-    await rename(compact, file);
+    if (connection.files === OWN_CALLS) await removeGradually(file);
+    await connection.files.call('rename', compact, file);
   });
 }
 
@@ -49,7 +48,7 @@ async function rewrite(
     const schema = await schemaOf(connection);
     const sequence = await sequenceOf(connection, schema);
     if (await sqlErrorOf(vacuumInto(connection, compact))) {
-      await createEmpty(editable);
+      await createEmpty(connection.files, editable);
       await connection.copyTo(editable);
       await connection.open(editable, 'write');
       await vacuumWithStandIns(connection, compact);
@@ -60,11 +59,11 @@ async function rewrite(
     await connection.close();
   };
   try {
-    await whileFlushing([compact, editable], write);
+    await whileFlushing([compact, editable], write, connection.files);
     await install(compact);
     await connection.open(file, 'write');
   } finally {
-    for (const path of [compact, editable]) await removeDatabase(path);
+    for (const path of [compact, editable]) await removeDatabase(path, connection.files);
   }
 }
 
@@ -77,13 +76,13 @@ async function sequenceOf(connection: ThreadConnection, schema: SchemaEntry[]): 
   return rows.map(([row]) => `REPLACE INTO sqlite_sequence (rowid, name, seq) VALUES (${row})`);
 }
 
-async function createEmpty(file: string): Promise<void> {
-  await removeDatabase(file);
-  await FileSet.create(file);
+async function createEmpty(files: FileCalls, file: string): Promise<void> {
+  await removeDatabase(file, files);
+  await writeNewFile(file, [], files);
 }
 
 async function vacuumInto(connection: ThreadConnection, target: string): Promise<void> {
-  await createEmpty(target);
+  await createEmpty(connection.files, target);
   await connection.exec(`VACUUM INTO ${quoteText(target)}`);
 }
 

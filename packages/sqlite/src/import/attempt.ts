@@ -1,11 +1,10 @@
-import { statSync } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { type CallOptions, isClusterError } from '@bellwether/cluster';
 import { removeDatabase } from '../files/journals.ts';
-import { NODE_LIMITS } from '../limits.ts';
+import { FILE_LIMITS, NODE_LIMITS } from '../limits.ts';
 import type { ImportStep } from '../machine/commands.ts';
 import { ignore, pause, untimed } from '../replica.ts';
 import { type Reporting, reportTenths } from './progress.ts';
-import { chunksOf } from './source.ts';
 
 /** Resolves to the attempt that the step has advanced, or to undefined if it was refused. */
 export type ProposeStep = (step: ImportStep, options: CallOptions) => Promise<unknown>;
@@ -47,7 +46,8 @@ export class Attempt {
     const report = reportTenths('sent', statSync(copy).size, this.#reporting.log);
     const inFlight: Promise<number | undefined>[] = [];
     let at = 0;
-    for await (const bytes of chunksOf(copy)) {
+    const chunks = createReadStream(copy, { highWaterMark: FILE_LIMITS.chunkBytesMax });
+    for await (const bytes of chunks as AsyncIterable<Buffer>) {
       const isFull = inFlight.length >= NODE_LIMITS.importChunksInFlight;
       if (isFull && (await inFlight.shift()) === undefined) return false;
       const sent = this.#propose({ kind: 'import', step: 'chunk', attempt, at, bytes });

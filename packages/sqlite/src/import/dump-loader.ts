@@ -1,5 +1,5 @@
 /* Runs a file of SQL on a private database, on another thread and in bounded memory. */
-import { createReadStream, statSync } from 'node:fs';
+import { chunksOf, factsOf, type FileCalls } from '@bellwether/cluster/internal';
 import type { ThreadConnection } from '../files/sql-thread.ts';
 import { doubleQuotedOf, sqlErrorOf, withSingleQuotes } from '../files/stored-schema.ts';
 import { SQL_LIMITS } from '../limits.ts';
@@ -24,29 +24,37 @@ const PRAGMAS = new Set([
 const NOT_PLAIN = /^(?:(?:begin|commit|end|rollback|pragma|attach|vacuum|explain)\b|\.)/i;
 
 export interface SqlSource {
+  readonly files: FileCalls;
   readonly file: string;
   /** A dump has the bytes that its database had, which are kept even if they are not UTF-8. */
   readonly isDump: boolean;
 }
 
+/** What the main thread parses in one turn. */
+const PARSED_BYTES = 64 * 1024;
+
 /** @throws Error with the line of the fault; as a Connection */
 export async function loadDump(
   connection: ThreadConnection,
-  { file, isDump }: SqlSource,
+  { files, file, isDump }: SqlSource,
   { log, signal }: Reporting,
 ): Promise<void> {
   const [reader, script] = [new DumpReader(), new Script()];
-  const report = reportTenths('read', statSync(file).size, log);
+  const report = reportTenths('read', (await factsOf(files, file))?.size ?? 0, log);
   const translate = (statements: readonly FileStatement[]): FileStatement[] => {
     if (isDump || reader.invalidTextLine === undefined) return script.translate(statements);
     throw new Error(notUtf8(reader.invalidTextLine));
   };
   await connection.exec(SETTINGS);
-  const stream = createReadStream(file, { signal });
-  for await (const chunk of asUtf8(stream)) {
-    await run(connection, translate(reader.add(chunk)));
-    report(stream.bytesRead);
+  async function* chunks(): AsyncGenerator<Buffer> {
+    let bytes = 0;
+    for await (const chunk of chunksOf(files, file, PARSED_BYTES)) {
+      signal?.throwIfAborted();
+      yield Buffer.from(chunk);
+      report((bytes += chunk.length));
+    }
   }
+  for await (const chunk of asUtf8(chunks())) await run(connection, translate(reader.add(chunk)));
   const last = translate(reader.end());
   script.end();
   await run(connection, last);

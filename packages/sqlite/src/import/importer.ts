@@ -1,14 +1,14 @@
 /* One replica sends the file through the log. The others wait, and take over if it goes silent. */
-import { existsSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { realTime } from '@bellwether/basics';
+import { withMount } from '@bellwether/cluster/internal';
 import { NODE_LIMITS } from '../limits.ts';
 import { IMPORT_COPY_FILE } from '../machine/database-machine.ts';
 import type { OpenState } from '../machine/open-state.ts';
 import { awaitControl, readCurrent, untimed, valueOf } from '../replica.ts';
 import type { DatabaseCluster, Log, Replica } from '../replica.ts';
 import { Attempt, type ProposeStep } from './attempt.ts';
-import { copySource, importError, versionOfDatabase } from './source.ts';
+import { copySource, importError, isPresent, versionOfDatabase } from './source.ts';
 import { type ImportState, isLoading } from './staging.ts';
 import { standaloneReplicasIn } from './standalone-directory.ts';
 
@@ -53,12 +53,14 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
     const isOwn = running?.origin === replica.cluster.id;
     const isSilent = silentMs >= NODE_LIMITS.importSilenceMsMax;
     const isVacant = running === undefined || isOwn || isSilent;
-    if (isVacant && file !== undefined && hasSource(replica, file)) {
+    if (isVacant && file !== undefined && (await hasSource(replica, file, signal))) {
       await send(replica, file, running?.index ?? 0, options);
       continue;
     }
     if (running === undefined && (replica.isAlone || silentMs >= NODE_LIMITS.importBeginMsMax)) {
-      const fault = existsSync(file!) ? 'holds no standalone database' : 'does not exist';
+      const fault = (await isPresent(file!, signal))
+        ? 'holds no standalone database'
+        : 'does not exist';
       throw importError(file!, `${fault}${replica.isAlone ? '' : ' on any running replica'}`);
     }
     if (isSilent) silence.warnOnce(options.log);
@@ -67,9 +69,9 @@ export async function settleImport(replica: Replica, options: ImportOptions): Pr
 }
 
 /** Every replica of an application has its `dataDir`, but only some have the database in it. */
-function hasSource({ isAlone, machine }: Replica, path: string): boolean {
+async function hasSource({ isAlone, machine }: Replica, path: string, signal?: AbortSignal) {
   const isOwn = !isAlone && resolve(machine.directory).startsWith(resolve(path) + sep);
-  return isOwn ? standaloneReplicasIn(path).length > 0 : existsSync(path);
+  return isOwn ? standaloneReplicasIn(path).length > 0 : await isPresent(path, signal);
 }
 
 /** Measures how long an import has made no progress, or none has begun. */
@@ -104,9 +106,11 @@ async function send(
   const reporting = { log, signal: options.signal };
   const propose: ProposeStep = (step, call) => cluster.propose(step, call).then(valueOf);
   const copy = join(machine.directory, IMPORT_COPY_FILE);
-  const write = () => copySource(file, copy, machine.transactions, reporting);
+  let version: string | undefined;
+  const write = async (): Promise<void> => {
+    version = await copySource(file, copy, machine.transactions, reporting);
+  };
   const begin = { kind: 'import', step: 'begin', stalledAt } as const;
-  const version = versionOfDatabase(file);
   const hasArrived = await new Attempt(propose, reporting).run(begin, copy, write);
   if (!hasArrived) return;
   options.log(`imported ${file}`, 'info');
@@ -120,9 +124,16 @@ function warnOfLaterWrites(
   cluster: DatabaseCluster,
   log: Log,
 ): void {
-  const check = (): void => {
-    const current = versionOfDatabase(file);
-    if (cluster.failure !== undefined || current === undefined) return;
+  // A mount that hangs is given up at once, so that it delays no exit.
+  const look = () =>
+    withMount(file, AbortSignal.abort(), (files) => versionOfDatabase(files, file));
+  let pauseMs: number = NODE_LIMITS.importedCheckMs;
+  const check = async (): Promise<void> => {
+    if (cluster.failure !== undefined) return;
+    const current = await look().catch(() => version);
+    if (current === undefined) return;
+    // Each look starts a process.
+    pauseMs = Math.min(2 * pauseMs, NODE_LIMITS.importedCheckMsMax);
     if (current === version) return later();
     log(
       `${file} has changed since it was imported, and this database lacks those writes: stop the ` +
@@ -130,6 +141,6 @@ function warnOfLaterWrites(
       'warn',
     );
   };
-  const later = (): void => void realTime.setTimeout(check, NODE_LIMITS.importedCheckMs).unref();
+  const later = (): void => void realTime.setTimeout(() => void check(), pauseMs).unref();
   later();
 }

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { sleep } from '@bellwether/basics';
 import { ClusterError, CommandRejected } from '@bellwether/cluster';
-import type { CallLink } from '@bellwether/cluster/internal';
+import { type CallLink, OWN_CALLS } from '@bellwether/cluster/internal';
 import { receiveBackup } from '../backup.ts';
 import { UPKEEP_LIMITS } from '../files/limits.ts';
 import { withThread, type ThreadConnection } from '../files/sql-thread.ts';
@@ -51,7 +51,7 @@ export async function loadFile(link: CallLink, file: string, options: LoadOption
   const write = async (): Promise<void> => {
     await receiveBackup(link, copy, { signal: options.signal });
     await withThread(copy, 'write', dropEmptyHistory);
-    await prepareCopy(copy, { file, isDump: true }, options);
+    await prepareCopy(copy, { files: OWN_CALLS, file, isDump: true }, options);
   };
   const begin = { kind: 'import', step: 'load' } as const;
   if (await new Attempt(propose, options).run(begin, copy, write)) return;

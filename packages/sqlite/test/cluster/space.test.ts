@@ -92,3 +92,17 @@ it.skipIf(noMounts)(titled('a backup is compacted in the data directory', noMoun
   await backUpTightly(256 * 2 ** 20);
   expect(emitWarning).not.toHaveBeenCalledWith(expect.anything(), 'DatabaseWarning');
 });
+
+it.skipIf(noMounts)(titled('a backup is compacted beside its file', noMounts), async () => {
+  const [directory, dataDir] = [temporaryDirectory(), temporaryDirectory()];
+  const disk = new SmallDisk(dataDir, 12 * 2 ** 20);
+  onTestFinished(() => disk.remove());
+  const migrations = [NOTES, fill('notes', 2000)];
+  const db = await open({ dataDir, migrations, retention: { segmentBytes: 64 * 1024 } });
+  await db.run('DELETE FROM notes WHERE id > 1');
+  const file = join(directory, 'small.db');
+  expect((await db.backup(file)).bytes).toBeLessThan(SMALL_BYTES);
+  expect(readdirSync(directory)).toEqual(['small.db']);
+  expect(queryFile(file, 'PRAGMA integrity_check')).toEqual([['ok']]);
+  expect(queryFile(file, 'SELECT id FROM notes')).toEqual([[1]]);
+});

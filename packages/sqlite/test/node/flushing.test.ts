@@ -1,15 +1,12 @@
-import { writeFileSync } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import fs, { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { whileFlushing } from '../../src/files/flushing.ts';
 import { PATIENT, temporaryDirectory } from './support.ts';
 
-async function watchFlushes() {
+function watchFlushes() {
   const directory = temporaryDirectory();
-  const handle = await open(join(directory, 'any'), 'w');
-  await handle.close();
-  const datasync = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'datasync');
+  const datasync = vi.spyOn(fs, 'fdatasync');
   onTestFinished(() => datasync.mockRestore());
   const flushed = async (times: number): Promise<void> => {
     await expect.poll(() => datasync.mock.calls.length, PATIENT).toBeGreaterThanOrEqual(times);
@@ -18,7 +15,7 @@ async function watchFlushes() {
 }
 
 it('flushes a file repeatedly while it is written, and at the end', async () => {
-  const { file, datasync, flushed } = await watchFlushes();
+  const { file, datasync, flushed } = watchFlushes();
   await whileFlushing([`${file}-missing`, file], async () => {
     writeFileSync(file, 'pages');
     await flushed(2);
@@ -28,8 +25,8 @@ it('flushes a file repeatedly while it is written, and at the end', async () => 
 });
 
 it('fails if one flush has failed, although the next would succeed', async () => {
-  const { file, datasync, flushed } = await watchFlushes();
+  const { file, datasync, flushed } = watchFlushes();
   writeFileSync(file, 'pages');
-  datasync.mockRejectedValueOnce(new Error('EIO'));
+  datasync.mockImplementationOnce((_fd, done) => done(new Error('EIO')));
   await expect(whileFlushing([file], () => flushed(1))).rejects.toThrow('EIO');
 });

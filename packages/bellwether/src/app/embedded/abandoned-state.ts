@@ -1,9 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { untilMountResponds } from '@bellwether/cluster/internal';
+import { withMount, writeOutput } from '@bellwether/cluster/internal';
 import { type Coordinator, freeze } from '@bellwether/coordination';
 import { backupOf } from '../../zookeeper/backup-format/backup-content.ts';
+import { readTreeTag } from '../../zookeeper/backup-format/tree-tag.ts';
+import { verifiedTree } from '../backups/tree-contents.ts';
 
 /** A container with a read-only root can still write there. */
 const LAST_RESORT = process.platform === 'linux' ? ['/dev/shm'] : [];
@@ -28,18 +29,21 @@ export async function saveAbandonedState(tree: Coordinator, preferred?: string):
 
 /** A folder of its own hides the file from other users, and from the rotation of backups. */
 async function saveIn(directory: string, tree: Coordinator): Promise<string> {
-  const { saveBackup } = await import('../../zookeeper/backup-format/backup-file.ts');
+  const prefix = resolve(directory, 'bellwether-split-');
   const state = freeze(tree);
-  let folder: string | undefined;
   try {
-    await untilMountResponds(directory);
-    folder = await mkdtemp(resolve(directory, 'bellwether-split-'));
-    const file = join(folder, `${state.zxid}.backup`);
-    await saveBackup(await backupOf(state), file);
-    return file;
-  } catch (error) {
-    if (folder !== undefined) await rm(folder, { recursive: true, force: true });
-    throw error;
+    return await withMount(prefix, undefined, async (files) => {
+      const [folder] = (await files.call('mkdtemp', prefix)) as [string];
+      try {
+        const file = join(folder, `${state.zxid}.backup`);
+        const { chunks } = await backupOf(state);
+        await writeOutput(file, verifiedTree(chunks), { readTag: readTreeTag, files });
+        return file;
+      } catch (error) {
+        await files.call('rm', folder, { recursive: true, force: true }).catch(() => undefined);
+        throw error;
+      }
+    });
   } finally {
     state.release();
   }

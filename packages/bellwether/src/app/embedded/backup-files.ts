@@ -1,18 +1,20 @@
-import { createReadStream, statSync } from 'node:fs';
 import { ClusterError, isClusterError } from '@bellwether/cluster';
 import {
   type BackupSource,
   checkKind,
+  chunksOf,
   databaseFactsOf,
   encodeArchive,
+  type Facts,
+  type FileCalls,
   GroupBackups,
   type Image,
   isArchive,
+  isRegular,
   openArchive,
   readManifest,
   saveRunning,
   unpackedFile,
-  untilMountResponds,
   withMount,
   writeOutput,
 } from '@bellwether/cluster/internal';
@@ -97,8 +99,8 @@ export function backupFilesOf(
         }
       }).catch((cause: unknown) => fail('cannot take a backup', cause)),
     restore: (file, options) =>
-      restore(defaultGroup, file, options).catch((cause: unknown) =>
-        fail(`cannot restore ${file}`, cause),
+      withMount(file, undefined, (files) => restore(defaultGroup, files, file, options)).catch(
+        (cause: unknown) => fail(`cannot restore ${file}`, cause),
       ),
   };
 }
@@ -125,21 +127,22 @@ function imageOf(replica: Replica, tree: BackupContent, groups: GroupBackups): P
 
 async function restore(
   { service: { backups }, catalogue }: Replica<ZookeeperServer>,
+  files: FileCalls,
   file: string,
   { adapt, keepGroups }: TreeRestore,
 ): Promise<void> {
-  await untilMountResponds(file);
-  const hasGroups = await isArchive(file);
-  if (hasGroups) checkKind(file, (await readManifest(file)).kind, 'app');
+  // A pipe can be read only once.
+  const isFile = isRegular((await files.call('stat', file))[0] as Facts);
+  const hasGroups = isFile && (await isArchive(file, files));
+  if (hasGroups) checkKind(file, (await readManifest(file, files)).kind, 'app');
   // This is first read when the catalogue is up to date.
   async function* tree(): AsyncGenerator<Uint8Array> {
     if (!keepGroups && hasGroups) throw partialRestore(file, 'it holds');
     if (!keepGroups && catalogue.state.groups.size > 0) {
       throw partialRestore(file, 'the application has');
     }
-    if (!hasGroups)
-      return yield* statSync(file).isFile() ? unpackedFile(file) : createReadStream(file);
-    for await (const { chunks } of (await openArchive(file)).parts) return yield* chunks;
+    if (!hasGroups) return yield* isFile ? unpackedFile(file, files) : chunksOf(files, file);
+    for await (const { chunks } of (await openArchive(file, files)).parts) return yield* chunks;
   }
   const wishes = { caller: [], aboveZxid: 0, absent: [], zxidAfter: zxidByClock, adapt };
   await backups.restore(tree(), wishes);

@@ -38,7 +38,9 @@ export {
 } from '../../service/backup/output.ts';
 export { writeNewFile } from '../../service/backup/new-file.ts';
 export {
+  type AskThread,
   chunksOf,
+  type Facts,
   factsOf,
   type FileCalls,
   headOf,
@@ -70,5 +72,5 @@ export * from '../../service/backup/settings.ts';
 export type { BackupStatus } from '../../service/backup/schedule/backup-record.ts';
 export { BackupSchedule } from '../../service/backup/schedule/backup-schedule.ts';
 export type { BackupSource } from '../../service/backup/schedule/backup-source.ts';
-export { untilMountResponds, withMount } from '../../service/backup/mount-process.ts';
+export { withMount } from '../../service/backup/mount-process.ts';
 export { lastBackupDirectory } from '../../service/backup/schedule/backup-store.ts';

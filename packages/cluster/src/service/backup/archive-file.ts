@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { pipeline as connect, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
@@ -102,10 +101,9 @@ function tagAgainst(saved: Manifest, replacement: Manifest): string | undefined 
   return isRecreated ? tagOf(`${tag}/${gone.map(({ id }) => id).join()}`) : REMOVED_GROUPS_TAG;
 }
 
-/** Whether a file begins like a whole-cluster backup, compressed or not. @throws as `openArchive` */
-export async function isArchive(file: string): Promise<boolean> {
-  if (!statSync(file).isFile()) return false;
-  for await (const chunk of unpackedFile(file)) return startsArchive(chunk);
+/** Whether a regular file begins like a whole-cluster backup, packed or not. @throws as `openArchive` */
+export async function isArchive(file: string, files = OWN_CALLS): Promise<boolean> {
+  for await (const chunk of unpackedFile(file, files)) return startsArchive(chunk);
   return false;
 }
 

@@ -1,11 +1,12 @@
-/* The code that writes a backup makes its calls through this, so that a MountProcess can make them. */
+/* The code that touches a backup makes its calls through this, so that a MountProcess can make them. */
 import fs, { type Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { UNFLUSHABLE } from '@bellwether/storage';
 
 type OfPath = 'stat' | 'statfs' | 'access' | 'readdir' | 'readlink' | 'realpath.native';
-type Change = 'mkdir' | 'rm' | 'rename' | 'link' | 'chown' | 'chmod';
-type OfFile = 'open' | 'read' | 'writeFile' | 'ftruncate' | 'fdatasync' | 'fsync' | 'close';
+type Change = 'mkdir' | 'mkdtemp' | 'rm' | 'rename' | 'link' | 'chown' | 'chmod';
+type OfFile =
+  'open' | 'read' | 'write' | 'writeFile' | 'ftruncate' | 'fdatasync' | 'fsync' | 'close';
 export type CallName = OfPath | Change | OfFile;
 
 export interface FileCalls {
@@ -15,7 +16,15 @@ export interface FileCalls {
    * @throws ClusterError BACKUP_FAILED; system errors
    */
   call(name: CallName, ...args: readonly unknown[]): Promise<readonly unknown[]>;
+  /**
+   * Starts the one worker thread of the process that makes the calls, for work on the private `file`.
+   * Resolves with undefined if that process is this one.
+   */
+  startThread?(source: string, data: unknown, file: string): Promise<AskThread | undefined>;
 }
+
+/** Posts a message, and resolves with the thread's next one. @throws as `FileCalls.call` */
+export type AskThread = (message: unknown) => Promise<unknown>;
 
 const READ_BYTES = 256 * 1024;
 
@@ -98,11 +107,15 @@ export async function giveOwner(files: FileCalls, model: Facts, path: string): P
   return await succeeds(files.call('chown', path, model.uid, model.gid));
 }
 
-export async function* chunksOf(files: FileCalls, file: string): AsyncGenerator<Uint8Array> {
+export async function* chunksOf(
+  files: FileCalls,
+  file: string,
+  size = READ_BYTES,
+): AsyncGenerator<Uint8Array> {
   const [fd] = await files.call('open', file, 'r');
   try {
     for (;;) {
-      const reply = await files.call('read', fd, Buffer.alloc(READ_BYTES), 0, READ_BYTES, null);
+      const reply = await files.call('read', fd, Buffer.alloc(size), 0, size, null);
       const [length, bytes] = reply as [number, Uint8Array];
       if (length === 0) return;
       yield bytes.subarray(0, length);
