@@ -1,6 +1,6 @@
 /* Supervisors under the limits of a container or a hardened service. */
 import { readFileSync } from 'node:fs';
-import { getPriority } from 'node:os';
+import { availableParallelism, getPriority } from 'node:os';
 import {
   BUILT_COMMAND,
   type Command,
@@ -57,6 +57,7 @@ it.skipIf(WHY_NO_CAP)(
   },
 );
 
+const CPUS = availableParallelism();
 const WHY_NO_QUOTA = WHY_NO_RUN ?? whyNoCpuQuotas();
 
 describe.skipIf(WHY_NO_QUOTA)(titled("the program's priority", WHY_NO_QUOTA), SLOW, () => {
@@ -72,13 +73,30 @@ describe.skipIf(WHY_NO_QUOTA)(titled("the program's priority", WHY_NO_QUOTA), SL
     const logged = active.output.length;
     const hasLost = (): boolean => active.output.slice(logged).includes('programLostLease');
     const { throttled } = quota.periods;
-    const workers = Number((await call(standby.ports.http, '/spin?100')).body);
+    const workers = Number((await call(standby.ports.http, '/spin?300')).body);
     await expect
       .poll(() => quota.periods.throttled - throttled > 150 || hasLost(), SLOW)
       .toBe(true);
     signalProcess(-workers, 'SIGKILL');
     expect([await standby.instance(), hasLost()]).toEqual([instance, false]);
   });
+
+  it.for([0.5, CPUS - 0.5])(
+    'lacks a CPU only if it needs none of it for a quota of %d',
+    async (cores) => {
+      const quota = new CpuQuota(cores);
+      onTestFinished(() => quota.remove());
+      const supervisor = launch(
+        quota.commandIn(runOf('--', 'sh', '-c', 'echo "I have $(nproc)"; exec sleep 1000')),
+      );
+      await supervisor.waitForOutput(/programReady/);
+      const [, count] = await supervisor.waitForOutput(/I have (\d+)/);
+      expect(Number(count)).toBe(Math.max(Math.ceil(cores), CPUS - 1));
+      const cpusOf = (pid: number) =>
+        /Cpus_allowed:.*/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![0];
+      expect(cpusOf(supervisor.pid!)).toBe(cpusOf(process.pid));
+    },
+  );
 
   it.skipIf(hasOwnCpuShare())('is that of any other service outside a cgroup', async () => {
     const supervisor = launch(runOf('--', 'sh', '-c', 'echo "I am $$"; exec sleep 1000'));

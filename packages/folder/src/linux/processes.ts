@@ -6,6 +6,26 @@ const PRIO_PGRP = 1;
 
 const setpriority = declareCall('setpriority', 'i32', 'u32', 'i32');
 
+const getAffinity = declareCall('sched_getaffinity', 'i32', 'u64', 'buffer');
+const setAffinity = declareCall('sched_setaffinity', 'i32', 'u64', 'buffer');
+
+/** The most CPUs that Linux supports. */
+const CPUS_MAX = 8_192;
+
+/** The CPUs on which the calling thread may run. It is empty if that cannot be found out. */
+export function threadCpus(): number[] {
+  const mask = new Uint8Array(CPUS_MAX / 8);
+  getAffinity(0, BigInt(mask.length), mask);
+  return [...Array(CPUS_MAX).keys()].filter((cpu) => mask[cpu >> 3]! & (1 << (cpu & 7)));
+}
+
+/** Sets them, as far as that is permitted. Processes that the thread starts inherit them. */
+export function setThreadCpus(cpus: readonly number[]): void {
+  const mask = new Uint8Array(CPUS_MAX / 8);
+  for (const cpu of cpus) mask[cpu >> 3]! |= 1 << (cpu & 7);
+  setAffinity(0, BigInt(mask.length), mask);
+}
+
 /** Sets the niceness of all threads of a process group at once, as far as that is permitted. */
 export function setGroupNiceness(group: number, niceness: number): void {
   setpriority(PRIO_PGRP, group, niceness);

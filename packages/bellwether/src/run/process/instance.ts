@@ -9,7 +9,7 @@ import { PROCESS_LIMITS } from '../limits.ts';
 import type { RunSettings } from '../settings.ts';
 import { environmentOf, failureOfSpawn } from './command.ts';
 import { Guard, monotonicMs, type Order } from './guard.ts';
-import { asFirstVictim, lowerPriority } from './precedence.ts';
+import { asFirstVictim, leavingOneCpu, lowerPriority } from './precedence.ts';
 import { processTable } from './process-table.ts';
 import { MARK_DESCRIPTOR, type Member, processTree, type TreeMarks } from './process-tree.ts';
 import { treeControl } from './tree-control.ts';
@@ -232,7 +232,9 @@ export class Instance {
     return new Promise<Failure>((resolve, reject) => {
       // In a session of its own, it gets the terminal's Ctrl-C only after its requests have ended.
       const options = { cwd, env, stdio, detached: true };
-      this.#child = asFirstVictim(() => spawn(command[0], command.slice(1), options));
+      this.#child = asFirstVictim(() =>
+        leavingOneCpu(() => spawn(command[0], command.slice(1), options)),
+      );
       this.#child.on('error', (error) => this.#child!.pid === undefined && reject(error));
       this.#child.once('exit', (code, signal) => resolve(this.#failureOf(code, signal)));
     })
