@@ -164,7 +164,7 @@ const ofSetAside = ({
 });
 
 /** What a failover would lose. Each `what` completes "the program ...". */
-export const lossesOf = (hazards: Hazards): readonly Obstacle[] => [
+const lossesOf = (hazards: Hazards): readonly Obstacle[] => [
   ...refusalsOf(hazards),
   ...hazards.changed.map(ofOutside),
   ...(hazards.link ? [ofLink(hazards.link)] : []),
