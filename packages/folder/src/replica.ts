@@ -107,6 +107,11 @@ export class FolderReplica {
     this.machine.onOpened = (store) => this.#mirror?.follow(store);
   }
 
+  /** Makes the constructor's checks, and touches no state. @throws as the constructor */
+  static check(options: LocalOptions): void {
+    new LocalFolders(options).watch.close();
+  }
+
   /** Undefined while the store is being repaired. */
   get status(): FolderStatus | undefined {
     const tree = this.machine.store?.tree;

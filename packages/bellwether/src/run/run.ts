@@ -10,7 +10,7 @@ import { UserError } from '../common/user-error.ts';
 import { createAdminPort, dashboardAccess } from './admin-port.ts';
 import { Balancers } from './balancers.ts';
 import { clusterLog, inRunTerms } from './cluster-log.ts';
-import { ProgramData } from './data/program-data.ts';
+import { checkFolders, ProgramData } from './data/program-data.ts';
 import { listenOn, PublicPorts } from './forward/public-ports.ts';
 import { Router } from './forward/router.ts';
 import { Forwarding } from './forwarding.ts';
@@ -107,7 +107,8 @@ export class Run {
 
   /** Undefined if a signal has ended the wait. */
   async #join(): Promise<RunApp | undefined> {
-    const { cluster, leaseMs, admin } = this.#settings;
+    const { cluster, leaseMs, admin, data } = this.#settings;
+    if (data && cluster.discovery) checkFolders(this.#settings);
     const password = process.env['BELLWETHER_DASHBOARD_PASSWORD'];
     const options: JoinOptions<Metadata | undefined> = {
       ...cluster,

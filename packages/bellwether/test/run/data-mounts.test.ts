@@ -38,19 +38,15 @@ async function withMountedFile(mode: 'ro' | 'rw') {
 const read = async (via: Supervisor, name: string): Promise<string> =>
   (await call(via.ports.http, `/data/${name}`)).body;
 
-/** A replica that comes late may find no majority, so the first one to speak decides. */
+/** Each names the cause without a majority. */
 async function expectRefusal(group: Supervisors): Promise<void> {
-  for (const it of group.all) it.start();
-  const outcomeOf = async (it: Supervisor) => {
-    const [text] = await it.process!.waitForOutput(/single writable file.*|event=program\w+/);
-    return { text, first: it };
-  };
-  const { text, first } = await Promise.any(group.all.map(outcomeOf));
-  expect(text).toMatch(/^single writable file .* read-only.*--exclude/);
-  await first.process!.waitForEnd();
-  expect(first.exitCode).toBe(1);
-  await Promise.all(group.all.map((it) => it.stop()));
-  expect(group.all.map((it) => it.process!.output).join()).not.toContain('programStarting');
+  for (const it of group.all) {
+    it.start();
+    await it.process!.waitForEnd();
+    expect(it.process!.output).toMatch(/single writable file .* read-only.*--exclude/);
+    expect(it.exitCode).toBe(1);
+    await it.stop();
+  }
 }
 
 describe.skipIf(WHY_NOT)(titled('a mounted file', WHY_NOT), { timeout: 120_000 }, () => {

@@ -4,6 +4,7 @@ import {
   type FolderGroup,
   FolderReplica,
   type FolderStatus,
+  type Notice,
 } from '@bellwether/folder';
 import {
   type AnyGroup,
@@ -21,6 +22,22 @@ import { COPYING, type DataStanding, obstacleOf } from './fitness.ts';
 import { Lag, LAGGING } from './lag.ts';
 import { Offers } from './offers.ts';
 import { Warnings } from './warnings.ts';
+
+/** A replica that waits for a majority would otherwise never name its own fault. @throws UserError */
+export const checkFolders = (settings: RunSettings): void =>
+  withFolders(settings, (options) => FolderReplica.check(options));
+
+type FolderOptions = Omit<ConstructorParameters<typeof FolderReplica>[0], 'onNotice'>;
+
+function withFolders<T>({ data, cluster }: RunSettings, use: (options: FolderOptions) => T): T {
+  const stateDirectory = cluster.dataDir!;
+  const ownDirectories = [stateDirectory, ...(cluster.backups ? [cluster.backups.directory] : [])];
+  try {
+    return use({ ...data!, stateDirectory, ownDirectories });
+  } catch (error) {
+    throw new UserError(`--data: ${(error as Error).message}`);
+  }
+}
 
 /** One replica's folders, and whether they allow it to take the program. */
 export class ProgramData {
@@ -50,22 +67,14 @@ export class ProgramData {
 
   /** @throws UserError */
   constructor(app: RunApp, settings: RunSettings, log: Logger) {
-    const { dataDir, backups, expectedReplicas } = settings.cluster;
+    const { expectedReplicas } = settings.cluster;
     this.#app = app;
     this.#log = log;
     this.settings = settings.data!;
     this.warnings = new Warnings(log);
     this.#expected = settings.listedReplicas || (expectedReplicas ?? 2);
-    try {
-      this.replica = new FolderReplica({
-        ...this.settings,
-        stateDirectory: dataDir!,
-        ownDirectories: [dataDir!, ...(backups ? [backups.directory] : [])],
-        onNotice: (notice) => this.warnings.onNotice(notice),
-      });
-    } catch (error) {
-      throw new UserError(`--data: ${(error as Error).message}`);
-    }
+    const onNotice = (notice: Notice): void => this.warnings.onNotice(notice);
+    this.replica = withFolders(settings, (options) => new FolderReplica({ ...options, onNotice }));
     this.#offers = new Offers(this.replica, this.settings);
   }
 
