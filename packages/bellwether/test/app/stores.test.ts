@@ -4,7 +4,7 @@ import express from 'express';
 import { type Options, rateLimit, type Store } from 'express-rate-limit';
 import { Keyv } from 'keyv';
 import { Keyv as Keyv5, type KeyvStoreAdapter } from 'keyv-5';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { keyvStore, rateLimitStore } from '../../src/index.ts';
 import { times, useDataReplicas } from './data-replicas.ts';
 
@@ -82,6 +82,21 @@ describe.each([
     await b.keyv.clear();
     await other.map.sync();
     expect([await b.keyv.has('x'), await other.keyv.get('x')]).toEqual([false, 'kept']);
+  });
+
+  test("a read sees another replica's latest write or deletion", async () => {
+    const [a, b] = [await open('a', 'one'), await open('b', 'one')];
+    // The local copy of a map may lag for any time.
+    for (const method of ['get', 'has'] as const) vi.spyOn(b.map, method).mockReturnValue(true);
+    for (let session = 0; session < 20; session++) {
+      await a.keyv.set('session', session);
+      expect(await b.keyv.get('session')).toBe(session);
+      await a.keyv.delete('session');
+      expect([await b.keyv.get('session'), await b.keyv.has('session')]).toEqual([
+        undefined,
+        false,
+      ]);
+    }
   });
 
   test('entries expire, iterate, and have a size limit', async () => {

@@ -10,9 +10,9 @@ export interface KeyvStore {
   readonly opts: { readonly dialect: string; readonly url: string };
   /** Set by Keyv 5, which prefixes its keys with it. */
   namespace?: string | undefined;
-  /** Reads from the local copy of the map. */
+  /** Reads linearizably, so an entry that any replica has deleted is gone. */
   get<Value>(key: string): Promise<Value | undefined>;
-  /** Reads from the local copy of the map. */
+  /** Reads linearizably. */
   has(key: string): Promise<boolean>;
   /** Stores a value that Keyv has serialized. */
   set(key: string, value: unknown, ttlMs?: number): Promise<boolean>;
@@ -55,8 +55,8 @@ export function keyvStore(map: SharedMap, options: AdapterOptions = {}): KeyvSto
   };
   const store: KeyvStore = {
     opts: { dialect: 'bellwether', url: '' },
-    get: async <Value>(key: string) => map.get(key) as Value | undefined,
-    has: async (key) => map.has(key),
+    get: async <Value>(key: string) => (await map.read(key, waiting)) as Value | undefined,
+    has: async (key) => (await map.read(key, waiting)) !== undefined,
     async set(key, value, ttlMs) {
       if (typeof ttlMs === 'number' && ttlMs < 0) await map.delete(key, waiting);
       else await map.set(key, value, { ...waiting, ttlMs: ttlMs === 0 ? undefined : ttlMs });
