@@ -37,7 +37,7 @@ const INTEGRATION = [
     'bellwether',
     `app/clocks app/cron app/data-directory app/handler app/join-cluster app/map app/node/*
      app/queues/failures app/queues/memory-quota app/queues/putting app/queues/work
-     app/busy-locks app/lost-replies app/many-objects
+     app/busy-locks app/deadlocks app/lost-replies app/many-objects
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
      docs/pages docs/rollback docs/shutdown docs/sqlite docs/start-* e2e/* interop/**/* moving/backup

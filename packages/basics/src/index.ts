@@ -7,6 +7,7 @@
 
 export { onceAborted } from './abort-listeners.ts';
 export { CALL_OPTIONS, type CallOptions } from './call-options.ts';
+export { inCallersContext, keepListenersContexts } from './caller-context.ts';
 export { containerMemoryBytes } from './container-memory.ts';
 export { diagnoseTls, type SilentEnd } from './tls/diagnose.ts';
 export { explainTls } from './tls/explain.ts';
@@ -26,7 +27,7 @@ export {
 export { closest, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';
 export type { Given, KnownOptions, OptionRule } from './options.ts';
-export { JsonLossWarning } from './json-loss.ts';
+export { describeJsonLoss } from './json-loss.ts';
 export { LoopDelay } from './loop-delay.ts';
 export { realTime, sleep, type RealTime } from './real-time.ts';
 export { quantileIn, Summary, type Measured } from './summary.ts';

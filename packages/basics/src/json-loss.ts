@@ -1,25 +1,14 @@
-/** Warns once of a value whose contents `JSON.stringify` drops. It then checks no further values. */
-export class JsonLossWarning {
-  #warn: ((message: string) => void) | undefined;
-
-  constructor(warn: ((message: string) => void) | undefined) {
-    this.#warn = warn;
-  }
-
-  /**
-   * @param value one that `JSON.stringify` has accepted
-   * @param name begins the message, and is followed by the path within the value
-   */
-  check(value: unknown, name: string): void {
-    const warn = this.#warn;
-    const loss = warn && findLoss(value, '', 0);
-    if (warn === undefined || loss === undefined) return;
-    this.#warn = undefined;
-    warn(
-      `${name}${loss}, which JSON does not keep. Convert it to plain data, such as [...set], ` +
-        'Object.fromEntries(map) or error.message. This warning appears only once',
-    );
-  }
+/**
+ * Says which contents `JSON.stringify` drops, and what to do instead. Undefined if it drops none.
+ *
+ * @param value one that `JSON.stringify` has accepted
+ */
+export function describeJsonLoss(value: unknown): string | undefined {
+  const loss = findLoss(value, '', 0);
+  const examples = '[...set], Object.fromEntries(map) or error.message';
+  return (
+    loss && `value${loss}, which JSON does not keep. Convert it to plain data, such as ${examples}`
+  );
 }
 
 /** The search must not overflow the stack on a value that can be stored. */

@@ -1,12 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { JsonLossWarning } from '../src/json-loss.ts';
-
-function warningOn(value: unknown): string | undefined {
-  let warning: string | undefined;
-  new JsonLossWarning((text) => (warning = text)).check(value, 'value');
-  return warning;
-}
+import { describeJsonLoss } from '../src/json-loss.ts';
 
 class Price {
   readonly #cents = 1;
@@ -32,7 +26,7 @@ it.each<[unknown, string]>([
   [new Date(NaN), ' is an invalid Date'],
   [{ done() {} }, '.done is a function'],
 ])('names the part that JSON loses (%#)', (value, loss) => {
-  expect(warningOn(value)).toContain(`value${loss}, `);
+  expect(describeJsonLoss(value)).toContain(`value${loss}, `);
 });
 
 it('accepts values whose contents are stored', () => {
@@ -40,5 +34,5 @@ it('accepts values whose contents are stored', () => {
   const plain = [{}, [], null, { a: undefined }, Object.create(null), runInNewContext('({})')];
   const instances = [new Date(), new URL('a:b'), Buffer.of(1), new Order(), Object(1), converted];
   const deep: unknown = JSON.parse('['.repeat(3_000) + ']'.repeat(3_000));
-  expect(warningOn([plain, instances, deep])).toBeUndefined();
+  expect(describeJsonLoss([plain, instances, deep])).toBeUndefined();
 });

@@ -1,5 +1,11 @@
 import type { AppGroupHost, QueueInlet } from '@bellwether/cluster/internal';
 
+/** The puts of a callback join its transaction, through `calls`, for as long as it takes them. */
+export interface Enclosing {
+  readonly calls: object;
+  readonly takesPuts: boolean;
+}
+
 /** What a database uses of the result of `joinCluster` or `connectToCluster`. */
 export interface Application {
   readonly groupHost: AppGroupHost;
@@ -19,6 +25,7 @@ export interface Application {
     };
     readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
     readonly crashGate: { readonly currentWork: object | undefined };
+    readonly transactions: { run<T>(transaction: Enclosing, work: () => T): T };
     reportError(error: unknown, source: string): void;
     onClose(hook: () => void): () => void;
   };

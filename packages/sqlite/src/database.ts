@@ -1,6 +1,6 @@
 /* The object that `openDatabase` returns for a replica. */
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, realTime } from '@bellwether/basics';
+import { keepListenersContexts, NO_OPTIONS, realTime } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import { writeBackup } from './backup.ts';
 import { Callers } from './callers.ts';
@@ -16,6 +16,7 @@ type Events = EventEmitter<DatabaseEvents>;
 export async function createDatabase(plan: ReplicaPlan): Promise<Database> {
   const { placement } = plan;
   const events: Events = new EventEmitter();
+  keepListenersContexts(events);
   const source = `database "${placement.name}"`;
   let replica: OpenReplica | undefined;
   let closed: Promise<void> | undefined;

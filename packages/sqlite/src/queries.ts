@@ -101,7 +101,7 @@ export function createQueries(
   callers: Callers,
   settings: QueryOptions = NO_OPTIONS,
   placement: Placement = {},
-  scope = new Scope(() => placement.app?.context?.crashGate.currentWork),
+  scope = new Scope(placement.app?.context),
 ): Queries {
   const { failFast, ...others } = settings;
   const options = failFast === undefined ? settings : others;

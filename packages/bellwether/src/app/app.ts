@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import {
+  inCallersContext,
+  keepListenersContexts,
   NO_OPTIONS,
   onceAborted,
   realTime,
@@ -49,6 +51,7 @@ import type { MapOptions, SharedMap } from '../objects/data/shared-map.ts';
 import { beginJointDrain } from '../objects/joint-drain.ts';
 import { messageOf } from '../objects/json.ts';
 import { Activity } from '../objects/locks/activity.ts';
+import { Deadlocks } from '../objects/locks/deadlocks.ts';
 import {
   lockContextOf,
   openLock,
@@ -62,6 +65,7 @@ import { checkFunction } from '../objects/arguments.ts';
 import { checkName } from '../objects/object-path.ts';
 import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
 import { warnOfMemoryOnly } from './memory-only.ts';
+import { EnclosingTransactions } from '../objects/queues/enclosing-transactions.ts';
 import type { AppQueueOptions } from '../objects/queues/options.ts';
 import type { AppQueue } from '../objects/queues/queue.ts';
 import { Queues } from '../objects/queues/queues.ts';
@@ -154,7 +158,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   readonly #options: OpenAppOptions;
   readonly #singletons: Roles;
   readonly #crons: Roles;
-  readonly #activity = new Activity();
+  readonly #activity: Activity;
   readonly #queues: Queues;
   readonly #maps: Maps;
   readonly #counters: Counters;
@@ -166,6 +170,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   /** @internal Use `joinCluster`. */
   constructor(parts: AppParts<Metadata>) {
     super();
+    keepListenersContexts(this);
     const { backend, context, options, members, maps, countErrors, joining } = parts;
     this.#joining = joining;
     this.name = options.name;
@@ -194,6 +199,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#context = context;
     this.#options = options;
     this.#maps = maps;
+    this.#activity = new Activity(new Deadlocks(context));
     this.#queues = new Queues(context, this.#activity, (name) => {
       if (options.warnsOfQueues) warnOfMemoryOnly(context, name);
     });
@@ -391,7 +397,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   listen(onConnection: (socket: Socket) => void): StreamListener {
     checkFunction(onConnection, 'listen()');
     this.#context.outages.checkJoined('listen');
-    const serve = async (socket: Socket): Promise<void> => onConnection(socket);
+    const serve = inCallersContext(async (socket: Socket) => onConnection(socket));
     return this.#streams('listen').listen((socket) => {
       serve(socket).catch((error: unknown) => {
         socket.destroy();
@@ -567,7 +573,9 @@ export async function openApp<Metadata = unknown>(
     const timed = { ...local, patience, wallMs: () => (clock ?? local).wallMs() };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
-    const context = { ...timed, crashGate, windDown: new WindDown(), ...drainOf(backend, options) };
+    const transactions = new EnclosingTransactions(() => crashGate.currentWork);
+    const forJobs = { crashGate, transactions, windDown: new WindDown() };
+    const context = { ...timed, ...forJobs, ...drainOf(backend, options) };
     const maps = createMaps(context);
     const join = async (): Promise<void> => {
       await openFolders(backend, root);

@@ -4,6 +4,7 @@ import type { CrashGate } from './crashes/crash-gate.ts';
 import { Receipts } from './data/receipts.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 import type { Patience } from './patience.ts';
+import type { EnclosingTransactions } from './queues/enclosing-transactions.ts';
 import { Startup } from './startup.ts';
 import type { WindDown } from './wind-down.ts';
 
@@ -63,6 +64,7 @@ export interface JobContext extends AppContext {
   readonly crashGate: CrashGate;
   readonly patience: Patience;
   readonly windDown: WindDown;
+  readonly transactions: EnclosingTransactions;
 }
 
 export type ContextOptions = Omit<

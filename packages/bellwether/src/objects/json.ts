@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { kindOf } from '@bellwether/basics';
+import { describeJsonLoss, kindOf } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 
 /**
@@ -21,6 +21,14 @@ export function encodeJson(value: unknown, what: string, bytesMax: number): Buff
   if (bytes.length <= bytesMax) return bytes;
   const message = `${what} has ${bytes.length} bytes as JSON, but the limit is ${bytesMax}`;
   throw new ClusterError('PROPOSAL_TOO_LARGE', message);
+}
+
+/** Like `encodeJson`, but also refuses a value of which JSON would drop a part. */
+export function encodeWhole(value: unknown, what: string, bytesMax: number): Buffer {
+  const bytes = encodeJson(value, what, bytesMax);
+  const loss = describeJsonLoss(value);
+  if (loss !== undefined) throw new ClusterError('BAD_OPTIONS', `${what}: ${loss}`);
+  return bytes;
 }
 
 const INNER_ERRORS_MAX = 10;

@@ -63,3 +63,8 @@ export const WORK_METRICS_LIMITS = {
 
 /** The `details` of the option `report`, as JSON. Each probe encodes them. */
 export const REPORT_DETAILS_BYTES_MAX = 1024 * 1024;
+
+/** Nested waits for locks are examined this often. A deadlock ends after three or four checks. */
+export const DEADLOCK_CHECK_MS = 1_000;
+/** The oldest nested waits of a process that take part in that. Their list must fit into a znode. */
+export const LISTED_WAITS_MAX = 500;

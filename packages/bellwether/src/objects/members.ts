@@ -1,12 +1,17 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, type CallOptions, JsonLossWarning, rethrowLater } from '@bellwether/basics';
+import {
+  NO_OPTIONS,
+  type CallOptions,
+  keepListenersContexts,
+  rethrowLater,
+} from '@bellwether/basics';
 import type { DataAndStat } from '@bellwether/client';
 import { withDeadline } from '@bellwether/client/internal';
 import { ChildrenCache, PersistentEphemeral } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { decodeName, decodeRecord, encodeName } from './app-znodes.ts';
 import type { AppContext, ReplicaIdentity } from './context.ts';
-import { encodeJson } from './json.ts';
+import { encodeWhole } from './json.ts';
 import { METADATA_BYTES_MAX } from './limits.ts';
 import { rethrowPaced } from './refusals.ts';
 
@@ -58,7 +63,6 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   /** Undefined before the join, and in a script, which only reads the list. */
   #own: PersistentEphemeral | undefined;
   readonly #cache: ChildrenCache;
-  readonly #lossWarning: JsonLossWarning;
   /** The data that this replica last asked to publish. */
   #latest: Buffer;
   #entries = new Map<string, Entry<Metadata>>();
@@ -67,10 +71,9 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
   /** @internal Use `app.members`. */
   constructor(context: AppContext, metadata: unknown) {
     super({ captureRejections: true });
+    keepListenersContexts(this);
     const { client, root, replica } = context;
     const data = encodeMember(replica, metadata, true);
-    this.#lossWarning = new JsonLossWarning(context.warn);
-    this.#lossWarning.check(metadata, 'metadata');
     this.#context = context;
     this.#latest = data;
     this.#cache = new ChildrenCache(client, `${root}/members`);
@@ -133,7 +136,6 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
       throw new ClusterError('BAD_OPTIONS', 'setMetadata: a script is not a member; use a map');
     }
     const data = encodeMember(replica, metadata);
-    this.#lossWarning.check(metadata, 'metadata');
     await withDeadline(client.runtime, options, async (signal) => {
       this.#latest = data;
       await own.setData(data, { signal });
@@ -208,6 +210,6 @@ export class AppMembers<Metadata = unknown> extends EventEmitter<AppMembersEvent
 }
 
 function encodeMember({ name }: ReplicaIdentity, metadata: unknown, isLoading?: true): Buffer {
-  if (metadata !== undefined) encodeJson(metadata, 'the metadata', METADATA_BYTES_MAX);
+  if (metadata !== undefined) encodeWhole(metadata, 'the metadata', METADATA_BYTES_MAX);
   return Buffer.from(JSON.stringify({ name, metadata, isLoading }));
 }

@@ -1,39 +1,33 @@
 import { ServiceRegistry } from '@bellwether/client/recipes';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { joinCluster } from '../../src/app/index.ts';
 
 async function start(metadata?: unknown) {
-  const lines: string[] = [];
-  const log = { info() {}, error() {}, warn: (text: string) => void lines.push(text) };
-  const app = await joinCluster({ metadata, log, closeOnSignals: false });
+  const app = await joinCluster({ metadata, log: false, closeOnSignals: false });
   onTestFinished(() => app.close());
-  return { app, warnings: () => lines.filter((it) => it.includes('JSON')) };
+  return app;
 }
 
-it('warns once for each queue of a value that loses its contents, and stores it', async () => {
-  const { app, warnings } = await start();
-  await app.queue('dates').put({ at: new Date(), note: undefined });
-  await app.queue('mail').put(new Set(['ann']));
-  await app.queue('mail').put(new Map([[1, 2]]));
-  await app.queue('bills').putMany([{ value: 1 }, { value: { causes: [new Error('late')] } }]);
-  expect(warnings()).toEqual([
-    expect.stringContaining('queue "mail": value is an instance of Set'),
-    expect.stringContaining('queue "bills", at index 1: value.causes[0] is an instance of Error'),
-  ]);
-  expect(await app.queue('mail').use(({ value }) => value)).toEqual({});
+it('refuses an item or an entry that would lose its contents, and stores none', async () => {
+  const app = await start();
+  const queue = app.queue('mail');
+  await expect(queue.put(new Set(['ann']))).rejects.toThrow('"mail": value is an instance of Set');
+  const items = [{ value: 1 }, { value: { causes: [new Error('late')] } }];
+  await expect(queue.putMany(items)).rejects.toThrow(
+    'at index 1: value.causes[0] is an instance of Error',
+  );
+  expect(await queue.size()).toBe(0);
+  await queue.put({ at: new Date(0), note: undefined });
+  expect(await queue.use(({ value }) => value)).toEqual({ at: '1970-01-01T00:00:00.000Z' });
   await expect(app.map('a').set('b', [new Set([1])])).rejects.toThrow('an instance of Set');
 });
 
-it("warns once of a member's metadata, and of a service's payload", async () => {
-  const { app, warnings } = await start({ roles: new Set(['web']) });
-  await app.members.setMetadata({ load: NaN });
-  expect(warnings()).toEqual([expect.stringContaining('metadata.roles is an instance of Set')]);
-
-  const emitted = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => emitted.mockRestore());
+it("refuses such metadata of a member, and such a service's payload", async () => {
+  await expect(start({ roles: new Set(['web']) })).rejects.toThrow('roles is an instance of Set');
+  const app = await start();
+  await expect(app.members.setMetadata({ load: NaN })).rejects.toThrow('value.load is NaN');
   const registry = new ServiceRegistry(app.client, '/services');
-  for (const address of ['a', 'b']) await registry.register('web', { address, payload: [/x/] });
-  expect(emitted.mock.calls).toEqual([
-    [expect.stringContaining('payload[0] is an instance of RegExp'), 'JsonWarning'],
-  ]);
+  await expect(registry.register('web', { address: 'a', payload: [/x/] })).rejects.toThrow(
+    'value[0] is an instance of RegExp',
+  );
 });

@@ -1,6 +1,7 @@
-import { JsonLossWarning, NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
+import { describeJsonLoss, NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import type { Client } from '../client.ts';
 import { checkNoOptions, checkOptions, type NoOptions } from '../arguments.ts';
+import { ClientError } from '../errors.ts';
 import { joinPath } from '../paths.ts';
 import { keepEphemeral } from './persistent-ephemeral.ts';
 import { ServiceDirectory } from './service-directory.ts';
@@ -60,7 +61,6 @@ const REGISTER_OPTIONS: KnownOptions<RegisterOptions> = {
 export class ServiceRegistry {
   readonly #client: Client;
   readonly #path: string;
-  readonly #lossWarning = new JsonLossWarning((text) => process.emitWarning(text, 'JsonWarning'));
 
   /** @param path the registry's znode, created if missing; its children are the services */
   constructor(client: Client, path: string, options?: NoOptions) {
@@ -91,7 +91,11 @@ export class ServiceRegistry {
     };
     const path = joinPath(joinPath(this.#path, name), instance.id);
     const data = encodeInstance(instance);
-    this.#lossWarning.check(instance.payload, `service ${JSON.stringify(name)}: payload`);
+    const loss = describeJsonLoss(instance.payload);
+    if (loss !== undefined) {
+      const message = `the payload of the service ${JSON.stringify(name)}: ${loss}`;
+      throw new ClientError('badArguments', { path, message });
+    }
     const node = await keepEphemeral(this.#client, path, data, options);
     return new Registration(this.#client, node, instance, details.health);
   }

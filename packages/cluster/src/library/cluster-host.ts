@@ -1,5 +1,11 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, realTime, type Given, type KeyMaterial } from '@bellwether/basics';
+import {
+  keepListenersContexts,
+  NO_OPTIONS,
+  realTime,
+  type Given,
+  type KeyMaterial,
+} from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import type { BackupInfo, HostBackupOptions } from './backup/backup-options.ts';
 import { HostBackups } from './backup/running-node.ts';
@@ -87,6 +93,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
   private constructor(options: HostOptions, node: SharedOptions, parts: CatalogueCluster) {
     super();
+    keepListenersContexts(this);
     this.#options = options;
     this.#node = node;
     this.#cluster = parts.cluster;

@@ -1,5 +1,11 @@
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, rethrowLater, type Given, type KeyMaterial } from '@bellwether/basics';
+import {
+  keepListenersContexts,
+  NO_OPTIONS,
+  rethrowLater,
+  type Given,
+  type KeyMaterial,
+} from '@bellwether/basics';
 import type { LogIndex, NodeId } from '@bellwether/raft';
 import type { BackupInfo } from './backup/backup-options.ts';
 import { ReplicaBackups } from './backup/running-node.ts';
@@ -117,6 +123,7 @@ export class Cluster<
     group: NamedGroup | undefined,
   ) {
     super();
+    keepListenersContexts(this);
     this.setMaxListeners(0);
     const { tls, onEvent } = options;
     this.#facts = {

@@ -45,6 +45,7 @@ import type { StorageErrorCode } from '@bellwether/storage';
  * - QUEUE_FULL: an application's queue has `itemsMax` items; nothing was added.
  * - ITEM_FAILED: a run of a queue's item has failed; `cause` is what its function threw.
  * - HELD_BACK: a singleton or cron job waits, because it may have crashed a replica.
+ * - DEADLOCK: nested locks or semaphores wait for each other; the message names them.
  * - `locked`, `wrongCluster`, `wrongNode`, `corruptSegment` and the other storage codes: this node
  *   cannot use the data directory. The message gives the remedy, and `cause` the file and offset.
  */
@@ -87,6 +88,7 @@ export type ClusterErrorCode =
   | 'QUEUE_FULL'
   | 'ITEM_FAILED'
   | 'HELD_BACK'
+  | 'DEADLOCK'
   | StorageErrorCode;
 
 /** Maps the client's error codes to their equivalents here. */

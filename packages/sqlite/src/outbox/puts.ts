@@ -69,6 +69,15 @@ export function statementsWithPuts(run: RunStatement, outbox: Outbox | undefined
   };
 }
 
+/** Runs such a function, whose puts join its transaction until it has returned. */
+export function takingPuts<T>(outbox: Outbox | undefined, calls: object, work: () => T): T {
+  const enclosing = { calls, takesPuts: true };
+  const context = outbox?.app.context;
+  const result = context ? context.transactions.run(enclosing, work) : work();
+  enclosing.takesPuts = false;
+  return result;
+}
+
 function accept(json: unknown, outbox: Outbox | undefined): JoinedPut {
   const put = JSON.parse(json as string) as JoinedPut;
   const { queue, caller } = put;

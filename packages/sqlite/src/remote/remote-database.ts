@@ -1,6 +1,6 @@
 /* The object that `openDatabase` returns for a script, which has no copy and needs no driver. */
 import { EventEmitter } from 'node:events';
-import { NO_OPTIONS, sleep } from '@bellwether/basics';
+import { keepListenersContexts, NO_OPTIONS, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
 import type { RemoteGroupHost } from '@bellwether/cluster/internal';
 import { receiveBackup } from '../backup.ts';
@@ -58,6 +58,7 @@ function refuseCluster(): never {
 /** Asks for changes while there is a listener. */
 function changeEvents(runner: RemoteRunner): EventEmitter<DatabaseEvents> {
   const events = new EventEmitter<DatabaseEvents>();
+  keepListenersContexts(events);
   let isFollowing = false;
   const follow = async (after: number): Promise<void> => {
     isFollowing = true;

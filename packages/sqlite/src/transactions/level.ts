@@ -50,6 +50,10 @@ export class Level {
     return this.#state === 'open';
   }
 
+  get takesPuts(): boolean {
+    return this.#state !== 'closing';
+  }
+
   call<R>(callback: Callback<R>): R {
     return this.#transaction.scope.run(this, () => callback(this.calls));
   }

@@ -7,7 +7,7 @@ import { unknownFunction } from '../function-gate.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import { isCostly } from '../machine/rehearsals.ts';
 import type { OpenReplica } from '../open-replica.ts';
-import { statementsWithPuts } from '../outbox/puts.ts';
+import { statementsWithPuts, takingPuts } from '../outbox/puts.ts';
 import { inSteps } from '../replica.ts';
 import type { CommandOf } from '../sql/command-codec.ts';
 import { argumentsCodec, transactionCommand } from '../sql/commands.ts';
@@ -48,7 +48,8 @@ export async function runNamed(
   const body = transactions[name]!;
   const newCall = () => ({
     name,
-    body: (...all: Parameters<FunctionCall['body']>) => replica.writes.refusing(() => body(...all)),
+    body: (...all: Parameters<FunctionCall['body']>) =>
+      replica.writes.refusing(() => takingPuts(replica.outbox, all[0], () => body(...all))),
     args: argumentsCodec.decode(command.args),
   });
   const call = { options, beganMs: realTime.nowMs() };

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Application, Enclosing } from '../application.ts';
 import { misused } from '../sql/transaction.ts';
 
 /** Notices a call on a database from inside its own transaction, for which a write would wait. */
@@ -6,15 +7,21 @@ export class Scope {
   readonly #storage = new AsyncLocalStorage<readonly object[]>();
   /** With the application's job that has begun each. */
   readonly #open = new Map<object, object | undefined>();
-  readonly #currentJob: () => object | undefined;
+  readonly #app: Application['context'];
 
-  constructor(currentJob: () => object | undefined) {
-    this.#currentJob = currentJob;
+  constructor(app: Application['context']) {
+    this.#app = app;
   }
 
-  run<T>(transaction: object, work: () => T): T {
+  run<T>(transaction: Enclosing, work: () => T): T {
     this.#open.set(transaction, this.#currentJob());
-    return this.#storage.run([...this.#current, transaction], work);
+    return this.#storage.run([...this.#current, transaction], () =>
+      this.#app ? this.#app.transactions.run(transaction, work) : work(),
+    );
+  }
+
+  #currentJob(): object | undefined {
+    return this.#app?.crashGate.currentWork;
   }
 
   isInside(transaction: object): boolean {

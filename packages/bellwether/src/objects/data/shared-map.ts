@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type KnownOptions, NO_OPTIONS } from '@bellwether/basics';
+import { inCallersContext, type KnownOptions, NO_OPTIONS } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { checkName } from '../object-path.ts';
@@ -173,11 +173,12 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   ): Promise<Next> {
     checkFunction(change, this.#source);
     let after: Entry | undefined;
-    await this.#write(key, 'update', options, (current) => {
+    const apply = inCallersContext((current: Entry | undefined) => {
       const next = change(this.#valueOf(current));
       if (next === undefined) return (after = undefined);
       return (after = this.#entryOf(this.#toJson(key, next), options, current));
     });
+    await this.#write(key, 'update', options, apply);
     return this.#valueOf(after) as Next;
   }
 
@@ -188,9 +189,10 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
    */
   on(event: 'change', listener: (change: MapChange<Value>) => unknown): this {
     checkListener(event, listener);
-    this.#state.listeners.set(listener, (key, after, before) =>
+    const notify = inCallersContext((key: string, after?: Entry, before?: Entry) =>
       listener({ key, value: this.#valueOf(after), previous: this.#valueOf(before) }),
     );
+    this.#state.listeners.set(listener, notify);
     return this;
   }
 

@@ -5,6 +5,7 @@ import { ClusterError } from '@bellwether/cluster';
 import { HOLD_CLEAN_UP_MS, LATE_LOCKS_MS } from '../limits.ts';
 import { rethrowPaced } from '../refusals.ts';
 import { settlesWithin } from '../within.ts';
+import type { Deadlocks } from './deadlocks.ts';
 import { SelfWaits } from './self-waits.ts';
 
 /** A lock, a lease or a queue item. */
@@ -22,10 +23,15 @@ interface Use {
 
 /** Tracks the locks, leases and queue items in use, so that `close` can wait for them. */
 export class Activity {
+  readonly deadlocks: Deadlocks;
   readonly selfWaits = new SelfWaits();
   readonly #draining = new AbortController();
   readonly #inUse = new Set<Use>();
   #isClosed = false;
+
+  constructor(deadlocks: Deadlocks) {
+    this.deadlocks = deadlocks;
+  }
 
   /** True once `drain` admits no more locks. */
   get isClosed(): boolean {

@@ -20,7 +20,7 @@ export interface AppLock {
   /**
    * Runs `work` while holding it, and always releases it. `work` must stop when the hold's signal
    * aborts. Rejects with `lost` if the hold was lost before `work` ended. The options limit only
-   * the wait.
+   * the wait. If nested calls without a timeout wait for each other, one rejects with DEADLOCK.
    */
   use<T>(work: (hold: Hold) => Promise<T> | T, options?: AppCallOptions): Promise<T>;
   /** Waits for a hold, which the caller must release. */
@@ -57,7 +57,7 @@ export function openLock(context: JobContext, activity: Activity, name: string):
         'Locks are not reentrant, so a function that takes its own lock again waits for ever',
     ),
   );
-  return new TransientLock(context, activity, recipe, [path], watch);
+  return new TransientLock(context, activity, recipe, [path], 1, watch);
 }
 
 export function openSemaphore(
@@ -73,7 +73,13 @@ export function openSemaphore(
     throw new ClusterError('BAD_OPTIONS', message);
   }
   const recipe = (options: LockOptions) => new Semaphore(context.client, path, leases, options);
-  return new TransientLock(context, activity, recipe, [path, `${path}/locks`, `${path}/leases`]);
+  return new TransientLock(
+    context,
+    activity,
+    recipe,
+    [path, `${path}/locks`, `${path}/leases`],
+    leases,
+  );
 }
 
 /** A recipe whose parent znodes exist only while its name is in use. */
@@ -82,6 +88,7 @@ class TransientLock implements AppLock {
   readonly #activity: Activity;
   readonly #recipe: Lock | Semaphore;
   readonly #parents: Parents;
+  readonly #leases: number;
   readonly #keeper: LockParents;
   readonly #watch: SelfWaitWatch | undefined;
   /** The holds of `acquire` and `tryAcquire`. */
@@ -94,6 +101,7 @@ class TransientLock implements AppLock {
     activity: Activity,
     recipe: (options: LockOptions) => Lock | Semaphore,
     parents: Parents,
+    leases: number,
     watch?: SelfWaitWatch,
   ) {
     const options = { id: context.replica.name, [CREATE_PARENT]: this.#onParentMissing };
@@ -102,6 +110,7 @@ class TransientLock implements AppLock {
     this.#recipe = recipe(options);
     this.#keeper = LockParents.of(context);
     this.#parents = parents;
+    this.#leases = leases;
     this.#watch = watch;
   }
 
@@ -112,8 +121,8 @@ class TransientLock implements AppLock {
     checkFunction(work, 'use()');
     const end = this.#activity.begin();
     try {
-      const hold = await this.#wait(options, (given) => this.#recipe.acquire(given));
-      return await workWith(hold, work);
+      const hold = await this.#wait(options, this.#acquire);
+      return await workWith(hold, () => this.#activity.deadlocks.within(hold, work));
     } catch (error) {
       return rethrowPaced(error);
     } finally {
@@ -122,10 +131,7 @@ class TransientLock implements AppLock {
   }
 
   acquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold> {
-    return this.#wait(options, (given) => this.#recipe.acquire(given)).then(
-      this.#onAcquired,
-      rethrowPaced,
-    );
+    return this.#wait(options, this.#acquire).then(this.#onAcquired, rethrowPaced);
   }
 
   tryAcquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold | undefined> {
@@ -134,6 +140,13 @@ class TransientLock implements AppLock {
       rethrowPaced,
     );
   }
+
+  readonly #acquire = (options: CallOptions): Promise<Hold> =>
+    this.#activity.deadlocks.watch(
+      { wants: this.#parents[0], leases: this.#leases },
+      options,
+      (it) => this.#recipe.acquire(it),
+    );
 
   /** Unlike `use`, `release` does not reject after a loss, so the holder may never learn of it. */
   readonly #onAcquired = <Taken extends Hold | undefined>(hold: Taken): Taken => {

@@ -7,7 +7,8 @@ export interface QueueTransactionOptions {
   /**
    * An open transaction of one of the application's databases: its own `tx`, or that of Kysely,
    * Drizzle, Knex or Prisma. The item is added if and only if that commits. The transaction's time
-   * limits apply in place of `signal`, `timeoutMs` and `failFast`.
+   * limits apply in place of `signal`, `timeoutMs` and `failFast`. Default: the transaction in
+   * whose callback the put runs, unless that is Prisma's.
    */
   readonly transaction: object;
 }

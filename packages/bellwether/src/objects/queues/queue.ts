@@ -1,11 +1,4 @@
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Given,
-  JsonLossWarning,
-  kindOf,
-  NO_OPTIONS,
-} from '@bellwether/basics';
+import { CALL_OPTIONS, type CallOptions, type Given, kindOf, NO_OPTIONS } from '@bellwether/basics';
 import {
   checkOptions as checkRequest,
   retry,
@@ -19,7 +12,7 @@ import type { QueueStatus } from './queue-status.ts';
 import { decodeName } from '../app-znodes.ts';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { call, inAnySession } from '../data/calls.ts';
-import { encodeJson } from '../json.ts';
+import { encodeWhole } from '../json.ts';
 import type { Activity } from '../locks/activity.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
@@ -93,14 +86,12 @@ export class AppQueue<T = unknown> {
   readonly #producer: Producer;
   readonly #admin: QueueAdmin;
   readonly #takers = new Takers();
-  readonly #lossWarning: JsonLossWarning;
   #consumer: Consumer | undefined;
 
   /** @internal Use `app.queue(name)`. */
   constructor(scope: QueueScope, owner: QueueOwner) {
     this.#scope = scope;
     this.#owner = owner;
-    this.#lossWarning = new JsonLossWarning(scope.context.warn);
     this.#producer = new Producer(scope);
     this.inlet = new Inlet(scope, this.#producer);
     const { client, wallMs, receipts } = scope.context;
@@ -118,13 +109,13 @@ export class AppQueue<T = unknown> {
   }
 
   /**
-   * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. The
-   * first value whose contents JSON drops, such as a Set or an Error, causes a warning in the log.
+   * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. A
+   * value whose contents JSON drops, such as a Set or an Error, is refused.
    *
    * With a `key` that the queue knows, it resolves and adds nothing. `putMany` counts such items.
    *
-   * With `transaction`, the item is added when that commits, and waits in the database while the
-   * queue is full. Invalid arguments then throw at once, which rolls a synchronous function back.
+   * In the callback of a transaction, or with `transaction`, the item is added when that commits,
+   * and waits in the database while the queue is full. Invalid arguments then throw at once, which rolls a synchronous function back.
    *
    * @throws ClusterError QUEUE_FULL, PROPOSAL_TOO_LARGE or BAD_OPTIONS; the client's errors
    */
@@ -132,9 +123,10 @@ export class AppQueue<T = unknown> {
     value: T,
     options: QueuePutOptions & Given<QueueTransactionOptions> = NO_OPTIONS,
   ): Promise<void> {
-    if (options?.transaction === undefined) return this.#putOne(value, options);
+    const transaction = this.#transactionOf(options);
+    if (transaction === undefined) return this.#putOne(value, options);
     checkRequest(options, JOINED_PUT_OPTIONS);
-    return this.#join([this.#encode(value, options, this.#scope.source)], options);
+    return this.#join([this.#encode(value, options, this.#scope.source)], transaction);
   }
 
   /** Adds all items, in order, if the transaction commits. Duplicates are dropped only then. */
@@ -143,6 +135,7 @@ export class AppQueue<T = unknown> {
    * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax` or the
    * memory quota, it adds none. If it fails midway, as when another writer takes the room, it
    * rejects with a `PartialPutError`. After an `indeterminate` error, keys make a repetition safe.
+   * In the callback of a transaction, it joins that, and counts all items as added.
    */
   putMany(
     items: readonly NewQueueItem<T>[],
@@ -152,8 +145,12 @@ export class AppQueue<T = unknown> {
     items: readonly NewQueueItem<T>[],
     options: JoinedCallOptions = NO_OPTIONS,
   ): Promise<unknown> {
-    if (options?.transaction === undefined) return this.#putAll(items, options);
-    return this.#join(this.#encodeAll(items, options), options);
+    const transaction = this.#transactionOf(options);
+    if (transaction === undefined) return this.#putAll(items, options);
+    const joined = this.#join(this.#encodeAll(items, options), transaction);
+    return options.transaction
+      ? joined
+      : joined.then(() => ({ added: items.length, duplicates: 0 }));
   }
 
   /**
@@ -279,9 +276,8 @@ export class AppQueue<T = unknown> {
   }
 
   #encode(value: T, options: QueueItemOptions, source: string): EncodedItem {
-    const data = encodeJson(value, `an item of ${source}`, QUEUE_LIMITS.itemBytesMax);
+    const data = encodeWhole(value, `an item of ${source}`, QUEUE_LIMITS.itemBytesMax);
     checkItemOptions(options, source);
-    this.#lossWarning.check(value, `${source}: value`);
     return { data, options };
   }
 
@@ -311,19 +307,26 @@ export class AppQueue<T = unknown> {
     return { added, duplicates: encoded.length - added };
   }
 
-  #join(encoded: readonly EncodedItem[], given: JoinedCallOptions): Promise<void> {
-    const { context, store, source } = this.#scope;
+  /** A function that sets limits for its put may also be called from a transaction, whose own apply. */
+  #transactionOf(given: JoinedCallOptions): unknown {
+    const { context, source } = this.#scope;
+    if (given?.transaction === undefined) return context.transactions.current;
     if ((given.signal ?? given.timeoutMs ?? given.failFast) !== undefined) {
       const fault = 'signal, timeoutMs and failFast cannot be used with transaction';
       throw new ClusterError('BAD_OPTIONS', `${source}: ${fault}: pass them to db.with()`);
     }
+    return given.transaction;
+  }
+
+  #join(encoded: readonly EncodedItem[], transaction: unknown): Promise<void> {
+    const { context, store, source } = this.#scope;
     const putMs = Math.ceil(context.wallMs());
     const items = encoded.map(({ data, options: { priority, delayMs, key, attempts } }) => {
       const options = JSON.stringify({ priority, delayMs, key, attempts });
       return { putMs, options, value: data.toString() };
     });
     const queue = decodeName(store.path.slice(store.path.lastIndexOf('/') + 1));
-    return sendPut(given.transaction, { caller: context.replica.id, queue, items }, source);
+    return sendPut(transaction, { caller: context.replica.id, queue, items }, source);
   }
 
   #put(

@@ -1,4 +1,4 @@
-import { AsyncResource } from 'node:async_hooks';
+import { inCallersContext } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { QUEUE_LIMITS } from './limits.ts';
 import { isRefusal } from '../refusals.ts';
@@ -37,8 +37,7 @@ export class QueueWorker {
       claimsSingly: false,
       room: () => (this.#stopped ? 0 : settings.concurrency - this.#running),
       pick: (picker, request, window) => picker.spread(request, window),
-      // Otherwise a run would inherit the AsyncLocalStorage of whichever request woke the consumer.
-      start: AsyncResource.bind((claim: Claim) => this.#start(claim)),
+      start: inCallersContext((claim: Claim) => this.#start(claim)),
       onError: (error) => void (isRefusal(error) || scope.context.reportError(error, scope.source)),
     };
     consumer.add(this.#demand);

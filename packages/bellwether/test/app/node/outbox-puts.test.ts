@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type App, type AppQueue, connectToCluster } from '../../../src/app/index.ts';
 import { startTestApp, type TestApp } from '../../../src/testing.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
+import { gate } from '../replicas.ts';
 import { commit, takeAll } from './outbox.ts';
 
 const UNDO = new Error('undo');
@@ -18,8 +19,17 @@ async function open(app: App) {
   const putAll = (transaction: Transaction, values: unknown[]): void => {
     for (const value of values) void queue.put(value, { transaction });
   };
+  const putUnasked = (_: Transaction, value: string): void => {
+    void queue.put(value);
+    if (value === 'undone') throw UNDO;
+  };
   const migrations = ['CREATE TABLE orders (item)'];
-  const db = await openDatabase({ app, name: 'shop', migrations, transactions: { putAll } });
+  const db = await openDatabase({
+    app,
+    name: 'shop',
+    migrations,
+    transactions: { putAll, putUnasked },
+  });
   return { db, queue };
 }
 type Parts = Awaited<ReturnType<typeof open>>;
@@ -70,6 +80,41 @@ describe.each(['replica', 'script'] as const)('a put of a %s', { timeout: 30_000
       );
     }
     expect(await takeAll(queue)).toEqual(["kept ? ' \0 \ud800"]);
+  });
+
+  it.each(Object.keys(WAYS))('joins the transaction of its callback unasked: %s', async (way) => {
+    const { db, queue } = callers[caller];
+    const [, transact] = WAYS[way]!(db);
+    const ended = gate();
+    let late: Promise<unknown> | undefined;
+    const undone = transact(async () => {
+      await queue.put('undone', { timeoutMs: 10_000 });
+      await queue.putMany([{ value: 'undone' }]);
+      late = ended.opened.then(() => queue.put('after the rollback')).catch(() => 'refused');
+      throw UNDO;
+    });
+    await expect(undone).rejects.toBe(UNDO);
+    let after: Promise<unknown> | undefined;
+    await transact(async () => {
+      await queue.put('kept');
+      after = ended.opened.then(() => queue.put('after the commit'));
+    });
+    expect(await queue.size()).toBe(1);
+    ended.open();
+    expect([await late, await after]).toEqual(['refused', undefined]);
+    expect(await takeAll(queue)).toEqual(['kept', 'after the commit']);
+  });
+
+  it('joins a savepoint and a named transaction unasked', async () => {
+    const { db, queue } = callers[caller];
+    await db.transaction(async (tx) => {
+      const undone = tx.transaction(() => queue.put('undone').then(() => Promise.reject(UNDO)));
+      await expect(undone).rejects.toBe(UNDO);
+      await queue.put('outer');
+    });
+    await expect(db.transaction('putUnasked', 'undone')).rejects.toThrow('undo');
+    await db.transaction('putUnasked', 'named');
+    expect(await takeAll(queue)).toEqual(['outer', 'named']);
   });
 
   it('follows savepoints, needs no await, and keeps last_insert_rowid()', async () => {
