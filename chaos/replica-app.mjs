@@ -80,8 +80,8 @@ app.singleton('indexer', async ({ signal, fencingToken, isHeld }) => {
   await sampleDuring(untilAborted(signal), 'singleton indexer', fencingToken, isHeld);
   clearInterval(timer);
 });
-app.cron('report', '* * * * * *', ({ scheduledAt, fencingToken, isHeld }) => {
-  record({ kind: 'tick', scheduledMs: scheduledAt.getTime() });
+app.cron('report', '* * * * * *', ({ scheduledAt, attempt, fencingToken, isHeld }) => {
+  record({ kind: 'tick', scheduledMs: scheduledAt.getTime(), attempt });
   sample({ resource: 'cron', token: fencingToken, isHeld });
   crashIfBad('cron');
 });
@@ -150,7 +150,8 @@ async function runItem({ value: item, attempt, signal, fencingToken }, isHeld) {
     if (behaviour === 'crashes') crash('item');
     // Longer than the session timeout.
     else if (behaviour === 'blocks') block(7_000);
-    else if (behaviour === 'hangs') await new Promise(() => {});
+    // Longer than the worker's timeout and the time to stop.
+    else if (behaviour === 'hangs') await sleep(5_500);
   };
   await sampleDuring(work(), `${queue} ${id}`, fencingToken, isHeld);
   if (behaviour === 'throws' && isHeld() && !signal.aborted) void recordThrow(id);

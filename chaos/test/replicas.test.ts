@@ -105,7 +105,7 @@ describe('the checks of the replicas proof', () => {
 
   it('report a tick that one cluster claims twice', () => {
     const ticks = ['a.1', 'b.1'].map(
-      (replica) => ({ kind: 'tick', replica, atMs: 0, scheduledMs: 0 }) as const,
+      (replica) => ({ kind: 'tick', replica, atMs: 0, scheduledMs: 0, attempt: 1 }) as const,
     );
     expect(ticksClaimedTwice(ticks, [])).toHaveLength(1);
     expect(ticksClaimedTwice(ticks, [SPLIT])).toEqual([]);

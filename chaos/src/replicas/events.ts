@@ -25,7 +25,7 @@ export type AppEvent = { readonly replica: string; readonly atMs: number } & (
   | { readonly kind: 'listening'; readonly port: number; readonly hasShop: boolean }
   | { readonly kind: 'stopping' }
   | { readonly kind: 'exit'; readonly code: number }
-  | { readonly kind: 'tick'; readonly scheduledMs: number }
+  | { readonly kind: 'tick'; readonly scheduledMs: number; readonly attempt: number }
   /** A run has failed by its own error, and the cluster has had the time to count that. */
   | { readonly kind: 'threw'; readonly id: string }
   /** Only a worker reports the attempt. */

@@ -27,7 +27,7 @@ export function ticksClaimedTwice(ticks: readonly Tick[], splits: readonly Split
   const claimed = new Map<string, string>();
   return ticks.flatMap((event) => {
     const tick = new Date(event.scheduledMs).toISOString();
-    const key = `${sideOf(event, splits)} ${tick}`;
+    const key = `${sideOf(event, splits)} ${tick} ${event.attempt}`;
     const earlier = claimed.get(key);
     claimed.set(key, event.replica);
     return earlier === undefined ? [] : `tick ${tick} was run by ${earlier} and ${event.replica}`;

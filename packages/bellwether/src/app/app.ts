@@ -306,7 +306,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /**
-   * Runs `work` on a schedule. Each tick is claimed by at most one replica.
+   * Runs `work` on a schedule. Each tick runs on one replica, and again if that run is interrupted.
    *
    * @param expression five cron fields, six with seconds first, or a nickname such as `@daily`
    */

@@ -1,14 +1,23 @@
 import { kindOf, problemInOptions, type OptionRule } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 
-/** Throws BAD_OPTIONS for an unknown or invalid option. `source` is, for example, `cron "mail"`. */
+/**
+ * Throws BAD_OPTIONS for an unknown or invalid option.
+ *
+ * @param source such as `cron "mail"`
+ * @param removed what replaces each option that an earlier release had
+ */
 export function checkOptions(
   given: unknown,
   known: Readonly<Record<string, OptionRule>>,
   source: string,
+  removed: Readonly<Record<string, string>> = {},
 ): void {
   const problem = problemInOptions(given, known);
-  if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', `${source}: ${problem}`);
+  if (problem === undefined) return;
+  const name = Object.keys(removed).find((it) => it in Object(given));
+  const text = name === undefined ? problem : `the option "${name}" was removed: ${removed[name]}`;
+  throw new ClusterError('BAD_OPTIONS', `${source}: ${text}`);
 }
 
 /** Throws BAD_OPTIONS unless `work` is a function. */

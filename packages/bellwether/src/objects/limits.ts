@@ -28,7 +28,7 @@ export const ROLE_NAME_LENGTH_MAX = 128;
 export const REBALANCE_DELAY_MS = 500;
 /** Concurrent runs of one cron job with `overlap: 'allow'`. */
 export const CRON_RUNS_MAX = 32;
-/** Starts of one tick with `interrupted: 'rerun'`, in case the job itself crashes its replica. */
+/** Starts of one tick, in case the job itself crashes its replica. */
 export const CRON_ATTEMPTS_MAX = 3;
 /** Length of the error message that is stored with a failed run. */
 export const JOB_ERROR_LENGTH_MAX = 500;

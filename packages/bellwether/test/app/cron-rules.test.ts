@@ -17,7 +17,7 @@ const REPLICA = { id: '1', name: 'a' };
 
 function rulesOf(expression: string, options: Partial<CronRules> = {}): CronRules {
   const schedule = new Schedule(expression, 'UTC', 'cron');
-  const defaults = { overlap: 'skip', missed: 'skip', interrupted: 'skip' } as const;
+  const defaults = { overlap: 'skip', atMostOnce: true } as const;
   return { schedule, catchUpMs: MINUTE, ...defaults, ...options };
 }
 
@@ -94,11 +94,11 @@ describe('the rules of a cron job', () => {
   });
 
   it.each([
-    ['skip', 5.5, []],
-    ['runOnce', 5.5, [5 * HOUR]],
-    ['runOnce', 6, [6 * HOUR]],
-  ] as const)('with missed: %s, after an outage of %d hours', (missed, hours, expected) => {
-    const rules = rulesOf('@hourly', { missed });
+    [true, 5.5, []],
+    [false, 5.5, [5 * HOUR]],
+    [false, 6, [6 * HOUR]],
+  ] as const)('with atMostOnce: %s, after an outage of %d hours', (atMostOnce, hours, expected) => {
+    const rules = rulesOf('@hourly', { atMostOnce });
     expect(dueAt(takeOver(undefined, rules, 0), rules, hours * HOUR)).toEqual(expected);
   });
 
@@ -115,10 +115,10 @@ describe('the rules of a cron job', () => {
   });
 
   it.each([
-    ['skip', [1]],
-    ['rerun', [1, 2, 3]],
-  ] as const)('with interrupted: %s, for a runner that always dies', (interrupted, expected) => {
-    const rules = rulesOf('@hourly', { interrupted });
+    [true, [1]],
+    [false, [1, 2, 3]],
+  ] as const)('with atMostOnce: %s, for a runner that always dies', (atMostOnce, expected) => {
+    const rules = rulesOf('@hourly', { atMostOnce });
     const attempts = [];
     let state = takeOver(undefined, rules, 0);
     for (let next; (next = claim(state, rules, HOUR, REPLICA)); state = takeOver(next, rules, 0)) {
@@ -127,9 +127,15 @@ describe('the rules of a cron job', () => {
     expect([attempts, state.lastRun?.outcome]).toEqual([expected, 'interrupted']);
   });
 
+  it('owe an interrupted tick, and the latest one of the outage after it', () => {
+    const rules = rulesOf('@hourly', { atMostOnce: false });
+    const running = claim(takeOver(undefined, rules, 0), rules, HOUR, REPLICA)!;
+    expect(dueAt(takeOver(running, rules, 0), rules, 5.5 * HOUR)).toEqual([HOUR, 5 * HOUR]);
+  });
+
   it('invent no missed tick for a new expression, and keep one that both have', () => {
     const daily = takeOver(undefined, rulesOf('@daily'), 0);
-    const hourly = rulesOf('@hourly', { missed: 'runOnce' });
+    const hourly = rulesOf('@hourly', { atMostOnce: false });
     expect(dueAt(takeOver(daily, hourly, 5.5 * HOUR), hourly, 5.5 * HOUR)).toEqual([]);
     const lateMs = 24 * HOUR + 500;
     expect(dueAt(takeOver(daily, hourly, lateMs), hourly, lateMs)).toEqual([24 * HOUR]);
@@ -138,7 +144,7 @@ describe('the rules of a cron job', () => {
   it('neither repeat a tick nor stay ahead needlessly when the time moves back and forth', async () => {
     const turn = fc.record({
       overlap: fc.constantFrom('skip', 'wait'),
-      missed: fc.constantFrom('skip', 'runOnce'),
+      atMostOnce: fc.boolean(),
       nowMs: fc.nat(HOUR),
       durationMs: fc.nat(3 * MINUTE),
     });
@@ -161,11 +167,11 @@ describe('the rules of a cron job', () => {
     );
   });
 
-  it('never claim a tick twice, whatever the clocks, expressions and options of the replicas', async () => {
+  it('never claim a tick again whose run has ended, whatever the clocks, expressions and options of the replicas', async () => {
     const turn = fc.record({
       expression: fc.constantFrom('* * * * * *', '*/2 * * * * *', '*/15 * * * * *'),
       overlap: fc.constantFrom('skip', 'wait', 'allow'),
-      missed: fc.constantFrom('skip', 'runOnce'),
+      atMostOnce: fc.boolean(),
       nowMs: fc.nat(3 * MINUTE),
       durationMs: fc.option(fc.nat(5_000)),
     });
@@ -173,13 +179,17 @@ describe('the rules of a cron job', () => {
       fc.property(fc.array(turn, { size: 'medium' }), (turns) => {
         let state: CronState | undefined;
         let lastMs = -Infinity;
+        const unended = new Set<number>();
         for (const { expression, nowMs, durationMs, ...options } of turns) {
           const rules = rulesOf(expression, options);
           state = dropMissed(takeOver(state, rules, nowMs - 10_000), rules, nowMs);
           const claimed = claim(state, rules, nowMs, REPLICA);
           if (claimed === undefined) continue;
-          expect(claimed.lastRun.scheduledMs).toBeGreaterThan(lastMs);
-          lastMs = claimed.lastRun.scheduledMs;
+          const { scheduledMs, attempt } = claimed.lastRun;
+          // Only a run that has not ended is repeated.
+          expect(attempt > 1 ? unended.has(scheduledMs) : scheduledMs > lastMs).toBe(true);
+          lastMs = Math.max(lastMs, scheduledMs);
+          unended[durationMs === null ? 'add' : 'delete'](scheduledMs);
           const run = { ...claimed.lastRun, finishedMs: nowMs + (durationMs ?? 0) };
           state = durationMs === null ? claimed : finish(claimed, rules, run);
         }

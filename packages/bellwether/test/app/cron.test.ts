@@ -119,17 +119,17 @@ describe('a cron job', () => {
   );
 
   it.each([
-    ['skip', [1], 'interrupted'],
-    ['rerun', [1, 2], 'succeeded'],
+    [true, [1], 'interrupted'],
+    [undefined, [1, 2], 'succeeded'],
   ] as const)(
-    'with interrupted: %s, after a lost session',
-    async (interrupted, expected, outcome) => {
+    'with atMostOnce: %s, after a lost session',
+    async (atMostOnce, expected, outcome) => {
       const app = await joinWithHistory('a');
       const attempts: number[] = [];
       const work = async ({ attempt, signal }: CronContext): Promise<void> => {
         if (attempts.push(attempt) === 1) await untilAborted(signal);
       };
-      const { job, errors, close } = declareAt(app, HOUR, work, { interrupted });
+      const { job, errors, close } = declareAt(app, HOUR, work, { atMostOnce });
       await expect.poll(() => attempts).toEqual([1]);
       await replicas.server.expireSession(app.client);
       await expect.poll(async () => (await job.status()).lastRun?.outcome).toBe(outcome);
@@ -137,6 +137,15 @@ describe('a cron job', () => {
       expect([attempts, errors]).toEqual([expected, []]);
     },
   );
+
+  it('runs the latest tick that an outage has missed, and the latest that a run has', async () => {
+    const app = await joinWithHistory('a');
+    const hours: number[] = [];
+    const work = (run: CronContext): number => (hours.push(hourOf(run)), setTime(8.5 * HOUR));
+    const { setTime, close } = declareAt(app, 5.5 * HOUR, work, { catchUpMs: undefined });
+    await expect.poll(() => hours).toEqual([5, 8]);
+    await close();
+  });
 
   it('overlaps runs if allowed, and aborts them when their time to stop has run out', async () => {
     const app = await joinWithHistory('a');
@@ -166,14 +175,14 @@ describe('a cron job', () => {
     expect((await first.job.status()).overdueMs).toBe(HOUR);
     await first.close();
     expect(wasHeld).toBe(true);
-    const next = declareAt(app, HOUR, () => undefined);
+    const next = declareAt(app, HOUR, () => undefined, { atMostOnce: true });
     await expect.poll(() => next.warnings.join()).toContain('01:00:00.000Z was interrupted');
     await expect.poll(async () => (await next.job.status()).totals.interrupted).toBe(1);
     await next.close();
   });
 
-  it('repeats a tick after any number of stops, with interrupted: rerun', async () => {
-    const options = { interrupted: 'rerun', stopTimeoutMs: 1 } as const;
+  it('repeats a tick after any number of stops', async () => {
+    const options = { stopTimeoutMs: 1 };
     for (const attempt of [1, 2, 3, 4, 5]) {
       const app = await replicas.join('a');
       const started = gate<CronContext>();
@@ -191,9 +200,7 @@ describe('a cron job', () => {
 
   it('records a run that reaches its end after a lost session', async () => {
     const app = await replicas.join('a');
-    const job = app.cron('job', '@yearly', () => replicas.server.expireSession(app.client), {
-      interrupted: 'rerun',
-    });
+    const job = app.cron('job', '@yearly', () => replicas.server.expireSession(app.client));
     await job.runNow().catch(() => undefined);
     await expect
       .poll(() => job.status(), { timeout: 20_000 })
@@ -288,6 +295,7 @@ describe('a cron job', () => {
     const declare = (options: object) => () => app.cron('job', SECONDLY, () => 1, options);
     expect(declare({ timezone: 'UTC' })).toThrow(/unknown option "timezone".*timeZone/);
     expect(declare({ overlap: 'queue' })).toThrow(/overlap is "queue"/);
+    expect(declare({ missed: 'runOnce' })).toThrow(/"missed" was removed.*atMostOnce/);
     expect(declare({ catchUpMs: 5 })).toThrow(/at least 1000/);
   });
 });

@@ -110,9 +110,7 @@ describe.concurrent('joinCluster', { timeout: 60_000 }, () => {
       await app.backup(file);
       app.cron('added', '* * * * * *', ({ scheduledAt }) => added.push(scheduledAt.getTime()));
     };
-    app.cron('known', '* * * * * *', (run) => backUpOnce(run.scheduledAt), {
-      interrupted: 'rerun',
-    });
+    app.cron('known', '* * * * * *', (run) => backUpOnce(run.scheduledAt));
     await test.expect.poll(() => added.length).toBeGreaterThan(0);
     await app.restore(file);
     const restoredMs = Date.now();
@@ -124,9 +122,7 @@ describe.concurrent('joinCluster', { timeout: 60_000 }, () => {
     // A new cluster knows only that the backup's run was interrupted.
     const moved = await start(test);
     await moved.restore(file);
-    const rerun = new Promise(
-      (work) => void moved.cron('known', '* * * * * *', work, { interrupted: 'rerun' }),
-    );
+    const rerun = new Promise((work) => void moved.cron('known', '* * * * * *', work));
     expect(await rerun).toMatchObject({ scheduledAt: new Date(known[0]!), attempt: 2 });
   });
 
@@ -163,8 +159,7 @@ it('repeats no tick after a restore on its servers', async (test) => {
   const app = await start(test, { servers });
   const [known, added]: [number[], number[]] = [[], []];
   const saved = gate();
-  const rerun = { interrupted: 'rerun' } as const;
-  app.cron('known', '* * * * * *', (run) => (known.push(+run.scheduledAt), saved.opened), rerun);
+  app.cron('known', '* * * * * *', (run) => (known.push(+run.scheduledAt), saved.opened));
   await expect.poll(() => known.length).toBeGreaterThan(0);
   const answer = await fetch(`${url}/snapshot`, { headers: { Authorization: 'ip' } });
   const backup = Buffer.from(await answer.arrayBuffer());

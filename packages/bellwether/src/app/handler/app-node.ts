@@ -1,5 +1,6 @@
 /* Adds to the node's report what only the application knows: its name, and the use of its groups. */
 import { hostname } from 'node:os';
+import { realTime } from '@bellwether/basics';
 import { machineOf } from '../../node/groups/machine-report.ts';
 import type { EmbeddedNode } from '../../node/handler/embedded-node.ts';
 import { KnownNames } from '../../node/handler/known-names.ts';
@@ -14,6 +15,7 @@ import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
 import { outboxNotes } from '../groups/outbox-reports.ts';
 import { memoryOnlyNotes } from '../memory-only.ts';
+import { longRunNotes } from './long-runs.ts';
 import { readReport, withReport } from './program-report.ts';
 
 /** Starts answering the checks of the other replicas. */
@@ -34,6 +36,7 @@ export function appNodeOf({ node, groups, settings, votersDeclared }: ServerPart
   const notes = () => [
     ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
     ...outboxNotes(groups),
+    ...longRunNotes(settings.name, defaultGroup.service.coordinator, realTime.wallMs()),
   ];
   const amend = (health: ClusterHealth) =>
     withVoterCount(withReport(health, readReport(settings.report)), votersDeclared);

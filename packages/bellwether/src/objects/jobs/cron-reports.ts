@@ -28,7 +28,7 @@ export class CronReports {
 
   interrupted(tickMs: number): void {
     this.#warn(
-      `${tickOf(tickMs)} was interrupted, and is not repeated: see the option \`interrupted\``,
+      `${tickOf(tickMs)} was interrupted, and is not repeated: the job has \`atMostOnce\`, or has crashed too often`,
     );
   }
 

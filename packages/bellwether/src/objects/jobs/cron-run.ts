@@ -11,7 +11,7 @@ import type { StoredRun } from './cron-state.ts';
 export interface CronContext {
   /** The tick that this run is for, even if it is late. After `runNow`, the time of the start. */
   readonly scheduledAt: Date;
-  /** 1, or more when `interrupted: 'rerun'` repeats a tick. */
+  /** 1, or more when an interrupted run is repeated. */
   readonly attempt: number;
   /** Aborts after `timeoutMs`, before the session may expire, and `stopTimeoutMs` after a stop. */
   readonly signal: AbortSignal;

@@ -176,9 +176,8 @@ export class CronScheduler {
       this.#reports.interrupted(run.scheduledMs);
     }
     const rollback = await this.#store.rollback(root, () => wallMs() + CLOCK_TOLERANCE_MS);
-    // After a move to a new cluster, a job that asks for it makes up for the outage.
-    const makesUp = rules.missed === 'runOnce' || rules.interrupted === 'rerun';
-    if (rollback === undefined || (rollback.isImport && makesUp)) return state;
+    // After a move to a new cluster, a job makes up for the outage.
+    if (rollback === undefined || (rollback.isImport && !rules.atMostOnce)) return state;
     return forfeit(state, rules, rollback.untilMs);
   }
 
@@ -237,7 +236,7 @@ export class CronScheduler {
   }
 
   #dropMissed(state: CronState, nowMs: number): CronState {
-    const reason = 'the job could not run in time: see the options `catchUpMs` and `missed`';
+    const reason = 'the job could not run in time: see the options `catchUpMs` and `atMostOnce`';
     return this.#reports.countSkipped(state, dropMissed(state, this.#job.rules, nowMs), reason);
   }
 

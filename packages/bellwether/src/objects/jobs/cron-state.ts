@@ -49,8 +49,7 @@ export interface CronState {
 export interface CronRules {
   readonly schedule: Schedule;
   readonly overlap: 'skip' | 'wait' | 'allow';
-  readonly missed: 'skip' | 'runOnce';
-  readonly interrupted: 'skip' | 'rerun';
+  readonly atMostOnce: boolean;
   readonly catchUpMs: number;
 }
 
@@ -71,8 +70,7 @@ export function takeOver(
   }
   const reruns = stored.running
     .filter(
-      ({ attempt, excused = 0 }) =>
-        rules.interrupted === 'rerun' && attempt - excused < CRON_ATTEMPTS_MAX,
+      ({ attempt, excused = 0 }) => !rules.atMostOnce && attempt - excused < CRON_ATTEMPTS_MAX,
     )
     .map(({ scheduledMs, attempt, excused }) => ({ scheduledMs, attempt: attempt + 1, excused }));
   const owed = [...reruns, ...stored.owed];
@@ -114,13 +112,13 @@ export function rewind(state: CronState, rules: CronRules, nowMs: number): CronS
   return next.cursorMs < state.cursorMs ? next : state;
 }
 
-/** Applies the `missed` rule to ticks that are more than `catchUpMs` late. */
+/** Keeps at most the latest of the ticks that are more than `catchUpMs` late. */
 export function dropMissed(state: CronState, rules: CronRules, nowMs: number): CronState {
   const limitMs = nowMs - rules.catchUpMs;
   if (state.nextMs > limitMs) return state;
   const next = advance(state, rules, limitMs);
-  const isCovered = next.nextMs <= nowMs || state.owed.length > 0;
-  return rules.missed === 'skip' || isCovered ? next : oweLatest(state, rules, limitMs);
+  const isCovered = next.nextMs <= nowMs || state.owed.some(({ attempt }) => attempt === 1);
+  return rules.atMostOnce || isCovered ? next : oweLatest(state, rules, limitMs);
 }
 
 /** Drops the ticks that are due during a pause. */

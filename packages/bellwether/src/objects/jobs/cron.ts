@@ -27,7 +27,7 @@ export interface CronOptions {
   readonly timeZone?: string | undefined;
   /**
    * For ticks that are due while a run is in progress. `skip` drops them. `wait` runs the latest of
-   * them afterwards. `allow` starts them at once, up to 32 runs at a time. Default: `skip`.
+   * them afterwards. `allow` starts them at once, up to 32 runs at a time. Default: `wait`.
    */
   readonly overlap?: 'skip' | 'wait' | 'allow' | undefined;
   /**
@@ -36,16 +36,11 @@ export interface CronOptions {
    */
   readonly catchUpMs?: number | undefined;
   /**
-   * For ticks that are later than `catchUpMs`. `skip` drops them. `runOnce` runs the latest of
-   * them, unless a newer tick is due anyway. Default: `skip`.
+   * Drops a tick whose run was interrupted, and one that is later than `catchUpMs`. Otherwise an
+   * interrupted tick starts again, up to three times in all, not counting stops and crashes that
+   * other code caused, and the latest missed tick runs unless a newer one is due. Default: false.
    */
-  readonly missed?: 'skip' | 'runOnce' | undefined;
-  /**
-   * For a run whose replica dies or loses its session. `skip` only records that. `rerun` starts the
-   * tick again, up to three times in all, not counting stops and crashes that other code caused;
-   * the function must then be idempotent. Default: `skip`.
-   */
-  readonly interrupted?: 'skip' | 'rerun' | undefined;
+  readonly atMostOnce?: boolean | undefined;
   /**
    * A run that takes longer has failed, and its signal aborts. Two seconds later the job continues,
    * even if the function has not returned. Default: no limit.
@@ -61,17 +56,17 @@ const OPTIONS: KnownOptions<CronOptions> = {
   timeZone: 'text',
   overlap: ['skip', 'wait', 'allow'],
   catchUpMs: 'positive',
-  missed: ['skip', 'runOnce'],
-  interrupted: ['skip', 'rerun'],
+  atMostOnce: 'flag',
   timeoutMs: 'positive',
   stopTimeoutMs: 'positive',
 };
+const OWED = 'a tick is owed until a run of it has ended, unless you set atMostOnce: true';
+const REMOVED = { missed: OWED, interrupted: OWED };
 const DEFAULTS: Omit<CronRules, 'schedule'> & { timeZone: string; timeoutMs: number } = {
   timeZone: 'UTC',
-  overlap: 'skip',
+  overlap: 'wait',
   catchUpMs: 60_000,
-  missed: 'skip',
-  interrupted: 'skip',
+  atMostOnce: false,
   timeoutMs: Infinity,
 };
 /** Timers are always a little late, so a lower value would drop ordinary ticks. */
@@ -124,7 +119,7 @@ export interface CronDeclaration {
 }
 
 /**
- * A scheduled function whose ticks are each claimed by at most one replica, from `app.cron`.
+ * A scheduled function each of whose ticks runs on one replica at a time, until a run of it has ended, from `app.cron`.
  *
  * Most jobs set only `timeZone` and `timeoutMs`.
  *
@@ -152,7 +147,7 @@ export class CronJob {
     const { name, expression, work, options } = declaration;
     const source = `cron "${name}"`;
     checkFunction(work, source);
-    checkOptions(options, OPTIONS, source);
+    checkOptions(options, OPTIONS, source, REMOVED);
     const { overtimeMs = 0 } = options.stopTimeoutMs === undefined ? roles.context : {};
     const defaults = { ...DEFAULTS, stopTimeoutMs: roles.context.drainTimeoutMs };
     const { timeZone, timeoutMs, stopTimeoutMs, ...rules } = withDefaults(defaults, options);

@@ -36,6 +36,7 @@ export class Claim implements Work {
   #ended: Promise<Recorded> | undefined;
   #completed: Promise<Recorded> | undefined;
   #isRunning = true;
+  #isLost = false;
 
   constructor(parts: ClaimParts) {
     this.parts = parts;
@@ -73,7 +74,8 @@ export class Claim implements Work {
   }
 
   lose(why: string): void {
-    if (this.#ended !== undefined || this.#stopping.isAborted) return;
+    if (this.#ended !== undefined || this.#isLost) return;
+    this.#isLost = true;
     const error = this.lostError(why);
     this.onLoss?.(error);
     this.abort(error);

@@ -78,10 +78,14 @@ export function recovery(scope: QueueScope, tally: Tally): Duty {
   };
 }
 
-/** Deletes the failed items whose retention has ended. */
-export function failedExpiry({ context, store, source }: QueueScope, tally: Tally): Duty {
+/** Deletes the failed items whose retention has ended, if the program has set one. */
+export function failedExpiry(scope: QueueScope, tally: Tally): Duty {
+  const { context, store, settings, source } = scope;
   return {
-    due: ({ failed }) => failed.first(batchItemsMax, context.wallMs()),
+    due: ({ failed }) =>
+      settings.keepFailedMs < QUEUE_LIMITS.delayMsMax
+        ? failed.first(batchItemsMax, context.wallMs())
+        : [],
     async perform(names) {
       const results = await store.applyOrThrow(
         names.map((it) => ({ steps: discard('failed', it) })),

@@ -18,7 +18,7 @@ export interface AppQueueOptions {
    * several processes can exceed it. Default: 1,000,000.
    */
   readonly itemsMax?: number | undefined;
-  /** How long an item stays in the failed set. Default: 14 days. */
+  /** How long an item stays in the failed set. Default: until it is removed. */
   readonly keepFailedMs?: number | undefined;
   /** How long a key is remembered after its item is done. It may be 0. Default: 24 hours. */
   readonly keepKeysMs?: number | undefined;
@@ -31,7 +31,7 @@ export interface AppQueueOptions {
 export type QueueSettings = { -readonly [Name in keyof AppQueueOptions]-?: number };
 export const QUEUE_DEFAULTS: Readonly<QueueSettings> = {
   itemsMax: 1_000_000,
-  keepFailedMs: 14 * 24 * HOUR_MS,
+  keepFailedMs: QUEUE_LIMITS.delayMsMax,
   keepKeysMs: 24 * HOUR_MS,
   keysMax: 10_000,
 };
@@ -122,8 +122,8 @@ export interface QueueWorkOptions {
   /** If it returns false for what the function threw, the item gets no further attempt. */
   readonly retryIf?: ((error: unknown) => boolean) | undefined;
   /**
-   * A run that lasts this long has failed, and its signal aborts. It may be Infinity. Default: 15
-   * minutes.
+   * The signal of a run aborts after this long. The run has then failed, unless it returns without
+   * having looked at its signal. Its item waits until it has ended. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
   /** The time that runs get when the worker stops. Default: the application's `drainTimeoutMs`. */
@@ -179,7 +179,7 @@ export function workSettingsOf(
     attempts: 5,
     backoffMs: TAKE_POLICY.backoffMs,
     backoffMaxMs: Math.max(TAKE_POLICY.backoffMaxMs, options.backoffMs ?? 0),
-    timeoutMs: HOUR_MS / 4,
+    timeoutMs: Infinity,
     stopTimeoutMs: drainTimeoutMs,
     overtimeMs: options.stopTimeoutMs === undefined ? overtimeMs : 0,
   };

@@ -65,7 +65,7 @@ export interface QueueOwner {
  * one consumer at a time, and stays until it is done or in the failed set. Once the application is
  * closing, calls that take an item reject with STOPPED.
  *
- * Most workers set only `concurrency`, `attempts` and `timeoutMs`, and most puts at most `key` and
+ * Most workers set only `concurrency` and `attempts`, and most puts at most `key` and
  * `delayMs`.
  *
  * @example
@@ -164,7 +164,14 @@ export class AppQueue<T = unknown> {
     const settings = workSettingsOf(options, scope.context, scope.source);
     if (isClosing) throw new ClusterError('STOPPED', `${scope.source}: the app is closed`);
     const onStopped = (): void => void workers.delete(worker);
-    const worker = new QueueWorker({ scope, consumer: this.#consume(), work, settings, onStopped });
+    const worker = new QueueWorker({
+      scope,
+      consumer: this.#consume(),
+      work,
+      settings,
+      onStopped,
+      isClosing: () => this.#owner.isClosing,
+    });
     workers.add(worker);
     return worker;
   }

@@ -34,30 +34,40 @@ export interface QueueRun<T = unknown> {
 }
 
 /**
- * The item is done if this returns within its timeout, unless it has used a signal that has aborted,
- * and so may have returned early. The result is not stored.
+ * The item is done if this returns, unless it has used a signal that has aborted, and so may have
+ * returned early. The result is not stored.
  */
 export type QueueFunction<T = unknown> = (run: QueueRun<T>) => unknown;
 
-/** One call of a worker's function, which ends its claim exactly once. */
+export interface RunOwner {
+  /** Called when the function has returned, or has overrun its time to stop. */
+  onPlaceFree(): void;
+  /** True if the application is closing, and so cannot keep any item. */
+  isClosing(): boolean;
+}
+
+/**
+ * One call of a worker's function, which ends its claim exactly once. It keeps the claim for as long
+ * as the function runs and this process can, so that no retry starts beside it.
+ */
 export class Run {
   /** Resolves when the cluster has recorded the end, or the session is over. */
   readonly recorded: Promise<unknown>;
   readonly #claim: Claim;
   readonly #settings: WorkSettings;
-  readonly #onOver: () => void;
+  readonly #owner: RunOwner;
   #onRecorded: (recorded: Promise<unknown>) => void = () => undefined;
   #timer: Timer;
   #interruption: Failure | undefined;
-  #isOver = false;
+  #state: 'running' | 'overdue' | 'over' = 'running';
+  #isLost = false;
 
-  /** @param onOver called when the function has returned or was given up */
-  constructor(claim: Claim, settings: WorkSettings, onOver: () => void) {
+  constructor(claim: Claim, settings: WorkSettings, owner: RunOwner) {
     const { timeoutMs } = settings;
     this.recorded = new Promise((resolve) => (this.#onRecorded = resolve));
     this.#claim = claim;
     this.#settings = settings;
-    this.#onOver = onOver;
+    this.#owner = owner;
     this.#timer = setTimer(() => {
       const message = `it did not finish within timeoutMs, ${timeoutMs} ms`;
       this.interrupt('timeout', new ClusterError('TIMED_OUT', message));
@@ -74,22 +84,37 @@ export class Run {
       return this.#end(this.#interruption ?? this.#failureOf(error));
     }
     const interruption = this.#interruption;
-    if (interruption && (heed.mayHaveQuit || interruption.reason === 'timeout'))
-      this.#end(interruption);
-    else if (this.#isOver) void claim.complete();
+    if (interruption && heed.mayHaveQuit) this.#end(interruption);
+    else if (this.#state === 'over') void claim.complete();
     else this.#end('done');
   }
 
   /** Aborts the signal, and gives the function some time to return. */
   interrupt(reason: Failure['reason'], error: Error): void {
-    if (this.#isOver || this.#interruption !== undefined) return;
+    this.#isLost ||= reason === 'lost';
+    if (this.#state === 'overdue') return this.#onOverdue(this.#interruption!);
+    if (this.#state === 'over' || this.#interruption !== undefined) return;
     const failure = { reason, error };
     this.#interruption = failure;
     clearTimer(this.#timer);
     const { overtimeMs, timeoutMs } = this.#settings;
     const extraMs = reason === 'stopped' ? Math.min(overtimeMs, timeoutMs) : 0;
-    this.#timer = setTimer(() => this.#end(failure), Math.max(QUEUE_LIMITS.cleanUpMs, extraMs));
+    this.#timer = setTimer(
+      () => this.#onOverdue(failure),
+      Math.max(QUEUE_LIMITS.cleanUpMs, extraMs),
+    );
     this.#claim.abort(error);
+  }
+
+  #onOverdue(failure: Failure): void {
+    if (this.#isLost || this.#owner.isClosing()) this.#end(failure);
+    else this.#enter('overdue');
+  }
+
+  #enter(state: 'overdue' | 'over'): void {
+    const hadPlace = this.#state === 'running';
+    this.#state = state;
+    if (hadPlace) this.#owner.onPlaceFree();
   }
 
   #failureOf(error: unknown): Failure {
@@ -103,13 +128,12 @@ export class Run {
   }
 
   #end(ending: Failure | 'done'): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#state === 'over') return;
     clearTimer(this.#timer);
     const record = (): void => this.#onRecorded(this.#claim.end(ending));
     if (ending === 'done') record();
     else setTimer(record, AFTERMATH_MS);
-    this.#onOver();
+    this.#enter('over');
   }
 }
 

@@ -15,6 +15,7 @@ export interface WorkerParts {
   readonly work: QueueFunction<never>;
   readonly settings: WorkSettings;
   readonly onStopped: () => void;
+  readonly isClosing: () => boolean;
 }
 
 /** Runs a function on the items of a queue, from `queue.work`. */
@@ -50,7 +51,7 @@ export class QueueWorker {
 
   /**
    * Starts no further item, and resolves when the runs have ended. After `stopTimeoutMs`, their
-   * signals abort and their items return to the queue. `app.close()` does this by itself.
+   * signals abort, and each item returns to the queue when its run has ended. `app.close()` does this by itself.
    */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
@@ -62,11 +63,12 @@ export class QueueWorker {
   }
 
   #start(claim: Claim): void {
-    const { scope, consumer, work, settings } = this.#parts;
-    const run = new Run(claim, settings, () => {
+    const { scope, consumer, work, settings, isClosing } = this.#parts;
+    const onPlaceFree = (): void => {
       if (--this.#running === 0) this.#onIdle?.();
       consumer.onRunEnded(claim);
-    });
+    };
+    const run = new Run(claim, settings, { onPlaceFree, isClosing });
     this.#running++;
     this.#runs.add(run);
     void run.recorded.then(() => this.#runs.delete(run));

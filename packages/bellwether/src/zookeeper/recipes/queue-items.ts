@@ -1,5 +1,6 @@
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
 import { decodeFailed, factsOf, timeOf } from '../../objects/queues/layout.ts';
+import { QUEUE_LIMITS } from '../../objects/queues/limits.ts';
 import { Refusal } from '../../common/refusal.ts';
 import { runPaced, type Steps } from '../reports/pacing.ts';
 import type { ZookeeperServer } from '../zookeeper-server.ts';
@@ -36,7 +37,8 @@ export interface QueueItemsReport {
 type Folder = 'failed' | 'suspects';
 
 /** The name of an item that is kept for ever has this time. */
-const NEVER_MS = 10 ** 15 - 1;
+/** An item that is kept until it is removed has an expiry of that long after its failure. */
+const NEVER_MS = QUEUE_LIMITS.delayMsMax;
 
 /** The queue at the query's path. The query's text is searched in ids and keys. @throws Refusal */
 export function queueItemsReport(

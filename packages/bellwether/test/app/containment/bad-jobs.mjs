@@ -46,7 +46,7 @@ function work() {
 }
 
 const SECONDLY = '* * * * * *';
-if (kind === 'cron') app.cron('bad', SECONDLY, work, { interrupted: 'rerun' });
+if (kind === 'cron') app.cron('bad', SECONDLY, work);
 if (kind === 'singleton') {
   app.singleton('bad', ({ signal }) => {
     flags.on(

@@ -1,8 +1,10 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { realTime } from '@bellwether/basics';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
 import { settingsOf } from '../../../src/app/options.ts';
 import { findFreePortPairs } from '../../../src/testing/ports.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
+import { gate } from '../replicas.ts';
 import { get, SLOW } from './handler-calls.ts';
 import { healthOf, logInto } from './reports.ts';
 import { start } from './shop.ts';
@@ -36,6 +38,19 @@ it('warns of a queue that only a script uses', SLOW, async () => {
   await script.queue('mail').put(1);
   expect(warnings()).toHaveLength(1);
   expect((await health()).out).toContain(RISK);
+});
+
+it('notes a cron run that blocks the next, and an item that runs very long', SLOW, async () => {
+  const { app, health } = await startReplicas(1);
+  const [cron, item, end] = [gate(), gate(), gate()];
+  app.cron('report', '* * * * * *', () => (cron.open(), end.opened));
+  app.queue('mail').work(() => (item.open(), end.opened));
+  await Promise.all([app.queue('mail').put(1), cron.opened, item.opened]);
+  expect((await health()).out).not.toContain('If it hangs');
+  const clock = vi.spyOn(realTime, 'wallMs').mockReturnValue(Date.now() + 7_200_000);
+  const { out } = await health().finally(() => (clock.mockRestore(), end.open()));
+  expect(out).toMatch(/a run of cron "report" has lasted 2.*blocks the next/);
+  expect(out).toMatch(/an item of queue "mail" has run for 2/);
 });
 
 it.each(['dataDir', 'allowMemoryOnly'])('does not warn with %s', SLOW, async (option) => {

@@ -28,7 +28,7 @@ function longWork(patient: boolean) {
   const declare = (app: App) => {
     app.singleton('s', work, { patient });
     app.queue('q').work(work);
-    return app.cron('c', '@yearly', work, { interrupted: 'rerun' });
+    return app.cron('c', '@yearly', work);
   };
   return {
     runs,

@@ -91,18 +91,49 @@ describe('an item that throws', () => {
   });
 });
 
-it('a run that hangs fails at its timeout, and frees its place', async () => {
+it('a run that outlasts its timeout frees its place, keeps its item, and may still succeed', async () => {
   const queue = (await replicas.join('a')).queue('q');
   await queue.putMany(itemsOf(['deaf', 'polite', 'good']));
   const runs: QueueRun[] = [];
+  const returned = gate();
   const work = async (run: QueueRun): Promise<void> => {
     runs.push(run);
-    if (run.value === 'deaf') await new Promise(() => undefined);
+    if (run.value === 'deaf') await returned.opened;
     if (run.value === 'polite') await untilAborted(run.signal);
   };
-  queue.work(work, { attempts: 1, timeoutMs: 20, clusterConcurrency: 1 });
-  await untilStatus(queue, { failed: 2, totals: { done: 1 }, lastFailure: { reason: 'timeout' } });
-  expect([runs[0]!.isHeld(), runs[0]!.signal.aborted]).toEqual([false, true]);
+  queue.work(work, { attempts: 2, backoffMs: 0, timeoutMs: 20 });
+  const lastFailure = { reason: 'timeout' };
+  await untilStatus(queue, { running: 1, failed: 1, totals: { done: 1 }, lastFailure });
+  expect(runs[0]!.isHeld()).toBe(true);
+  returned.open();
+  await untilStatus(queue, { running: 0, failed: 1, totals: { done: 2, failedRuns: 2 } });
+  expect(runs.filter(({ value }) => value === 'deaf')).toHaveLength(1);
+});
+
+it('a run that outlasts its timeout gives up its item with its session', async () => {
+  const app = await replicas.join('a');
+  const queue = app.queue('q');
+  errorsOf(app);
+  await queue.putMany(itemsOf(['deaf', 'good']));
+  const work = ({ value, attempt }: QueueRun) => value === 'deaf' && attempt === 1 && gate().opened;
+  queue.work(work, { timeoutMs: 20, backoffMs: 0 });
+  await untilStatus(queue, { running: 1, totals: { done: 1 } });
+  await replicas.server.expireSession(app.client);
+  await untilStatus(queue, { running: 0, waiting: 0, delayed: 0, suspects: 0, failed: 0 });
+});
+
+it('keeps a failed item whose stored expiry has passed, unless the queue has a retention', async () => {
+  const app = await replicas.join('a');
+  const queue = app.queue('q');
+  await queue.put('new', { attempts: 1 });
+  errorsOf(app);
+  const name = timedName(1, { priority: 1, id: 'old' });
+  await app.client.create(`${app.root}/queues/q/failed/${name}`, '{}\n1');
+  queue.work(fail);
+  // The totals are saved after the deletions of the same tick have begun.
+  await untilStatus(queue, { failed: 2, totals: { failedItems: 1, expiredItems: 0 } });
+  app.queue('q', { keepFailedMs: 1 });
+  await untilStatus(queue, { failed: 1, totals: { expiredItems: 1 } });
 });
 
 it('a run whose marker is deleted is told to stop, and frees its slot', async () => {

@@ -101,7 +101,7 @@ export class AppProgram implements Program {
       return this.#hold('singleton', held, Infinity);
     });
     app.cron('report', '*/2 * * * * *', (run) => {
-      this.#promises.onTick(replica, run.scheduledAt.getTime());
+      this.#promises.onTick(replica, run.scheduledAt.getTime(), run.attempt);
       const harm = badJobs.run('crashing-cron', process, `${app.root}/crons/report`);
       return Promise.all([harm, this.#hold('cron', run, 300)]);
     });

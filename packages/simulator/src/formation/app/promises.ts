@@ -34,7 +34,7 @@ export class Promises {
   /** The singleton's holders that have not recorded a stop. One without a majority cannot. */
   readonly #unreleased = new Set<Holder>();
   readonly #tokens = new Map<ObjectName, number>();
-  readonly #ticks = new Set<number>();
+  readonly #ticks = new Set<string>();
   /** The acknowledged writes that each cluster must have. */
   readonly #writes = new Map<string, string[]>();
   readonly #histories = new Map<string, string>();
@@ -67,11 +67,12 @@ export class Promises {
     };
   }
 
-  onTick(replica: SimulatedReplica, scheduledMs: number): void {
+  onTick(replica: SimulatedReplica, scheduledMs: number, attempt: number): void {
     this.writesOf(replica);
     if (this.#deployment.isSplit) return;
-    if (this.#ticks.has(scheduledMs)) this.fail('oneClaimPerTick', `${scheduledMs} runs again`);
-    this.#ticks.add(scheduledMs);
+    const run = `attempt ${attempt} of ${scheduledMs}`;
+    if (this.#ticks.has(run)) this.fail('oneClaimPerTick', `${run} runs again`);
+    this.#ticks.add(run);
   }
 
   onLost(replica: SimulatedReplica, what: string): void {

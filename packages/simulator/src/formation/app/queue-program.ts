@@ -131,7 +131,7 @@ export class QueueProgram {
       }
       // Only a worker has a timeout.
       else if (behaviour === 'hangs' && attempt !== undefined)
-        await pause(Infinity, pick([held.signal, undefined]));
+        await pause(3 * WORK.timeoutMs, pick([held.signal, undefined]));
       else await pause(pick(RUN_MS), pick([held.signal, undefined]));
       if (behaviour === 'throws' || (behaviour === 'throws-once' && attempt === 1)) {
         const isAlive = () =>
