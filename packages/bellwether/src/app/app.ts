@@ -295,7 +295,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
 
   /**
    * Runs `work` on at most one of the replicas that declare this name, and on another when that one
-   * leaves. Singletons are spread evenly over the replicas. `work` must stop when its signal aborts.
+   * leaves. A running singleton never moves for balance. `work` must stop when its signal aborts.
    */
   singleton(
     name: string,

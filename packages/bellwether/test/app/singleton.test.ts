@@ -66,7 +66,7 @@ describe('a singleton', () => {
     await expect.poll(() => second.state).toBe('running');
   });
 
-  it('is spread over new replicas with the fewest moves, and only orphans move later', async () => {
+  it('never moves for balance, and is spread with the other orphans', async () => {
     const [a, b, c] = [
       await replicas.join('a'),
       await replicas.join('b'),
@@ -82,8 +82,17 @@ describe('a singleton', () => {
     for (const name of names) declare(a, name);
     await expect.poll(holders).toBe('aaaaaa');
     for (const app of [b, c]) for (const name of names) declare(app, name);
-    await expect.poll(holders).toBe('aabbcc');
-    expect(starts).toHaveLength(10);
+    // An idle cron job does move, after the same delay.
+    const [x, y] = ['x', 'y'].map((name) => a.cron(name, '@yearly', () => 1));
+    const schedulers = async () =>
+      (await Promise.all([x!.status(), y!.status()]))
+        .map((it) => it.runsOn?.name)
+        .sort()
+        .join('');
+    await expect.poll(schedulers).toBe('aa');
+    for (const name of ['x', 'y']) b.cron(name, '@yearly', () => 1);
+    await expect.poll(schedulers).toBe('ab');
+    expect([holders(), starts.length]).toEqual(['aaaaaa', 6]);
     await a.close();
     await expect.poll(holders).toBe('bbbccc');
     expect(starts).toHaveLength(12);
@@ -163,9 +172,25 @@ describe('a singleton', () => {
     expect([starts, first.state]).toEqual([1, 'stopping']);
     done.open();
     await expect.poll(() => starts).toBe(2);
-    await first.stop();
+    void first.stop();
     expect(() => a.singleton('x', deaf)).toThrow(/already declared/);
     await a.close();
+  });
+
+  it('keeps its hold until it has returned', async () => {
+    const [a, b] = [await replicas.join('a'), await replicas.join('b')];
+    const [errors, done] = [errorsOf(a), gate()];
+    const first = a.singleton('x', () => done.opened, { stopTimeoutMs: 1 });
+    await expect.poll(() => first.state).toBe('running');
+    const second = b.singleton('x', () => undefined);
+    const stopped = first.stop();
+    await expect.poll(() => errors.join()).toMatch(/has not returned 1 ms after/);
+    const contenders = () => b.client.getAllChildrenNumber(`${b.root}/singletons/x`);
+    await expect.poll(contenders).toBe(2);
+    expect([first.isHeld(), second.state]).toEqual([true, 'standby']);
+    done.open();
+    await stopped;
+    await expect.poll(() => second.state).toBe('running');
   });
 
   it('outlasts a blocked event loop of 2 s, like a lock', async () => {
@@ -212,7 +237,12 @@ describe('the plan', () => {
     await fc.assert(
       fc.property(holders, (held) => {
         const rolesOf = (owners: readonly (string | undefined)[]) =>
-          owners.map((id, i) => ({ name: `${i}`, candidates: ids, contenders: id ? [id] : [] }));
+          owners.map((id, i) => ({
+            name: `${i}`,
+            candidates: ids,
+            contenders: id ? [id] : [],
+            isMovable: true,
+          }));
         const plan = planRoles(rolesOf(held));
         const planned = held.map((_, i) => plan.get(`${i}`));
         const loadsIn = (owners: typeof planned): number[] =>
@@ -230,8 +260,16 @@ describe('the plan', () => {
   });
 
   it('gives a role only to a replica that has declared it', () => {
-    const roles = ['1', '2', '3'].map((name) => ({ name, candidates: ['a'], contenders: ['old'] }));
-    const plan = planRoles([...roles, { name: '4', candidates: ['a', 'b'], contenders: ['a'] }]);
+    const roles = ['1', '2', '3'].map((name) => ({
+      name,
+      candidates: ['a'],
+      contenders: ['old'],
+      isMovable: true,
+    }));
+    const plan = planRoles([
+      ...roles,
+      { name: '4', candidates: ['a', 'b'], contenders: ['a'], isMovable: true },
+    ]);
     expect(['1', '2', '3', '4'].map((name) => plan.get(name))).toEqual(['a', 'a', 'a', 'b']);
   });
 });

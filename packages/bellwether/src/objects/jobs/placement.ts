@@ -35,6 +35,7 @@ export interface Absentee {
  */
 export class Placement {
   readonly #context: AppContext;
+  readonly #kind: RoleKind;
   readonly #source: string;
   readonly #rolesPath: string;
   readonly #candidatesPath: string;
@@ -54,6 +55,7 @@ export class Placement {
   constructor(context: AppContext, kind: RoleKind) {
     const { client, root, replica } = context;
     this.#context = context;
+    this.#kind = kind;
     this.#source = `the placement of ${kind}s`;
     this.#rolesPath = `${root}/${kind}s`;
     this.#candidatesPath = `${root}/candidates/${kind}s`;
@@ -225,6 +227,7 @@ export class Placement {
       name,
       candidates: candidates.get(name)!,
       contenders: (this.#contenders.get(name) ?? []).map(({ id }) => id),
+      isMovable: this.#kind === 'cron',
     }));
   }
 

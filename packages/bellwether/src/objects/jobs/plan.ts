@@ -5,11 +5,14 @@ export interface RoleView {
   readonly candidates: readonly string[];
   /** The holder of its lock, then the waiters. */
   readonly contenders: readonly string[];
+  /** False if a move would interrupt its work. */
+  readonly isMovable: boolean;
 }
 
 /**
  * Decides which replica should run each role. Every replica computes the same plan from the same
- * view. A role stays with its holder unless another candidate has at least two roles fewer.
+ * view. A role stays with its holder, unless it is movable and another candidate has at least two
+ * roles fewer.
  *
  * The plan is advice: while views differ, the locks still allow only one holder.
  *
@@ -50,6 +53,7 @@ class Plan {
   }
 
   moveIfBetter(role: RoleView, id: string): boolean {
+    if (!role.isMovable && role.contenders[0] === this.owners.get(role.name)) return false;
     const isBetter = this.#loadOf(this.owners.get(role.name)!) - this.#loadOf(id) >= 2;
     if (isBetter) this.assign(role, id);
     return isBetter;

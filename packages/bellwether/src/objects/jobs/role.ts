@@ -36,7 +36,7 @@ export interface RoleOptions {
   readonly name: string;
   readonly restartDelayMs: number;
   readonly restartDelayMaxMs: number;
-  /** Time for which the lock is kept after `stopping` has aborted, while `work` continues. */
+  /** Work that continues this long after `stopping` has aborted is reported, and delays no close. */
   readonly stopTimeoutMs: number;
   /** Runs while this replica has the role. The role is kept until `stopping` aborts. */
   work(hold: Hold, stopping: AbortSignal): unknown;
@@ -62,6 +62,7 @@ export class Role {
   readonly #client: Client;
   readonly #lock: Lock;
   readonly #stop = new AbortController();
+  readonly #closing = new AbortController();
   #state: RoleState = 'standby';
   #hold: Hold | undefined;
   #tenure: Tenure | undefined;
@@ -118,6 +119,11 @@ export class Role {
     this.#placement.withdraw(this.#options.name);
     this.#stop.abort(new ClusterError('STOPPED', `${this.source} was stopped`));
     return this.#stopped;
+  }
+
+  /** The application closes. Work that does not stop keeps the lock until the session ends. */
+  onClosing(): void {
+    this.#closing.abort();
   }
 
   #isOver(): boolean {
@@ -228,30 +234,42 @@ export class Role {
     }
   }
 
-  /** Holds the lock until the work must stop and has stopped, or its time to stop has run out. */
+  /** Holds the lock until the work must stop and has returned, or the lock is lost. */
   async #keep(
     hold: Hold,
     tenure: Tenure,
     stopping: AbortController,
     working: Promise<unknown>,
   ): Promise<void> {
-    const { name, stopTimeoutMs } = this.#options;
+    const { name } = this.#options;
     this.#tenure = tenure;
     await this.#untilStopping(hold, stopping);
     this.#state = 'stopping';
     // A replica that cannot start the role again must not attract it.
     if (hold.signal.aborted) this.#placement.withdraw(name);
-    if (!(await settlesWithin(working, stopTimeoutMs))) {
-      this.#placement.withdraw(name);
-      const message =
-        `${this.source} has not returned ${stopTimeoutMs} ms after it was asked to stop, and ` +
-        'may now start on another replica: stop when the signal aborts, or raise stopTimeoutMs';
-      this.#context.reportError(new ClusterError('TIMED_OUT', message), this.source);
-    }
+    const hasReturned = await this.#untilReturned(hold, working);
     this.#tenure = undefined;
     // The record comes first, or a successor could take a replica that has closed for a dead one.
     const isRecorded = await settlesWithin(tenure.end(), RELEASE_MS_MAX);
+    if (!hasReturned && !hold.signal.aborted) return;
     await settlesWithin(hold.release(), isRecorded ? RELEASE_MS_MAX : 0);
+  }
+
+  /** False if the work is still running, although the hold is lost or the application closes. */
+  async #untilReturned(hold: Hold, working: Promise<unknown>): Promise<boolean> {
+    const { name, stopTimeoutMs } = this.#options;
+    if (await settlesWithin(working, stopTimeoutMs)) return true;
+    this.#placement.withdraw(name);
+    const message =
+      `${this.source} has not returned ${stopTimeoutMs} ms after it was asked to stop: ` +
+      'stop when the signal aborts, or raise stopTimeoutMs';
+    this.#context.reportError(new ClusterError('TIMED_OUT', message), this.source);
+    const ended = AbortSignal.any([hold.signal, this.#closing.signal]);
+    if (ended.aborted) return false;
+    return new Promise((resolve) => {
+      onceAborted(ended, () => resolve(false));
+      void working.then(() => resolve(true));
+    });
   }
 
   async #untilStopping(hold: Hold, stopping: AbortController): Promise<void> {

@@ -46,6 +46,7 @@ export class Roles {
   /** Stops all roles. Resolves when other replicas can take them. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const role of this.#roles.values()) role.onClosing();
     await Promise.all([...this.#roles.values()].map((role) => this.stop(role)));
     if (this.#placement === undefined) return;
     // Leaving the cluster may move its leader, which would delay the successors' writes.

@@ -8,7 +8,7 @@ import type { Roles } from './roles.ts';
 
 /** What a singleton's function receives each time it starts. */
 export interface SingletonContext {
-  /** Aborts when the function must stop: on a move, on close, or before the session may expire. */
+  /** Aborts when the function must stop: on `stop`, on close, or before the session may expire. */
   readonly signal: AbortSignal;
   /** Higher than that of every earlier start. Let the protected resource refuse lower tokens. */
   readonly fencingToken: number;
@@ -33,8 +33,8 @@ export interface SingletonOptions {
   /** The longest wait. A run that lasts longer than this resets the wait. Default: 30,000. */
   readonly restartDelayMaxMs?: number | undefined;
   /**
-   * Time that the function has to return after its signal aborts. Then `isHeld` becomes false, an
-   * error is reported, and another replica takes over. Default: 5,000.
+   * A function that has not returned this long after its signal aborted is reported, and no longer
+   * delays `app.close()`. It keeps the singleton until that has finished. Default: 5,000.
    */
   readonly stopTimeoutMs?: number | undefined;
   /**
