@@ -184,7 +184,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       dashboard: options.dashboard,
       report: options.report,
       servedFile: options.servedFile,
-      isClosing: () => this.#closing !== undefined,
+      isClosing: () => this.isClosing,
       startFailure: () => this.#startFailure,
       counts: () => ({ members: members.size, errors: countErrors() }),
       reportError: (error, source) => context.reportError(error, source),
@@ -235,6 +235,16 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   /** The error after which this replica never serves again, so that its process should restart. */
   get failure(): Error | undefined {
     return this.#startFailure ?? this.#backend.failure;
+  }
+
+  /** @internal */
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** @internal The program may have been reloaded, and then declares its jobs again. */
+  onJoinedAgain(): void {
+    for (const it of [this.#singletons, this.#crons, this.#queues]) it.allowReplacements();
   }
 
   /** @internal For `bellwether run`. */

@@ -9,7 +9,7 @@ import type { ReplicaIdentity } from '../objects/context.ts';
 import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
 import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
-import { warnOfDuplicate } from './process/duplicates.ts';
+import { joinOnce } from './process/duplicates.ts';
 import { onExit, waitMs } from './process/exit-hooks.ts';
 import { warnOfCutJobsAtExit } from './process/exit-warning.ts';
 import {
@@ -38,6 +38,9 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
  *
  * It waits for as long as there is no cluster to join, and logs why. With `startWaitMs`, it
  * resolves after that time and keeps joining in the background. A `signal` makes it give up.
+ *
+ * A second call with the same names, addresses and `dataDir`, as in a hot reload, returns the open
+ * application. Jobs and workers that are then declared again replace the earlier ones.
  *
  * Most programs set only `name`, and leave the rest to the environment of each deployment:
  * `discovery` finds the other replicas, `secret` protects their traffic, `expectedReplicas` says
@@ -69,7 +72,7 @@ export async function joinCluster<Metadata = unknown>(
   if (conflict !== undefined) log.warn(conflict);
   const settings = conflict === undefined ? given : { ...given, startWaitMs: undefined };
   const open: OpenBackend = (signal) => openBackend({ ...settings, signal }, log);
-  return start(settings, log, open, warnOfDuplicate(settings, log));
+  return joinOnce(settings, (forget) => start(settings, log, open, forget));
 }
 
 /**

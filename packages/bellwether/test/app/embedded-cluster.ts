@@ -48,7 +48,8 @@ export class EmbeddedCluster implements Servers {
   static async start(): Promise<EmbeddedCluster> {
     const port = await findFreePortBlock(6);
     const discovery = [0, 2, 4].map((offset) => `127.0.0.1:${port + offset}`);
-    const join = (): Promise<App> => joinCluster({ discovery, closeOnSignals: false, log: false });
+    const join = (replicaName: string): Promise<App> =>
+      joinCluster({ discovery, replicaName, closeOnSignals: false, log: false });
     return new EmbeddedCluster(await Promise.all(discovery.map(join)));
   }
 

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { Client } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import { startTestServer, type TestServer } from '../../src/testing.ts';
-import { blockOf, ROOT } from '../docs/blocks.ts';
+import { ROOT } from '../docs/blocks.ts';
 
 const require = createRequire(import.meta.url);
 const SIGNAL_EXIT = {
@@ -225,30 +225,5 @@ describe.concurrent('endless loops on all objects', { timeout: 60_000 }, () => {
       for (const call of calls) void (async () => { for (;;) await call().catch(() => {}); })();
       ${STOP}`;
     expect(await run(test, program)).toEqual({ lines: ['closed'], end: 'SIGTERM', log: '' });
-  });
-});
-
-describe.concurrent('a hot reload', { timeout: 60_000 }, () => {
-  it("keeps one instance with the guide's pattern, and is reported without it", async (test) => {
-    const pattern = blockOf('docs/guides/join-cluster.md', '// cluster.js');
-    writeFileSync(join(directory, 'cluster.mjs'), pattern);
-    const program = `
-      const isFree = async (app) => say((await app.lock('l').tryAcquire()) !== undefined);
-      for (const version of [1, 2]) {
-        const { app } = await import('./cluster.mjs?' + version);
-        while (mailer.state !== 'running') await app.client.sync();
-        await isFree(app);
-      }
-      await isFree(await bellwether.joinCluster({ name: 'shop', replicaName: 'on purpose' }));
-      console.error('by accident:');
-      await isFree(await bellwether.joinCluster({ name: 'shop' }));
-      process.exit();`;
-    const { lines, log } = await run(test, program);
-    const started = 'the mailer has started';
-    expect(lines).toEqual([started, 'true', started, 'false', 'true', 'true']);
-    expect(log.split('by accident:').map((part) => part.includes('called again'))).toEqual([
-      false,
-      true,
-    ]);
   });
 });

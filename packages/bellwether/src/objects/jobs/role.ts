@@ -44,6 +44,8 @@ export interface RoleOptions {
   isBusy?(): boolean;
   /** The lock belongs to the session for jobs. */
   readonly patient: boolean;
+  /** The earlier declaration of its name, which has been told to stop, and must end first. */
+  readonly replaced: Role | undefined;
   readonly wasIdle?: TenureParts['wasIdle'];
   /** Deletes a contender's znode if that harms no work. Called while this replica waits. */
   evict?(absentee: Absentee): Promise<void>;
@@ -58,11 +60,12 @@ export class Role {
   readonly source: string;
   readonly #context: JobContext;
   readonly #placement: Placement;
-  readonly #options: RoleOptions;
+  readonly #options: Omit<RoleOptions, 'replaced'>;
   readonly #client: Client;
   readonly #lock: Lock;
   readonly #stop = new AbortController();
   readonly #closing = new AbortController();
+  #replaced: Role | undefined;
   #state: RoleState = 'standby';
   #hold: Hold | undefined;
   #tenure: Tenure | undefined;
@@ -70,13 +73,14 @@ export class Role {
   #turn: Promise<unknown> = Promise.resolve();
   #stopped: Promise<void> | undefined;
 
-  constructor(context: JobContext, placement: Placement, options: RoleOptions) {
+  constructor(context: JobContext, placement: Placement, { replaced, ...options }: RoleOptions) {
     const { id, name } = context.replica;
     this.path = objectPath(context, options.kind, options.name);
     this.source = `${options.kind} "${options.name}"`;
     this.#context = context;
     this.#placement = placement;
     this.#options = options;
+    this.#replaced = replaced;
     this.#client = options.patient ? context.patience.client : context.client;
     this.#lock = new Lock(this.#client, this.path, { id: JSON.stringify({ id, name }) });
     this.ended = this.#run();
@@ -115,7 +119,8 @@ export class Role {
   /** Resolves when another replica can take over. Never rejects. */
   stop(): Promise<void> {
     if (this.#stopped !== undefined) return this.#stopped;
-    this.#stopped = this.#turn.then(() => void (this.#state = 'stopped'));
+    const turn = Promise.all([this.#replaced?.stop(), this.#turn]);
+    this.#stopped = turn.then(() => void (this.#state = 'stopped'));
     this.#placement.withdraw(this.#options.name);
     this.#stop.abort(new ClusterError('STOPPED', `${this.source} was stopped`));
     return this.#stopped;
@@ -124,6 +129,7 @@ export class Role {
   /** The application closes. Work that does not stop keeps the lock until the session ends. */
   onClosing(): void {
     this.#closing.abort();
+    this.#replaced?.onClosing();
   }
 
   #isOver(): boolean {
@@ -134,6 +140,8 @@ export class Role {
     const { name, restartDelayMs, restartDelayMaxMs } = this.#options;
     let delayMs = restartDelayMs;
     const { startup } = this.#context;
+    if (this.#replaced) await this.#replaced.ended;
+    this.#replaced = undefined;
     if (!startup.isDone) await startup.beforeJobs(this.#stop.signal);
     while (!this.#isOver()) {
       this.#state = 'standby';

@@ -16,6 +16,7 @@ export class Roles {
   /** Created with the first role, so that an application without any pays nothing. */
   #placement: Placement | undefined;
   #isClosed = false;
+  #replaceable = new Set<Role>();
 
   constructor(context: JobContext, kind: RoleKind) {
     this.context = context;
@@ -27,14 +28,25 @@ export class Roles {
   }
 
   /** Starts to compete for a role. */
-  add(options: Omit<RoleOptions, 'kind'>): Role {
+  add(options: Omit<RoleOptions, 'kind' | 'replaced'>): Role {
     const { name } = options;
     this.#checkNew(name);
+    const replaced = this.#roles.get(name);
+    void replaced?.stop();
     this.#placement ??= new Placement(this.context, this.#kind);
-    const role = new Role(this.context, this.#placement, { ...options, kind: this.#kind });
+    const role = new Role(this.context, this.#placement, {
+      ...options,
+      kind: this.#kind,
+      replaced,
+    });
     this.#roles.set(name, role);
     void role.ended.then(() => this.#forget(role, name));
     return role;
+  }
+
+  /** Each present role gives way to the next one of its name. */
+  allowReplacements(): void {
+    this.#replaceable = new Set(this.#roles.values());
   }
 
   /** Stops a role, and frees its name unless its work is still running. */
@@ -57,6 +69,8 @@ export class Roles {
   #forget(role: Role, name: string): void {
     const remove = (path: string): void =>
       void this.context.client.delete(path).catch(() => undefined);
+    this.#replaceable.delete(role);
+    if (this.#roles.get(name) !== role) return;
     this.#roles.delete(name);
     // A cron job's znode holds its state. This fails, as it should, if there is another contender.
     if (this.#kind === 'singleton') remove(role.path);
@@ -76,7 +90,8 @@ export class Roles {
     if (name.length > ROLE_NAME_LENGTH_MAX) {
       return `a ${kind} name has ${name.length} characters, but the limit is ${ROLE_NAME_LENGTH_MAX}`;
     }
-    if (this.#roles.has(name)) {
+    const earlier = this.#roles.get(name);
+    if (earlier !== undefined && !this.#replaceable.has(earlier)) {
       return (
         `${kind} "${name}" is already declared on this replica: choose another name, ` +
         'or stop it and wait until its function has returned'

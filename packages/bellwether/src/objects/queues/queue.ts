@@ -86,6 +86,7 @@ export class AppQueue<T = unknown> {
   readonly #producer: Producer;
   readonly #admin: QueueAdmin;
   readonly #takers = new Takers();
+  readonly #workers = new Map<QueueWorker, 'current' | 'replaceable'>();
   #consumer: Consumer | undefined;
 
   /** @internal Use `app.queue(name)`. */
@@ -101,6 +102,11 @@ export class AppQueue<T = unknown> {
   /** @internal */
   get isConsuming(): boolean {
     return this.#consumer?.isClosed === false;
+  }
+
+  /** @internal */
+  allowReplacement(): void {
+    for (const worker of this.#workers.keys()) this.#workers.set(worker, 'replaceable');
   }
 
   /** @internal Finishes this process's writes. */
@@ -163,7 +169,12 @@ export class AppQueue<T = unknown> {
     checkFunction(work, scope.source);
     const settings = workSettingsOf(options, scope.context, scope.source);
     if (isClosing) throw new ClusterError('STOPPED', `${scope.source}: the app is closed`);
-    const onStopped = (): void => void workers.delete(worker);
+    for (const [earlier, standing] of this.#workers)
+      if (standing === 'replaceable') void earlier.stop();
+    const onStopped = (): void => {
+      workers.delete(worker);
+      this.#workers.delete(worker);
+    };
     const worker = new QueueWorker({
       scope,
       consumer: this.#consume(),
@@ -173,6 +184,7 @@ export class AppQueue<T = unknown> {
       isClosing: () => this.#owner.isClosing,
     });
     workers.add(worker);
+    this.#workers.set(worker, 'current');
     return worker;
   }
 

@@ -61,6 +61,11 @@ export class Queues implements QueueOwner {
     return queue as AppQueue<T>;
   }
 
+  /** The next worker of each queue takes the place of its present ones. */
+  allowReplacements(): void {
+    for (const { queue } of this.#open.values()) queue.allowReplacement();
+  }
+
   async stopWorkers(): Promise<void> {
     this.#isClosing = true;
     await Promise.all([...this.workers].map((worker) => worker.stop()));
