@@ -39,8 +39,11 @@ function startChild(test: TestContext, options: JoinOptions, program: string): C
   return { process: child, nextLine: async () => String((await lines.next()).value) };
 }
 
+let started = 0;
+
 async function startHere(test: TestContext, options: JoinOptions): Promise<App> {
-  const app = await joinCluster({ ...options, closeOnSignals: false, log: false });
+  const replicaName = `here-${++started}`;
+  const app = await joinCluster({ replicaName, ...options, closeOnSignals: false, log: false });
   test.onTestFinished(() => app.close());
   return app;
 }

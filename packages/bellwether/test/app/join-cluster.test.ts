@@ -15,9 +15,11 @@ import { postRestore, startWithAdmin } from '../moving/backup-support.ts';
 import { gate } from './replicas.ts';
 
 const SECRET = 'a secret of enough characters';
+let started = 0;
 
 async function start(test: TestContext, options: JoinOptions = {}): Promise<App> {
-  const app = await joinCluster({ closeOnSignals: false, log: false, ...options });
+  const replicaName = `replica-${++started}`;
+  const app = await joinCluster({ closeOnSignals: false, log: false, replicaName, ...options });
   test.onTestFinished(() => app.close());
   return app;
 }

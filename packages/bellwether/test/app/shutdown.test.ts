@@ -41,8 +41,8 @@ async function run(test: TestContext, program: string) {
   const source = `
     import * as bellwether from 'bellwether';
     const say = (line) => void console.log(line);
-    async function open({ joinCluster } = bellwether) {
-      const app = await joinCluster(${JSON.stringify({ name, servers: server.connectString, sessionTimeoutMs: 40_000 })});
+    async function open({ joinCluster } = bellwether, replicaName) {
+      const app = await joinCluster({ replicaName, ...${JSON.stringify({ name, servers: server.connectString, sessionTimeoutMs: 40_000 })} });
       return app.on('error', say).on('close', () => say('closed'));
     }
     ${program}`;
@@ -143,10 +143,14 @@ describe.concurrent('the hand-over at a signal', { timeout: 60_000 }, () => {
     expect(await run(test, program)).toEqual({ lines: ['true', 'false'], end: 0, log: '' });
   });
 
-  it('includes a second copy of the package, which reports the duplicate', async (test) => {
-    const { log, ...result } = await run(test, `await open(); await open(${SECOND_COPY}); ${STOP}`);
-    expect(result).toEqual({ lines: ['closed', 'closed'], end: 'SIGTERM' });
-    expect(log).toContain('the process counts as two replicas');
+  it("includes a second copy of the package, which shares the first one's replica", async (test) => {
+    const program = `
+      const [first, again] = [await open(), await open(${SECOND_COPY})];
+      say(first === again);
+      await open(${SECOND_COPY}, 'further');
+      ${STOP}`;
+    const lines = ['true', 'closed', 'closed', 'closed'];
+    expect(await run(test, program)).toMatchObject({ lines, end: 'SIGTERM' });
   });
 
   it('is cut short by a second signal', async (test) => {

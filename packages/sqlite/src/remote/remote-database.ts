@@ -58,7 +58,6 @@ function refuseCluster(): never {
 /** Asks for changes while there is a listener. */
 function changeEvents(runner: RemoteRunner): EventEmitter<DatabaseEvents> {
   const events = new EventEmitter<DatabaseEvents>();
-  keepListenersContexts(events);
   let isFollowing = false;
   const follow = async (after: number): Promise<void> => {
     isFollowing = true;
@@ -76,12 +75,13 @@ function changeEvents(runner: RemoteRunner): EventEmitter<DatabaseEvents> {
     isFollowing = false;
   };
   // Not the event 'newListener', whose listener `removeAllListeners` would remove.
-  for (const method of ['on', 'addListener', 'prependListener'] as const) {
+  for (const method of ['on', 'prependListener'] as const) {
     const value = (event: string, listener: () => void): unknown => {
       if (event === 'change' && !isFollowing) void follow(runner.seen);
       return EventEmitter.prototype[method].call(events, event, listener);
     };
     Object.defineProperty(events, method, { value, writable: true, configurable: true });
   }
+  keepListenersContexts(events);
   return events;
 }

@@ -19,11 +19,13 @@ function setUp({ onTestFinished }: TestContext) {
     await Promise.all(apps.map((app) => app.close()));
     rmSync(dataDir, { recursive: true, force: true });
   }, SLOW.timeout);
+  let started = 0;
   const warnings: string[] = [];
   const keep = (line: string): void => void warnings.push(line);
   const log = { info: () => undefined, warn: keep, error: keep };
   const start = async (options: JoinOptions = {}): Promise<App> => {
-    const app = await joinCluster({ dataDir, log, closeOnSignals: false, ...options });
+    const replicaName = `replica-${++started}`;
+    const app = await joinCluster({ dataDir, log, replicaName, closeOnSignals: false, ...options });
     apps.push(app);
     return app;
   };

@@ -58,7 +58,8 @@ describe.concurrent('a restart of all replicas', { timeout: 60_000 }, () => {
     const warned = gate();
     const warn = (line: string) => void (line.includes('the last replica') && warned.open());
     const log = { info() {}, error() {}, warn };
-    const start = () => opened(test, joinCluster({ ...options, log }));
+    let count = 0;
+    const start = () => opened(test, joinCluster({ ...options, log, replicaName: `${++count}` }));
     const [one, two] = await Promise.all([start(), start()]);
     await two.map('m').set('kept', true);
     await one.close();

@@ -16,15 +16,20 @@ function fail(): never {
   throw new Error('no');
 }
 
-async function join(name: string) {
-  const app = await joinCluster({ name, servers: replicas.server.connectString, ...QUIET });
+async function join(name: string, replicaName?: string) {
+  const app = await joinCluster({
+    name,
+    replicaName,
+    servers: replicas.server.connectString,
+    ...QUIET,
+  });
   onTestFinished(() => app.close());
   return app;
 }
 
 /** Scrapes one replica after another has done some work of each kind. */
 async function metricsAfterWork(name: string): Promise<Record<string, number>> {
-  const [app, other] = await Promise.all([join(name), join(name)]);
+  const [app, other] = await Promise.all([join(name), join(name, 'other')]);
   const queue = app.queue<boolean>('mail');
   await queue.putMany([{ value: true }, { value: false }, { value: true, delayMs: 1e7 }]);
   queue.work(({ value }) => value || fail(), { attempts: 1 });
