@@ -179,7 +179,7 @@ it('repeats no tick after a restore on its servers', async (test) => {
   await app.close();
   expect(await postRestore(url, backup)).toMatchObject({ status: 200 });
   const moved = await start(test, { servers });
-  const run = await new Promise((work) => void moved.cron('known', '* * * * * *', work, rerun));
+  const run = await new Promise((work) => void moved.cron('known', '* * * * * *', work));
   expect(run).toMatchObject({ scheduledAt: new Date(known[0]!), attempt: 2 });
 });
 

@@ -1,6 +1,5 @@
-import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import fs, { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { closeSync, fstatSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { whyNoFileModes } from '@bellwether/testbed';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -173,9 +172,9 @@ describe('the files of a database', () => {
     await write(NOTES);
     const { store } = machine.state!;
     await store.beginSnapshot();
-    const datasync = vi.spyOn(Object.getPrototypeOf(store.files.wal) as FileHandle, 'datasync');
+    const datasync = vi.spyOn(fs, 'fdatasync');
     onTestFinished(() => datasync.mockRestore());
-    datasync.mockRejectedValueOnce(new Error('EIO'));
+    datasync.mockImplementationOnce((_fd, done) => done(new Error('EIO')));
     await write(fill('notes', Math.ceil(FILE_LIMITS.checkpointAfterBytes / 1000)));
     await vi.waitFor(() => expect(() => store.checkHealth()).toThrow('EIO'), PATIENT);
   });
