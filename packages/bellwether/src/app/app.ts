@@ -583,9 +583,7 @@ export async function openApp<Metadata = unknown>(
     const timed = { ...local, patience, wallMs: () => (clock ?? local).wallMs() };
     const restartTimeoutMs = options.restartTimeoutMs ?? RESTART_TIMEOUT_MS;
     const crashGate = new CrashGate({ context: timed, members, backend, restartTimeoutMs });
-    const transactions = new EnclosingTransactions(() => crashGate.currentWork);
-    const forJobs = { crashGate, transactions, windDown: new WindDown() };
-    const context = { ...timed, ...forJobs, ...drainOf(backend, options) };
+    const context = { ...timed, ...jobPartsOf(crashGate), ...drainOf(backend, options) };
     const maps = createMaps(context);
     const join = async (): Promise<void> => {
       await openFolders(backend, root);
@@ -607,6 +605,11 @@ export async function openApp<Metadata = unknown>(
   } finally {
     stopListening?.();
   }
+}
+
+function jobPartsOf(crashGate: CrashGate) {
+  const transactions = new EnclosingTransactions(() => crashGate.currentWork);
+  return { crashGate, transactions, windDown: new WindDown() };
 }
 
 function abortedJoin(cause: unknown): ClusterError {

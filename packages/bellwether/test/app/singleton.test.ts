@@ -86,7 +86,7 @@ describe('a singleton', () => {
     const [x, y] = ['x', 'y'].map((name) => a.cron(name, '@yearly', () => 1));
     const schedulers = async () =>
       (await Promise.all([x!.status(), y!.status()]))
-        .map((it) => it.runsOn?.name)
+        .map((it) => it.runsOn?.name ?? '')
         .sort()
         .join('');
     await expect.poll(schedulers).toBe('aa');

@@ -38,7 +38,7 @@ export class Deadlocks {
   }>();
   readonly #waits = new Map<string, OwnWait>();
   #count = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #isCheckDue = false;
   #list: PersistentEphemeral | undefined;
   /** The lists are not read at one moment, so a cycle counts only if it is seen twice. */
   #seen: ReadonlySet<string> = new Set();
@@ -90,7 +90,9 @@ export class Deadlocks {
   }
 
   #checkLater(): void {
-    this.#timer ??= realTime.setTimeout(() => void this.#check(), DEADLOCK_CHECK_MS).unref();
+    if (this.#isCheckDue) return;
+    this.#isCheckDue = true;
+    realTime.setTimeout(() => void this.#check(), DEADLOCK_CHECK_MS).unref();
   }
 
   async #check(): Promise<void> {
@@ -101,7 +103,7 @@ export class Deadlocks {
       if (!isTransient(error) && !isClientError(error, 'closed'))
         this.#context.reportError(error, 'the search for deadlocks');
     }
-    this.#timer = undefined;
+    this.#isCheckDue = false;
     if (this.#waits.size > 0 || this.#list !== undefined) this.#checkLater();
   }
 
