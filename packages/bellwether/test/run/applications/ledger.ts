@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { type Address, type Client, Unavailable } from './application.ts';
 
-/** Uploads take these sizes by turns. */
+/** Uploads take these sizes by turns. None has one byte, because PHP takes "0" for no data. */
 const UPLOAD_BYTES = [
-  70_001, 1, 1_048_576, 4_096, 300_007, 65_536, 3_000_017, 12_345, 512, 99_999, 8_193,
+  70_001, 2, 1_048_576, 4_096, 300_007, 65_536, 3_000_017, 12_345, 512, 99_999, 8_193,
 ];
 const VALUE_BYTES = 100;
 
