@@ -18,6 +18,8 @@ export interface Job {
   /** Identifies its queue or its cron job. */
   readonly source: object;
   readonly sinceMs: number;
+  /** False while another replica may still win it. */
+  isClaimed: boolean;
   hasEnded: boolean;
 }
 
@@ -49,7 +51,7 @@ export class WindDown {
 
   /** The number of jobs that an exit would cut off. */
   get running(): number {
-    return this.#jobs.size;
+    return [...this.#jobs].filter((it) => it.isClaimed).length;
   }
 
   /** Returns true if no job of `source` may start, and then calls `wake` when that may change. */
@@ -66,7 +68,7 @@ export class WindDown {
   }
 
   begin(source: object): Job {
-    const job = { source, sinceMs: realTime.nowMs(), hasEnded: false };
+    const job = { source, sinceMs: realTime.nowMs(), isClaimed: false, hasEnded: false };
     this.#jobs.add(job);
     return job;
   }

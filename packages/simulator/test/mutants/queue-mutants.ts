@@ -20,7 +20,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'item-held-after-timeout',
-    what: 'a function that hangs still holds its item when the next attempt starts',
+    what: 'a function that has lost its item still holds it when the next attempt starts',
     ...ON_REPLICAS,
     patches: [
       patch(`${QUEUES}/claim.ts`, 'this.#isMarked && this.parts', 'this.#isMarked || this.parts'),

@@ -253,6 +253,7 @@ export class CronScheduler {
       if (fencingToken === undefined) this.#context.windDown.forget(job);
     }
     if (fencingToken === undefined) return false;
+    job.isClaimed = true;
     // The time that the claim took, as in a failover, must not count as an overrun.
     const started = { ...claimed.lastRun, startedMs: this.#nowMs() };
     const run = this.#perform(started, fencingToken).finally(() => {

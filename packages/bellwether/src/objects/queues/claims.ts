@@ -95,6 +95,8 @@ export class Claims {
           startedMs: marker.stat.ctime,
         });
         this.held.set(name, claim);
+        const job = this.#jobs.get(name);
+        if (job !== undefined) job.isClaimed = true;
         if (entries[at] === undefined) void claim.end('unused');
         return claim.ended ? [] : [claim];
       });
