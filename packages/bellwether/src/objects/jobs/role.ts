@@ -95,6 +95,11 @@ export class Role {
     return this.#hold?.isHeld ?? false;
   }
 
+  /** True if the running code belongs to its work. */
+  get isCaller(): boolean {
+    return this.#tenure !== undefined && this.#context.crashGate.currentWork === this.#tenure;
+  }
+
   get holder(): ReplicaIdentity | undefined {
     return this.#placement.holderOf(this.#options.name);
   }

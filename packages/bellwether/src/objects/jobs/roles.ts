@@ -51,7 +51,10 @@ export class Roles {
 
   /** Stops a role, and frees its name unless its work is still running. */
   async stop(role: Role): Promise<void> {
-    await role.stop();
+    const stopped = role.stop();
+    // Work that awaits its own stop would never return. A close limits that wait.
+    if (role.isCaller && !this.#isClosed) return;
+    await stopped;
     await settlesWithin(role.ended, 0);
   }
 

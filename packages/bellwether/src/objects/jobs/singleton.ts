@@ -138,7 +138,10 @@ export class Singleton {
     };
   }
 
-  /** Stops it on this replica for good. Resolves when another replica can take over. */
+  /**
+   * Stops it on this replica for good. Resolves when another replica can take over, or at once if
+   * its own function calls this.
+   */
   stop(): Promise<void> {
     return this.#roles.stop(this.#role);
   }

@@ -121,7 +121,8 @@ export class AppQueue<T = unknown> {
    * With a `key` that the queue knows, it resolves and adds nothing. `putMany` counts such items.
    *
    * In the callback of a transaction, or with `transaction`, the item is added when that commits,
-   * and waits in the database while the queue is full. Invalid arguments then throw at once, which rolls a synchronous function back.
+   * and waits in the database while the queue is full. Invalid arguments then throw at once,
+   * which rolls a synchronous function back.
    *
    * @throws ClusterError QUEUE_FULL, PROPOSAL_TOO_LARGE or BAD_OPTIONS; the client's errors
    */
