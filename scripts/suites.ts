@@ -59,7 +59,7 @@ const INTEGRATION = [
      groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
      groups/slow-link groups/wrong-address
      membership-change
-     peer-tls repair/damaged-files repair/full-disk repair/late-voter repair/lost-files
+     peer-tls repair/damaged-files repair/full-disk repair/new-cluster repair/lost-files
      repair/grown-cluster repair/old-disks repair/rebuild silence-watch tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost'),

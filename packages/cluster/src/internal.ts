@@ -10,7 +10,12 @@ export * from './library/backup/index.ts';
 export * from './library/index.ts';
 export { managedNodeOf } from './library/library-start.ts';
 export * from './library/machine-groups.ts';
-export { checkOptions, CLUSTER_OPTIONS } from './library/options-check.ts';
+export {
+  checkOptions,
+  checkRemovedOptions,
+  CLUSTER_OPTIONS,
+  FIRST_ELECTION_RULE,
+} from './library/options-check.ts';
 export { completeTiming } from './library/options.ts';
 export { checkCall, withSteps, withTimeout } from './service/call-timeout.ts';
 export { startConsensusAhead } from './service/channel/consensus-child.ts';

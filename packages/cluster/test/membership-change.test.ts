@@ -179,7 +179,10 @@ describe('a cluster that grows and shrinks while it runs', () => {
   it('removes a long-dead voter if configured to, and no others', async () => {
     const { start, all, seen, events } = await fixture(4, 0);
     const options = { removeDeadAfterMs: 300 };
-    // Node 1 never starts: with all four, whichever starts late would be the dead one.
+    // The limit comes with a restart: at the first start, a late node would be the dead one.
+    const before = await Promise.all(all.map(({ id }) => start(id)));
+    await Promise.all(before.map(propose));
+    await Promise.all(before.map(({ cluster }) => cluster.stop()));
     const nodes = await Promise.all(all.slice(1).map(({ id }) => start(id, options)));
     await Promise.all(nodes.map(propose));
     const [second, ...rest] = nodes;

@@ -172,7 +172,7 @@ class Simulation {
           storageLimits: settings.storageLimits,
           retention: settings.retention,
           hasZones: settings.hasZones,
-          firstElection: () => (rotsDisks && aftermath?.hasBegun !== true ? 'all' : 'majority'),
+          bootstrap: () => (rotsDisks && aftermath?.hasBegun !== true ? 'all' : 'majority'),
           observer: aftermath?.observer ?? this.#invariants,
           experiments: options.experiments ?? {},
           application,

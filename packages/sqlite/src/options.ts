@@ -3,6 +3,7 @@ import { kindOf, problemInOptions, type KnownOptions, type OptionRule } from '@b
 import { ClusterError } from '@bellwether/cluster';
 import {
   APP_GROUP_OPTIONS,
+  checkRemovedOptions,
   CLUSTER_OPTIONS,
   DISCOVERY_OPTIONS,
 } from '@bellwether/cluster/internal';
@@ -33,6 +34,7 @@ export function checkDatabaseOptions(given: unknown): Values {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
     refuse([`options must be an object like { dataDir: './data' }, not ${kindOf(given)}`]);
   }
+  checkRemovedOptions(given);
   const entries = Object.entries(given as object).filter(([, value]) => value !== undefined);
   const values: Values = Object.fromEntries(entries);
   refuse([

@@ -298,7 +298,6 @@ export const settingsSchema = group({
   replaceDeadAfterMs: wholeOrNever(REPLACE_DEAD_MS_MIN, ' (milliseconds)').optional(),
   zone: zone.optional(),
   witness: z.string({ error: WITNESS_RULE }).optional(),
-  firstElection: oneOf(['majority', 'all']).optional(),
   selfRepair: z.boolean({ error: 'true or false' }).optional(),
   scrub: scrubSchema.optional(),
   join: z.boolean({ error: 'true or false' }).optional(),

@@ -21,7 +21,7 @@ export function consensusOptionsOf(config: NodeConfig, tls: PeerTls | undefined)
     id: nodeId,
     clusterId,
     start: config.start,
-    ...(discovery && { firstElection: 'all', emptyVoter: discovery.emptyVoter }),
+    emptyVoter: discovery?.emptyVoter,
     members: config.members.map(consensusMemberOf),
     listenOn: peerListen && listenOnOf(peerListen),
     timing,

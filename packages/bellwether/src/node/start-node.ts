@@ -19,7 +19,6 @@ import type { NodeGroups } from './groups/node-groups.ts';
 import type { HttpListener } from './http/http-listener.ts';
 import { awaitOwnName, listenWithRetry } from './listen-retry.ts';
 import { MetricsServer } from './metrics/metrics-server.ts';
-import { awaitingStandalonePeers } from './members/standalone-peer.ts';
 import { additionAdvice } from './members/unadded-nodes.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeCondition } from './probes/node-condition.ts';
@@ -89,8 +88,7 @@ export async function startNode<S extends ProtocolService>(
       places.map((place) => (place?.port === undefined ? undefined : place.address)),
     ))
       await awaitOwnName(host, reports);
-    const discovered = await withDiscovered(given, { log, condition, ports });
-    const config = await awaitingStandalonePeers(discovered, ports.exchange, log);
+    const config = await withDiscovered(given, { log, condition, ports });
     const node = new Node({ ...options, config, condition }, health);
     await node.start(ports);
     return node;

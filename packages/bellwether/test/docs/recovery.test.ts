@@ -1,6 +1,6 @@
 /* Causes each disaster of docs/operating/recovery.md in one cluster, and runs the page's own commands. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Client } from '@bellwether/client';
@@ -196,8 +196,15 @@ describe('docs/operating/recovery.md', { timeout: 120_000 }, () => {
     const zxids = await inBothGroups(async (client) => (await client.setData('/filler', '')).mzxid);
     await cluster.killAll();
     await wipe([one, two]);
-    for (const node of [one, two]) node.start();
+    // A second history needs a start at which the third volume is missing too.
+    const volume = `${three.dataDirectory}.unmounted`;
+    renameSync(three.dataDirectory, volume);
+    for (const node of nodes) node.start();
+    await cluster.waitUntilServing();
+    await three.stop();
     await using(one.address, (client) => client.create('/new'));
+    rmSync(three.dataDirectory, { recursive: true });
+    renameSync(volume, three.dataDirectory);
     three.start();
     await expect
       .poll(health, PATIENTLY)

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { titled } from '@bellwether/testbed';
@@ -82,9 +82,9 @@ describe.skipIf(missing)(title, () => {
 describe('an import that one of three initial members has', () => {
   const { directory, expected } = RECORDED.at(-1)!;
 
-  async function giveToFirst(cluster: TestCluster): Promise<void> {
-    await cluster.killAll();
-    for (const node of cluster.nodes) rmSync(node.dataDirectory, { recursive: true });
+  async function giveToFirst(cluster: TestCluster, emptied = cluster.nodes): Promise<void> {
+    await Promise.all(emptied.map((node) => node.kill()));
+    for (const node of emptied) rmSync(node.dataDirectory, { recursive: true });
     const to = cluster.nodes[0]!.dataDirectory;
     await outcomeOf('import', directory, '--to', to, '--sessions', 'keep');
   }
@@ -104,43 +104,33 @@ describe('an import that one of three initial members has', () => {
       }),
   );
 
-  it(
-    'is waited for by an empty majority that has the data of ZooKeeper beside it',
-    { timeout: TEST_TIMEOUT_MS },
-    () =>
-      withCluster(async (cluster) => {
-        await giveToFirst(cluster);
-        const [first, ...empty] = cluster.nodes;
-        for (const node of empty) {
-          mkdirSync(join(node.dataDirectory, '..', 'version-2'));
-          node.start();
-        }
-        await poll('both have refused the other', 30_000, async () => {
-          return empty.every(({ output }) => output.includes('waits for node 1')) || undefined;
-        });
-        first!.start();
-        await cluster.waitUntilServing();
-        for (const { address } of cluster.nodes) {
-          expect(hashOf(await treeLines(await RawClient.connect(address)))).toBe(expected.tree);
-        }
-      }),
-  );
-
-  it('is not lost to a leader that the others have elected', { timeout: TEST_TIMEOUT_MS }, () =>
+  it('is waited for by an empty majority', { timeout: TEST_TIMEOUT_MS }, () =>
     withCluster(async (cluster) => {
       await giveToFirst(cluster);
       const [first, ...empty] = cluster.nodes;
       for (const node of empty) node.start();
+      await poll('both have refused the other', 30_000, async () => {
+        return empty.every(({ output }) => output.includes('waits for node 1')) || undefined;
+      });
+      first!.start();
       await cluster.waitUntilServing();
+      for (const { address } of cluster.nodes) {
+        expect(hashOf(await treeLines(await RawClient.connect(address)))).toBe(expected.tree);
+      }
+    }),
+  );
+
+  it('is not lost to a cluster that the others already have', { timeout: TEST_TIMEOUT_MS }, () =>
+    withCluster(async (cluster) => {
+      const [first] = cluster.nodes;
+      await giveToFirst(cluster, [first!]);
       first!.start();
       await expect
         .poll(() => first!.output)
         .toMatch(/this node has the data of import .*event=historyConflict/);
       const health = async () => (await outcomeOf('health', '--server', cluster.connectString)).out;
       await expect.poll(health).toContain('have different histories and reject each other');
-      for (const node of cluster.nodes) {
-        await expect.poll(() => node.mode(), { timeout: 30_000 }).toBeUndefined();
-      }
+      expect(await first!.mode()).toBeUndefined();
       await first!.stop();
       const { out } = await outcomeOf('inspect', first!.dataDirectory, '--json');
       expect(JSON.parse(out)).toMatchObject({ ephemerals: expected.ephemerals });

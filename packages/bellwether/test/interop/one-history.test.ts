@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@bellwether/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
@@ -139,8 +139,19 @@ describe.skipIf(SERVER === 'zookeeper')('a cluster whose disks fail', { timeout:
     await three.stop();
     for (const node of [one, two]) wipe(node);
     for (const node of [one, two]) node.start();
+    for (const node of [one, two]) {
+      await expect.poll(() => node.output, PATIENTLY).toContain('first election waits for node 3');
+      expect(await node.mode()).toBeUndefined();
+    }
+    // Only if the volume of the third is missing too do they start a second history.
+    const volume = `${three.dataDirectory}.unmounted`;
+    renameSync(three.dataDirectory, volume);
+    three.start();
     await cluster.waitUntilServing();
+    await three.stop();
     await withClient(one.address, (client) => client.create('/new'));
+    wipe(three);
+    renameSync(volume, three.dataDirectory);
     three.start();
     const first = async () => (await health()).problems[0]?.what;
     const held = /nodes 1, 2 have history \w+ \(bootstrap\); node 3 has history \w+/;

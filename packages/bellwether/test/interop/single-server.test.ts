@@ -63,7 +63,7 @@ describe.runIf(canRun)(
       for (const id of [2, 3]) await machines.start(id, ALL);
       for (const id of [2, 3])
         await machines.expectWaiting(id, 'the first election waits for node 1');
-      expect(machines.node(2).output).toMatch(/node 1 runs as a single server.*restart it/);
+      expect(machines.node(2).output).toMatch(/runs as a single server.*restart it/);
       const add = ['add', '2', 'db2.test:1', '--client', '2', '--server', first.address, ...SUPER];
       expect((await outcomeOf('members', ...add)).err).toMatch(/server\.N lines.*restart it/);
 
@@ -76,23 +76,15 @@ describe.runIf(canRun)(
       await machines.expectGrown(1);
     });
 
-    it.each([1, 3])('stops their empty cluster if it starts late, as node %i', async (late) => {
+    it.each([1, 3])('does so while it is down, as node %i', async (late) => {
       const machines = await ThreeMachines.create('yaml');
       const others = ALL.filter((id) => id !== late);
       const first = await machines.startWithData(late, []);
       await first.kill();
       for (const id of others) await machines.start(id, ALL);
-      await machines.node(2).waitUntilServing();
+      for (const id of others) await machines.expectWaiting(id, `waits for node ${late}`);
       await (await machines.start(late, ALL)).waitUntilServing();
-      for (const node of others.map((id) => machines.node(id))) {
-        await expect.poll(() => node.output, PATIENTLY).toContain('so it does not lead');
-        await expect.poll(() => node.mode(), PATIENTLY).toBeUndefined();
-      }
-      await expect
-        .poll(() => healthAt(machines.node(2).address), PATIENTLY)
-        .toContain(`history of node ${late}, stop nodes ${others.join(', ')}, move the data away`);
-      for (const id of others) await machines.erase(id);
-      for (const id of others) await machines.start(id, ALL);
+      for (const id of others) await machines.expectWaiting(id, WAITS);
       await followCommands(first.output);
       await machines.expectGrown(late);
     });

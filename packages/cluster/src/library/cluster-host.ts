@@ -31,7 +31,7 @@ import {
 } from '../shared/membership/group-quorums.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import { participants, type Member } from '../shared/membership/members.ts';
-import { checkMember, checkOptions } from './options-check.ts';
+import { checkMember, checkOptions, checkRemovedOptions } from './options-check.ts';
 import type { ClusterOptions } from './options.ts';
 import { missingCopyOf, missingVoteOf } from '../shared/repair/missing-copy.ts';
 import type { NodeStatus } from '../shared/service.ts';
@@ -439,6 +439,7 @@ export class ClusterHost extends EventEmitter<HostEvents> {
 
 /** Returns the options that the groups share. @throws ClusterError BAD_OPTIONS */
 function checkedNodeOptions(options: HostOptions): SharedOptions {
+  checkRemovedOptions(options);
   checkCall(options, HOST_OPTIONS);
   const { stateMachineFor, onFatal: _onFatal, ...node } = options;
   checkOptions({ ...node, stateMachine: new Catalogue() });

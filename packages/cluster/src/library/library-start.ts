@@ -22,7 +22,6 @@ const DECIDED = [
   'peers',
   'start',
   'join',
-  'firstElection',
   'removeDeadAfterMs',
   'replaceDeadAfterMs',
 ] as const;

@@ -44,7 +44,6 @@ export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   removeDeadAfterMs: 'positive',
   replaceDeadAfterMs: 'positive',
   zone: true,
-  firstElection: ['majority', 'all'],
   selfRepair: 'flag',
   placement: ['spread', 'manual'],
   witness: true,
@@ -95,9 +94,20 @@ type Problems = readonly string[];
 export function checkOptions<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): void {
+  checkRemovedOptions(options);
   const problems = byName('', options, CLUSTER_OPTIONS);
   const others = typeof options === 'object' && options !== null ? problemsInValues(options) : [];
   refuse([...problems, ...others]);
+}
+
+/** What holds in place of the option `firstElection`. */
+export const FIRST_ELECTION_RULE =
+  'a new cluster always waits for all its listed voters, so delete the setting';
+
+/** Throws ClusterError BAD_OPTIONS for an option of an earlier release. */
+export function checkRemovedOptions(options: unknown): void {
+  if (Reflect.get(Object(options) as object, 'firstElection') === undefined) return;
+  refuse([`the option "firstElection" was removed: ${FIRST_ELECTION_RULE}`]);
 }
 
 /** Throws ClusterError BAD_OPTIONS if the member is invalid in itself. */

@@ -28,8 +28,9 @@ export interface ClusterOptions<
   /** This node's id. Must be in `peers`. */
   readonly id: NodeId;
   /**
-   * The initial members and their peer addresses, including this node. After bootstrap, the
-   * membership stored in the log takes precedence (see `addNode`).
+   * The initial members and their peer addresses, including this node. A new cluster starts once
+   * all voters among them run. From then on, the membership stored in the log takes precedence (see
+   * `addNode`).
    */
   readonly peers: readonly ConsensusMember[];
   /**

@@ -44,7 +44,6 @@ export function consensusOptionsFor(
     removeDeadAfterMs: settings.removeDeadAfterMs,
     replaceDeadAfterMs: settings.replaceDeadAfterMs,
     zone: settings.zone,
-    firstElection: settings.firstElection,
     selfRepair: settings.selfRepair,
     placement: settings.placement,
     scrub: settings.scrub,

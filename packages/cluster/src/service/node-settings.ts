@@ -27,12 +27,6 @@ export interface NodeSettings {
    */
   readonly zone?: string | undefined;
   /**
-   * The voters in `peers` that must be up and empty before a new cluster is bootstrapped. With
-   * 'all', two nodes that have lost their disks cannot start a second history while the third is
-   * down. Default: 'majority'.
-   */
-  readonly firstElection?: 'majority' | 'all' | undefined;
-  /**
    * If true (the default), the node repairs a damaged data directory or a diverged state
    * automatically, and waits for space on a full disk. If false, it stops or refuses to start.
    */

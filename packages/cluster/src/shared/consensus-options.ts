@@ -27,8 +27,6 @@ export interface ConsensusOptions {
   readonly start: 'founds' | 'joins';
   /** 'starts': a node without data votes at once, at the risk of losing acknowledged writes. */
   readonly emptyVoter?: 'waits' | 'starts' | undefined;
-  /** The initial members needed to elect a node with an empty log. Default: 'majority'. */
-  readonly firstElection?: 'majority' | 'all' | undefined;
   /** The listen address for peers; undefined if this node is the only member. */
   readonly listenOn: ListenAddress | undefined;
   /** TLS for peer connections. Default: plaintext. */

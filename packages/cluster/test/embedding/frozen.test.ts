@@ -76,7 +76,7 @@ async function cuttableProxy(port: number) {
 async function fixture() {
   const directory = temporaryDirectory();
   const ports = await findFreePorts(3);
-  // Node 1 never leads, so node 3 does as long as it is alone with it.
+  // Node 1 never leads, and node 3 is preferred to node 2.
   const peers = ports.map((port, i) => ({ id: i + 1, host: '127.0.0.1', port, priority: i }));
   const proxies = await Promise.all(ports.slice(0, 2).map(cuttableProxy));
   const { until, changed } = new Signal();
@@ -88,9 +88,8 @@ async function fixture() {
   };
   start(1);
   const leader = start(3);
-  await until(() => leader.ledTerm > 0);
   const other = start(2);
-  await until(() => other.isStarted);
+  await until(() => leader.ledTerm > other.ledTerm && other.isStarted);
   return {
     leader,
     other,

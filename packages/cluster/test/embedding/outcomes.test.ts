@@ -86,7 +86,7 @@ describe('a command', () => {
     await expect(
       one.cluster.propose(deposit('a'), { signal: controller.signal }),
     ).rejects.toMatchObject({ code: 'ABORTED', indeterminate: false });
-    await start(2);
+    await Promise.all([start(2), start(3)]);
     await signal.until(() => one.accounts.applied === 2);
     expect(one.cluster.pending.proposals).toBe(0);
   });
@@ -122,7 +122,7 @@ describe('too many commands', () => {
       code: 'TIMED_OUT',
     });
     const room = one.cluster.untilRoom();
-    await start(2);
+    await Promise.all([start(2), start(3)]);
     await room;
     expect(one.cluster.pending.proposals).toBeLessThan(2);
     await Promise.all(waiting);
@@ -134,7 +134,7 @@ describe('too many commands', () => {
     const { cluster } = await start(1);
     const first = cluster.propose({ ...deposit('a'), note: 'x'.repeat(1_000) } as never);
     await expect(cluster.propose(deposit('a'))).rejects.toMatchObject({ code: 'OVERLOADED' });
-    await start(2);
+    await Promise.all([start(2), start(3)]);
     await cluster.untilRoom();
     await Promise.all([first, cluster.propose(deposit('a'))]);
   });
@@ -171,7 +171,7 @@ describe('a read', () => {
     });
     expect(cluster.pending.reads).toBe(1);
     expect(await cluster.read({ account: 'a' }, { consistency: 'stale' })).toBe(0);
-    await start(2);
+    await Promise.all([start(2), start(3)]);
     expect(await cluster.read({ account: 'a' })).toBe(0);
   });
 

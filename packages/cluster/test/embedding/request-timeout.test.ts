@@ -12,7 +12,7 @@ describe('requestTimeoutMs', () => {
     await expect(cluster.read({ sumOf: 'all' })).rejects.toMatchObject(timedOut);
     await expect(cluster.readBarrier()).rejects.toMatchObject(timedOut);
     await expect(cluster.removeNode(3)).rejects.toMatchObject(timedOut);
-    await start(2);
+    await Promise.all([start(2), start(3)]);
     expect(await patient).toBe(1);
   });
 

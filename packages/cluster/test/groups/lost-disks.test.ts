@@ -52,10 +52,10 @@ describe('hosts that lose data', { timeout: 60_000 }, () => {
     expect(lost.status.repair?.message).toMatch(/disks, or recreate only this group/);
   });
 
-  it("bootstrap only with all voters, if firstElection is 'all'", async () => {
+  it('bootstrap only with all voters', async () => {
     const lines: string[] = [];
     const onEvent = (line: string): void => void lines.push(line);
-    const { start } = await site(3, { stateMachineFor: counter, firstElection: 'all', onEvent });
+    const { start } = await site(3, { stateMachineFor: counter, onEvent });
     const [one] = await Promise.all([start(1), start(2)]);
     await expect.poll(() => lines.join(), PATIENTLY).toContain('first election waits for node 3');
     expect(lines.join()).not.toContain('holds history');

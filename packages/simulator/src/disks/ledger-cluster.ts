@@ -144,7 +144,7 @@ export class LedgerCluster {
       network: this.network,
       config: configOf(id),
       edition: THIS_EDITION,
-      firstElection: () => 'all',
+      bootstrap: () => 'all',
       observer: this.#observerOf(DEFAULT_GROUP),
       experiments: {},
       driver: {

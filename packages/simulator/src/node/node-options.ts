@@ -48,8 +48,12 @@ export interface NodeOptions {
   readonly storageLimits: Partial<StorageLimits>;
   readonly retention: LogRetention;
   readonly hasZones?: boolean | undefined;
-  /** The nodes that must respond for a bootstrap; evaluated at each start. Default: a majority. */
-  readonly firstElection?: () => 'majority' | 'all';
+  /**
+   * The nodes that must answer before a bootstrap; evaluated at each start. The product waits for
+   * all. A majority, the default here, is the rule of named groups and of release 0.5.0. It permits
+   * every run that 'all' permits, and after lost disks also the second history that nodes must refuse.
+   */
+  readonly bootstrap?: () => 'majority' | 'all';
   readonly observer: Observer;
   readonly experiments: Experiments;
   readonly application: Pick<Application, 'createService' | 'hasGroups' | 'needsStatus'>;

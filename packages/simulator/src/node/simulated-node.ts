@@ -348,7 +348,7 @@ export class SimulatedNode {
   ): Pick<SimulatedProcess, 'driver' | 'groups'> & Connections {
     const { id, consensus: thread } = threads;
     const { config, tickMs, observer, experiments, application } = this.#options;
-    const { firstElection, isJoining } = this.#options;
+    const { bootstrap, isJoining } = this.#options;
     const random = this.#random.fork(`driver ${id.incarnation}`);
     let groups: ProcessGroups | undefined;
     let connections: Connections | undefined;
@@ -365,7 +365,7 @@ export class SimulatedNode {
     const options: DriverOptions = {
       config,
       log,
-      history: { bootstrap: firstElection?.() ?? 'majority', isJoining, identity, damage },
+      history: { bootstrap: bootstrap?.() ?? 'majority', isJoining, identity, damage },
       service: host.port(),
       clock: new ProcessClock(thread, this.clock, random.fork('clock')),
       processNowMs: () => this.clock.nowMs(),

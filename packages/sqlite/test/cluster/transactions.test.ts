@@ -264,10 +264,12 @@ describe('an interactive transaction', () => {
     ).toBe(true);
   });
 
-  it('works before every member has run, and outlives its leader and a dead holder', async () => {
-    const { start } = await layOutThree();
+  it('works while a member is down, and outlives its leader and a dead holder', async () => {
+    const { start, startAll } = await layOutThree();
     const options = { migrations, transactionTimeoutMs: Infinity };
-    const dbs = await Promise.all([start(1, options), start(2, options)]);
+    const [first, second, away] = await startAll(options);
+    await away.close();
+    const dbs = [first, second] as const;
     await dbs[0].transaction(increment);
     const third = await start(3, options);
     const tx = await third.begin();

@@ -106,10 +106,12 @@ describe('a cluster', { timeout: 60_000 }, () => {
     await expect(waiting).rejects.toMatchObject({ code: 'ABORTED' });
   });
 
-  it('runs transactions without a member, which starts later and alone survives', async () => {
-    const { directory, dataDirOf, start } = await layOutThree();
+  it('runs transactions without a member, which returns later and alone survives', async () => {
+    const { directory, dataDirOf, start, startAll } = await layOutThree();
     const options = { transactions: { add }, retention: SHORT_LOG };
-    const [db, second] = await Promise.all([start(1, options), start(2, options)]);
+    const [db, second, away] = await startAll(options);
+    await countOf(away, 'sqlite_schema');
+    await away.close();
     await db.exec(NOTES);
     for (let row = 1; row <= 9; row += 1) await db.transaction('add', 'a'.repeat(50_000));
     const late = await start(3, options);

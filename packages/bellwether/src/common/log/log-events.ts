@@ -218,7 +218,7 @@ const CONSENSUS_EVENTS: Readonly<Record<LogNoteEvent, LogRule>> = {
   notAdded: { level: 'warn' },
   founderAwaited: {
     level: 'warn',
-    advice: 'start that node; if it has imported data, copy that data to this node',
+    advice: 'start that node; if it runs as a single server, list the same peers and restart it',
   },
   damageFound: { level: 'error', advice: 'check the disk of this machine' },
   diskOutdated: { level: 'error', advice: 'check that the right volume is mounted' },

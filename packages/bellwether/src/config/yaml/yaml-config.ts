@@ -216,7 +216,6 @@ function resolveSettings(settings: Settings, file: string): ServerConfig {
     members,
     discovery,
     start: settings.join === true ? 'joins' : 'founds',
-    firstElection: settings.firstElection,
     removeDeadAfterMs: settings.removeDeadAfterMs,
     replaceDeadAfterMs: settings.replaceDeadAfterMs,
     retention: settings.retention,

@@ -1,4 +1,5 @@
 import { kindOf, suggestion } from '@bellwether/basics';
+import { FIRST_ELECTION_RULE } from '@bellwether/cluster/internal';
 import { z } from 'zod';
 import type { Findings } from '../findings.ts';
 import { settingsSchema } from '../settings-schema.ts';
@@ -47,6 +48,13 @@ export function reportTemplates(
 }
 
 function reportUnknownKey(path: SettingPath, document: YamlDocument, findings: Findings): void {
+  if (pathName(path) === 'firstElection') {
+    return findings.error(
+      document.placeOfKey(path),
+      'firstElection was removed',
+      FIRST_ELECTION_RULE,
+    );
+  }
   const key = String(path.at(-1));
   const advice = suggestion(key, keysAt(path.slice(0, -1)));
   findings.error(document.placeOfKey(path), `unknown setting "${pathName(path)}"`, advice);

@@ -105,9 +105,6 @@ export function readZooConfig(
     members: resolveMembers(members, nodeId.value, client.port.value),
     // A joining ZooKeeper server lists the members and itself, so it cannot win an election.
     start: 'founds',
-    firstElection:
-      settings.choice('bellwether.firstElection', ['majority', 'all']) ??
-      (hasZooKeeperData(dataDir.value) ? 'all' : undefined),
     reconfig,
     readOnly,
     ...reads,

@@ -41,7 +41,6 @@ export const USED: readonly string[] = [
   'bellwether.backups.directory',
   'bellwether.backups.everyMs',
   'bellwether.backups.keep',
-  'bellwether.firstElection',
   'bellwether.healthAddress',
   'bellwether.healthPort',
   'bellwether.history.ageMsMax',

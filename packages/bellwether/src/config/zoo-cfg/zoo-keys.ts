@@ -1,4 +1,5 @@
 import { closest } from '@bellwether/basics';
+import { FIRST_ELECTION_RULE } from '@bellwether/cluster/internal';
 import type { Findings } from '../findings.ts';
 import type { Property } from '../properties.ts';
 import { reportTemplate, templateIn } from '../common-errors.ts';
@@ -79,6 +80,9 @@ function reportUnneeded(
 }
 
 function reportUnknown({ key, place }: Property, findings: Findings): void {
+  if (key === 'bellwether.firstElection') {
+    return findings.error(place, `${key} was removed`, FIRST_ELECTION_RULE);
+  }
   const meant = closest(key, ZOO_KEYS);
   const advice = meant === undefined ? 'it has no effect' : `did you mean "${meant}"?`;
   findings.warn(place, `unknown setting "${key}"`, advice);

@@ -150,11 +150,8 @@ export class History implements BootstrapWatch {
     if (this.identity === undefined) return undefined;
     const disk = this.disks?.own.status;
     const status = this.identity.status(peers);
-    const foreign = status.foreign.map((it) =>
-      this.#missedBootstrap(it.nodeId, status) ? { ...it, missedBootstrap: true as const } : it,
-    );
     const mayStartAlone = this.#mayStartAlone && { mayStartAlone: true as const };
-    return { ...status, foreign, ...(disk && { disk }), ...mayStartAlone };
+    return { ...status, ...(disk && { disk }), ...mayStartAlone };
   }
 
   /** See `HistoryStatus.mayStartAlone`. */
@@ -163,14 +160,6 @@ export class History implements BootstrapWatch {
     if (this.#dependencies.history?.mayHaveGrown !== true) return false;
     const isOnlyInitialVoter = core.state.config.initialMembership.voters.join() === String(id);
     return isOnlyInitialVoter && core.membership.voters.some((voter) => voter !== id);
-  }
-
-  /** Every member that has connected has told this node about its disk. */
-  #missedBootstrap(peer: NodeId, { id, origin }: HistoryStatus): boolean {
-    // A node that is still copying knows neither the members nor their disks.
-    if (this.disks === undefined || this.#rejoin !== undefined) return false;
-    if (id === undefined || origin !== 'bootstrap') return false;
-    return this.#node.core.membership.voters.includes(peer) && !this.#knowsDiskOf(peer);
   }
 
   #knowsDiskOf(peer: NodeId): boolean {

@@ -31,11 +31,11 @@ export function mayRepair({ selfRepair, members, start }: ConsensusOptions): boo
 
 /** The options for the default group. */
 export function historyOptionsOf(
-  { start, firstElection = 'majority', emptyVoter, storage, members, clusterId }: ConsensusOptions,
+  { start, emptyVoter, storage, members, clusterId }: ConsensusOptions,
   store: IdentityStore,
   damage: DeferredRepair | undefined,
 ): HistoryOptions {
-  const bootstrap = emptyVoter === 'starts' ? 'unchecked' : firstElection;
+  const bootstrap = emptyVoter === 'starts' ? 'unchecked' : 'all';
   const hasDisk = storage !== 'memory' && bootstrap !== 'unchecked';
   const identity = hasDisk ? store : { ...store, diskFiles: undefined };
   const mayHaveGrown = !isGeneratedId(clusterId) && members.some(({ port }) => port !== 0);

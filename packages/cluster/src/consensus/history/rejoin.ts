@@ -19,8 +19,9 @@ import {
 
 export interface RejoinOptions {
   /**
-   * The condition under which empty nodes may bootstrap. 'majority': a majority of the initial
-   * voters has no data, and the others have had time to answer. 'all': none of them has data.
+   * The condition under which empty nodes may bootstrap. 'all': no initial voter has data.
+   * 'majority': a majority has none, and the others have had time to answer. That is only for a named
+   * group, whose catalogue knows whether it is new.
    */
   readonly bootstrap: 'majority' | 'all' | 'never';
   /** The log is empty, but the node has taken part in a first election on this disk. */

@@ -44,7 +44,6 @@ import { WorkerChannel } from './worker-channel.ts';
 import { REPAIR_LIMITS } from '../../shared/repair/limits.ts';
 import type { ClaimRequest, WitnessView } from '../../shared/witness/witness.ts';
 import { FormerClusterWatch } from '../former-cluster.ts';
-import { MissedVoterWatch } from '../missed-voter.ts';
 import { keeperOfFixedMembers } from '../witness/fixed-members.ts';
 import type { RecordKeeper } from '../witness/record-keeper.ts';
 import { witnessOf, type WitnessOption } from '../witness/witness-option.ts';
@@ -98,7 +97,6 @@ export class ConsensusClient implements Consensus {
   #exitTransfer: RequestId | undefined;
   #onClaim: ((claim: ClaimRequest) => void) | undefined;
   #witness: { readonly keeper: RecordKeeper; readonly stop: AbortController } | undefined;
-  #missedVoters: MissedVoterWatch | undefined;
   #formerCluster: FormerClusterWatch | undefined;
   #service: Service | undefined;
   readonly #flush = (): void => this.#flushCommands();
@@ -298,11 +296,10 @@ export class ConsensusClient implements Consensus {
   watchOtherClusters(isBlank: () => boolean): void {
     const service = this.#service;
     assert(service !== undefined, 'the node has started');
-    const setSuspended = (isSuspended: boolean): void => this.setSuspended(isSuspended);
-    const node = { isBlank, setSuspended, onEvent: this.#onEvent };
-    this.#missedVoters = new MissedVoterWatch(node);
     this.#formerCluster = new FormerClusterWatch({
-      ...node,
+      isBlank,
+      setSuspended: (isSuspended) => this.setSuspended(isSuspended),
+      onEvent: this.#onEvent,
       options: this.#options,
       appliedIndex: () => this.#appliedIndex,
       stop: async () => {
@@ -485,7 +482,6 @@ export class ConsensusClient implements Consensus {
     this.#isAlone = role === 'leader' && isOnly && this.#openChanges.size === 0;
     this.#status = status;
     this.#witness?.keeper.tick();
-    this.#missedVoters?.onStatus(status);
     if (!this.#isStopping) this.#formerCluster?.onStatus(status);
     service.onStatus?.();
     this.onStatus?.();

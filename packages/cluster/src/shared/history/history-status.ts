@@ -36,8 +36,6 @@ export interface ForeignPeer {
   readonly nodeId: NodeId;
   readonly id: string | undefined;
   readonly description: string;
-  /** Set for a voter that has never taken part in this history, which empty nodes began. */
-  readonly missedBootstrap?: true;
   /** Set if that peer has dialled this node as a member that has taken part in its history. */
   readonly hasMetThisNode?: true;
   /** @internal The committed identity of such a peer. */

@@ -3,8 +3,6 @@ import type { ConsensusOptions } from '../consensus-options.ts';
 import type { OnEvent } from '../log-note.ts';
 import type { PeerMessage } from '../wire/peer-message.ts';
 
-/** Before the first leader, an initial member's log holds at most the member list. */
-const EMPTY_INDEX_MAX = 1;
 /** An imported state starts in a ZooKeeper epoch after the first. */
 const IMPORTED_INDEX_MIN = 2 ** 32;
 
@@ -16,35 +14,30 @@ const IMPORTED_INDEX_MIN = 2 ** 32;
 export class FirstElection {
   /** By initial member; undefined until it has reported its commit index. */
   readonly #hasImport = new Map<NodeId, boolean | undefined>();
-  readonly #awaitsAll: boolean;
   readonly #onEvent: OnEvent;
   #loggedPeer: NodeId | undefined;
 
-  constructor(
-    options: Pick<ConsensusOptions, 'id' | 'members' | 'firstElection'>,
-    onEvent: OnEvent,
-  ) {
+  constructor(options: Pick<ConsensusOptions, 'id' | 'members'>, onEvent: OnEvent) {
     for (const { id, role } of options.members) {
       if (id !== options.id && role !== 'learner') this.#hasImport.set(id, undefined);
     }
-    this.#awaitsAll = options.firstElection === 'all';
     this.#onEvent = onEvent;
   }
 
   /** Call this for every message. @param lastIndex the end of this node's log */
   holdsBack(message: PeerMessage, lastIndex: LogIndex): boolean {
-    if (lastIndex > EMPTY_INDEX_MAX) return false;
+    if (lastIndex > 0) return false;
     if (message.type === 'Vitals' && this.#hasImport.has(message.from)) {
       this.#hasImport.set(message.from, message.vitals.commit >= IMPORTED_INDEX_MIN);
     }
     const isForEmpty =
-      (message.type === 'RequestPreVote' && message.lastIndex <= EMPTY_INDEX_MAX) ||
+      (message.type === 'RequestPreVote' && message.lastIndex === 0) ||
       (message.type === 'RequestPreVoteResponse' && message.granted);
     return isForEmpty && this.#awaitsPeer();
   }
 
   #awaitsPeer(): boolean {
-    const [peer] = [...this.#hasImport].find(([, hasImport]) => hasImport ?? this.#awaitsAll) ?? [];
+    const [peer] = [...this.#hasImport].find(([, hasImport]) => hasImport !== false) ?? [];
     if (peer === undefined) return false;
     if (peer !== this.#loggedPeer) {
       const text = `the first election waits for node ${peer}, which may have imported data`;
