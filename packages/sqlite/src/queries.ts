@@ -74,20 +74,13 @@ export interface Runner {
 export function localRunner(current: () => OpenReplica): Runner {
   return {
     read(method, sql, params, options, waiting) {
-      const { cluster, clock, machine } = current();
-      machine.cautions.onQuery(sql, params);
+      const { cluster, clock } = current();
       const answer = ({ reads }: OpenState): unknown =>
         reads.pacer.run(options.signal, () => reads.read(method, sql, params, options, clock));
       return cluster.read(answer, waiting);
     },
     needsCounters: (command) => counterUseOn(current(), classifyCommand(command)).needed.length > 0,
-    write(command, ...args) {
-      const replica = current();
-      const writing = writeWithCounters(replica, command, ...args);
-      if (command.kind === 'statements')
-        replica.machine.cautions.onWrite(command.statements, writing);
-      return writing;
-    },
+    write: (...args) => writeWithCounters(current(), ...args),
     transaction: (...args) => runNamed(current(), ...args),
     begin(...args) {
       const replica = current();

@@ -13,7 +13,7 @@ import type {
 /** A column's value. An integer is a bigint only if a number cannot hold it exactly. */
 export type SqlValue = null | number | bigint | string | Uint8Array;
 
-/** A parameter's value. A safe integer is bound as INTEGER, and a boolean as 0 or 1. */
+/** A parameter's value. As in `node:sqlite`, a number is a REAL, and a bigint or a boolean an INTEGER. */
 export type SqlInput = SqlValue | boolean;
 
 /** Values for `?`, or for `:name`, `@name` and `$name` by their names, with or without the prefix. */

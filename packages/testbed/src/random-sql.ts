@@ -152,7 +152,9 @@ const PRIMARY_CODES: Record<number, string> = { 1: 'ERROR', 19: 'CONSTRAINT', 20
 
 /** Such as CONSTRAINT, from the error of a driver or an SqlError. */
 function primaryCodeOf(error: unknown): string {
-  const { code, errcode } = error as { code?: string; errcode?: number };
+  const { code, errcode, cause } = error as { code?: string; errcode?: number; cause?: unknown };
+  // The refusal of FAIL, whose rows `PlainSqlite` undoes too.
+  if (code === 'SQL_REFUSED' && cause !== undefined) return primaryCodeOf(cause);
   const name = errcode ? PRIMARY_CODES[errcode & 0xff] : /^SQLITE_([A-Z]+)/.exec(code ?? '')?.[1];
   if (name === undefined) throw error;
   return name;
@@ -193,10 +195,9 @@ export class PlainSqlite {
   rows(sql: string, params: readonly unknown[] = []): unknown[][] {
     const statement = this.#database.prepare(sql);
     statement.setReadBigInts(true);
-    const values = params.map((value) =>
-      Number.isInteger(value) ? BigInt(value as number) : (value as SQLInputValue),
-    );
-    return statement.all(...values).map((row) => Object.values(row).map(simplified));
+    return statement
+      .all(...(params as SQLInputValue[]))
+      .map((row) => Object.values(row).map(simplified));
   }
 
   /** Queries that together return all of the contents. */

@@ -2,7 +2,6 @@ import { SqlError } from '../errors.ts';
 import { TIME_LIMITS } from '../limits.ts';
 import { toRunResult } from '../sql/rows.ts';
 import type { Migration, Queries, ResultSet, Row, SqlInput, Statement } from '../types.ts';
-import { warnOfIntegerDivision } from './division.ts';
 
 /** A database, its `stale` view or the result of its `with`. */
 export type Executor = Pick<Queries, 'execute' | 'executeBatch'>;
@@ -11,7 +10,6 @@ export type NamedMigration = Exclude<Migration, string>;
 
 /** The database checks the parameters' types. */
 export function statementOf(sql: string, params: readonly unknown[]): Statement {
-  warnOfIntegerDivision(sql, params);
   return { sql, params: params as readonly SqlInput[] };
 }
 

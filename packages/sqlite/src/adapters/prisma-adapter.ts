@@ -14,7 +14,6 @@ import {
   type PrismaResult,
   resultFor,
   type TimestampFormat,
-  withRealDivision,
 } from './prisma-values.ts';
 import { quoteName } from '../sql/values.ts';
 
@@ -104,7 +103,7 @@ async function run(
   const { sql, args, argTypes } = query;
   const runWith = (format: TimestampFormat): Promise<ResultSet> => {
     const params = args.map((value, at) => argumentOf(value, argTypes[at]?.scalarType, format));
-    return executor.execute(statementOf(withRealDivision(sql, argTypes), params));
+    return executor.execute(statementOf(sql, params));
   };
   if (typeof dates === 'string') return runWith(dates);
   if (!args.some((value, at) => isDate(value, argTypes[at]?.scalarType))) return runWith('iso8601');

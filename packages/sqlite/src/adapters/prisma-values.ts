@@ -1,6 +1,6 @@
 /** Converts values as Prisma's own SQLite adapters do, so that existing files keep their meaning. */
 import { types } from 'node:util';
-import { tokensOf } from '../sql/tokens.ts';
+import { fromInteger } from '../sql/values.ts';
 import type { ResultSet, SqlValue } from '../types.ts';
 
 export type TimestampFormat = 'iso8601' | 'unixepoch-ms';
@@ -89,23 +89,11 @@ export function argumentOf(
       : `${value.toISOString().slice(0, -1)}+00:00`;
   }
   if (type === 'bytes' && Array.isArray(value)) return Buffer.from(value as number[]);
+  if (typeof value === 'boolean') return Number(value);
   if (typeof value !== 'string') return value;
   if (type === 'datetime') return argumentOf(new Date(value), type, format);
   if (type === 'bytes') return Buffer.from(value, 'base64');
-  if (type === 'int' || type === 'bigint') return BigInt(value);
+  if (type === 'bigint') return BigInt(value);
+  if (type === 'int') return fromInteger(BigInt(value));
   return type === 'float' || type === 'decimal' ? Number(value) : value;
-}
-
-/** The database binds a whole number as INTEGER, with which a Decimal 5 divided by 2 would be 2. */
-export function withRealDivision(
-  sql: string,
-  argTypes: readonly { readonly scalarType: string }[],
-): string {
-  if (!sql.includes('/')) return sql;
-  const placeholders = [...tokensOf(sql)].filter(({ text }) => text === '?');
-  const reals = placeholders.filter((_, at) =>
-    /^(float|decimal)$/.test(argTypes[at]?.scalarType ?? ''),
-  );
-  const starts = [0, ...reals.map(({ start }) => start + 1)];
-  return starts.map((start, at) => sql.slice(start, reals[at]?.start)).join('(? + 0.0)');
 }

@@ -94,19 +94,11 @@ async function checkConstraints({ connection, table, report }: Subject): Promise
 
 async function checkValues({ connection, table, columns, report }: Subject): Promise<void> {
   const { resultBytesMax } = SQL_LIMITS;
-  const [TOO_LARGE, HAS_NUL] = [2, 1];
-  const faults = columns.map(quoteName).map(
-    (it) => `max(CASE WHEN octet_length(${it}) > ${resultBytesMax} THEN ${TOO_LARGE}
-      WHEN typeof(${it}) = 'text' AND instr(${it}, char(0)) THEN ${HAS_NUL} END)`,
-  );
-  const [found] = await connection.query(`SELECT ${faults.join()} FROM ${quoteName(table)}`);
-  for (const [at, column] of columns.map(quoteName).entries()) {
-    if (found![at] === TOO_LARGE) {
-      const effect = 'which no query can return: read it in parts with substr()';
-      report(`has a value of more than ${resultBytesMax} bytes in ${column}, ${effect}`);
-    } else if (found![at] === HAS_NUL) {
-      const effect = `at which queries end it: read it with CAST(${column} AS BLOB)`;
-      report(`has text with a NUL character in ${column}, ${effect}`);
-    }
+  const names = columns.map(quoteName);
+  const lengths = names.map((it) => `max(octet_length(${it}))`);
+  const [found] = await connection.query(`SELECT ${lengths.join()} FROM ${quoteName(table)}`);
+  for (const column of names.filter((_, at) => Number(found![at]) > resultBytesMax)) {
+    const effect = 'which no query can return: read it in parts with substr()';
+    report(`has a value of more than ${resultBytesMax} bytes in ${column}, ${effect}`);
   }
 }

@@ -31,10 +31,10 @@ export const isSql = (command: DatabaseCommand): command is Command =>
   command.kind !== 'announce' && command.kind !== 'import' && command.kind !== 'condition';
 
 /**
- * The state machine's version. 2 has the write lock, rehearsed transactions and timed commands, and
- * 3 the mode 'kept' of `countersPragma`.
+ * The state machine's version. 2 has the write lock, rehearsed transactions and timed commands,
+ * 3 the mode 'kept' of `countersPragma`, and 4 whole numbers that are bound as REAL.
  */
-export const VERSION = 3;
+export const VERSION = 4;
 export const TIMED_VERSION = 2;
 
 export function requiredVersion(command: DatabaseCommand): number {

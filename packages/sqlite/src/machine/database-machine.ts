@@ -14,7 +14,6 @@ import { OUTBOX } from '../outbox/format.ts';
 import { checkHasFunction } from '../sql/interpreter.ts';
 import type { LockState } from '../sql/write-lock.ts';
 import type { Outcome, Unstored } from '../sql/writer.ts';
-import { Cautions } from '../cautions.ts';
 import { Timing } from '../timing.ts';
 import type { Change, Transactions } from '../types.ts';
 import {
@@ -67,7 +66,6 @@ export class DatabaseMachine
   );
   readonly transactions: Transactions;
   readonly timing: Timing;
-  readonly cautions: Cautions;
   /** The time of the latest entry. */
   lastEntryMs = 0;
   #committedAtMs = 0;
@@ -85,7 +83,6 @@ export class DatabaseMachine
   constructor(transactions: Transactions, timing = new Timing()) {
     super();
     this.timing = timing;
-    this.cautions = new Cautions(timing.log, () => this.state?.reader);
     this.setMaxListeners(0);
     this.transactions = transactions;
   }

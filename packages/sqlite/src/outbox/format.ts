@@ -40,7 +40,7 @@ export const LAST_POSITION = `SELECT max(position) FROM ${OUTBOX} WHERE queue = 
 const INSERT = `INSERT INTO ${OUTBOX} (queue, position, id, format, put_ms, options, value)
   VALUES (?, ?, ?, ?, ?, ?, ?)`;
 
-/** With JSON's escapes, because SQLite's text holds no NUL or lone surrogate. */
+/** With JSON's escapes, because SQLite's text holds no lone surrogate, and may be cut at a NUL. */
 export const encodeQueue = (name: string): string => JSON.stringify(name).slice(1, -1);
 export const decodeQueue = (stored: string): string => JSON.parse(`"${stored}"`) as string;
 

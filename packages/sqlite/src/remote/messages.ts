@@ -39,7 +39,7 @@ export interface Begun {
 export type Request =
   | ReadRequest
   | SessionRequest
-  /** The bytes are those of `commandCodec`. */
+  /** The bytes are those of `callCodec`. */
   | {
       readonly type: 'write';
       readonly command: Uint8Array;

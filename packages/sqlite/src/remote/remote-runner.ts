@@ -5,12 +5,7 @@ import type { Placement } from '../open-replica.ts';
 import { type Outbox, sessionWithPuts } from '../outbox/puts.ts';
 import type { Runner } from '../queries.ts';
 import { classify } from '../sql/classify.ts';
-import {
-  classifyCommand,
-  type Command,
-  commandCodec,
-  transactionCommand,
-} from '../sql/commands.ts';
+import { classifyCommand, type Command, callCodec, transactionCommand } from '../sql/commands.ts';
 import { counterUseOf } from '../sql/counter-uses.ts';
 import type { Caller, Counters } from '../sql/counters.ts';
 import { valuesFor } from '../sql/parameters.ts';
@@ -80,7 +75,7 @@ export class RemoteRunner implements Runner {
     const limits = this.#limitsOf(options);
     const request = {
       type: 'write',
-      command: commandCodec.encode(command),
+      command: callCodec.encode(command),
       limits,
       counters,
     } as const;

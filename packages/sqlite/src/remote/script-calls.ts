@@ -11,7 +11,7 @@ import {
   argumentsCodec,
   batchCommand,
   type Command,
-  commandCodec,
+  callCodec,
   migrateCommand,
   scriptCommand,
 } from '../sql/commands.ts';
@@ -66,7 +66,7 @@ export class ScriptCalls {
       case 'execute':
         return this.#read(request, call);
       case 'write': {
-        const command = commandCodec.decode(request.command);
+        const command = callCodec.decode(request.command);
         return this.#replyToWrite(
           call,
           await this.#write(command, { ...request.limits, withdrawn: signal }, request.counters),
@@ -103,7 +103,6 @@ export class ScriptCalls {
   async #read(request: ReadRequest, call: IncomingCall): Promise<void> {
     const { sql, params } = unbound(request);
     if (!classify(sql).isQuery) throw badArgument('the statement is not a query: use run()');
-    this.#replica.machine.cautions.onQuery(sql, params);
     // The reads of one barrier run together, so each result must count before the next is built.
     const answer = ({ reads }: OpenState): boolean | Promise<boolean> => {
       if (!call.hasRoom) return false;
@@ -134,9 +133,7 @@ export class ScriptCalls {
     switch (command.kind) {
       case 'statements': {
         const batch = batchCommand(command.statements.map(unbound));
-        const writing = writeWithCounters(replica, batch, limits, counters);
-        replica.machine.cautions.onWrite(batch.statements, writing);
-        return writing;
+        return writeWithCounters(replica, batch, limits, counters);
       }
       case 'script':
         return writeWithCounters(replica, scriptCommand(command.sql), limits, counters);

@@ -70,7 +70,7 @@ export class Merge {
   async #create(): Promise<RestoredTable> {
     const { name, columns, definitions, sequence } = this.#saved;
     await this.#tx.run(definitions[0]!);
-    if (sequence !== undefined) {
+    if (sequence !== null) {
       await this.#tx.run('INSERT INTO sqlite_sequence VALUES (?, ?)', name, sequence);
     }
     const isIndex = (sql: string): boolean => /^CREATE (?:UNIQUE )?INDEX/.test(sql);

@@ -3,7 +3,7 @@ import type { Connection } from '../sql/connection.ts';
 import { badArgument } from '../sql/parameters.ts';
 import { isReserved } from '../sql/refusals.ts';
 import { Schema } from '../sql/schema.ts';
-import { quoteName } from '../sql/values.ts';
+import { asInteger, quoteName } from '../sql/values.ts';
 import type { SqlValue, Statement } from '../types.ts';
 
 /** One write of the copy, which is small so that the application's writes pass in between. */
@@ -19,8 +19,8 @@ export interface SavedTable {
   readonly rowid: string | undefined;
   /** The CREATE statements of the table, and then of its indexes and triggers. */
   readonly definitions: readonly string[];
-  /** The AUTOINCREMENT counter. */
-  readonly sequence: SqlValue | undefined;
+  /** The AUTOINCREMENT counter, or null. */
+  readonly sequence: SqlValue;
 }
 
 export const COLUMNS = 'SELECT name FROM pragma_table_info(?)';
@@ -49,7 +49,7 @@ export function describeTable(file: Connection, wanted: string): SavedTable {
         'delete it from a copy of the file',
     );
   }
-  const sequence = schema.has('sqlite_sequence') ? list(SEQUENCE)[0] : undefined;
+  const sequence = schema.has('sqlite_sequence') ? asInteger(list(SEQUENCE)[0] ?? null) : null;
   return { name, columns: list(COLUMNS), key, rowid, definitions: list(DEFINITIONS), sequence };
 }
 
@@ -58,8 +58,8 @@ export const fieldsOf = ({ columns, rowid }: SavedTable): readonly string[] =>
   rowid === undefined ? columns : [...columns, rowid];
 
 /**
- * Yields the batches that copy the rows into `target`. The casts keep what a parameter would lose: a
- * REAL that is a whole number, and text that has a NUL or is not valid UTF-8.
+ * Yields the batches that copy the rows into `target`. Text travels as bytes, because it need not
+ * be valid UTF-8.
  */
 export function* copyingBatches(
   file: Connection,
@@ -76,7 +76,7 @@ export function* copyingBatches(
   let bytes = 0;
   for (const row of native.iterate()) {
     const params = fields.map((_, at) => row[2 * at + 1]!);
-    const values = fields.map((_, at) => CASTS[row[2 * at] as string] ?? '?');
+    const values = fields.map((_, at) => (row[2 * at] === 'text' ? 'CAST(? AS TEXT)' : '?'));
     const sql = `INSERT INTO ${target} VALUES (${values.join()})`;
     const size = params.reduce<number>((sum, it) => sum + sizeOf(it), sql.length);
     if (batch.length === BATCH.rows || (bytes > 0 && bytes + size > BATCH.bytes)) {
@@ -88,11 +88,6 @@ export function* copyingBatches(
   }
   if (batch.length > 0) yield batch;
 }
-
-const CASTS: Readonly<Record<string, string>> = {
-  real: 'CAST(? AS REAL)',
-  text: 'CAST(? AS TEXT)',
-};
 
 const sizeOf = (value: SqlValue): number =>
   9 + ((value as { length?: number } | null)?.length ?? 0);

@@ -17,14 +17,16 @@
  * Format 2 and the kinds from 6 need version 2 of the state machine.
  *
  * A seed has 16 bytes. Bytes are a length u32 and the contents; text is its bytes in UTF-8. A value
- * is a tag u8 and then nothing (0, NULL), an f64 (1), an i64 (2), text (3) or bytes (4).
+ * is a tag u8 and then nothing (0, NULL), an f64 (1 and 5), an i64 (2), text (3) or bytes (4).
+ * An f64 is a REAL, except that a safe integer with the tag 1 is an INTEGER. The tag 5 needs version 4.
  */
 import type { Codec } from '@bellwether/cluster';
 import type { SqlValue } from '../types.ts';
+import { asInteger } from './values.ts';
 
 export interface BoundStatement {
   readonly sql: string;
-  /** One for each placeholder. */
+  /** One for each placeholder. A number is a REAL, and a bigint an INTEGER. */
   readonly values: readonly SqlValue[];
 }
 
@@ -84,16 +86,26 @@ const KIND = {
   part: 7,
   lock: 8,
 } as const;
-const TAG = { null: 0, number: 1, bigint: 2, text: 3, bytes: 4 } as const;
+const TAG = { null: 0, number: 1, bigint: 2, text: 3, bytes: 4, wholeReal: 5 } as const;
 
-export const commandCodec: Codec<Command> = {
+/** In the log, a whole number has a tag of its own. The calls of scripts have one for all numbers. */
+type Use = 'log' | 'call';
+
+const codecFor = (use: Use): Codec<Command> => ({
   encode(command) {
     const buffer = Buffer.allocUnsafe(encodedBytes(command));
-    writeCommand(new Output(buffer), command);
+    writeCommand(new Output(buffer, use), command);
     return buffer;
   },
-  decode: (bytes) => readCommand(new Input(bytes)),
-};
+  decode: (bytes) => readCommand(new Input(bytes, use)),
+});
+
+export const commandCodec = codecFor('log');
+/** Replicas of every release read it. */
+export const callCodec = codecFor('call');
+
+export const hasWholeReal = ({ values }: BoundStatement): boolean =>
+  values.some(Number.isSafeInteger);
 
 export function encodedBytes(command: Command): number {
   const output = new Output(undefined);
@@ -156,7 +168,10 @@ export function stepMeter(): (step: BoundStatement) => number {
 }
 
 function writeValue(output: Output, value: SqlValue): Output {
-  if (typeof value === 'number') return output.u8(TAG.number).f64(value);
+  if (typeof value === 'number') {
+    const isWhole = output.use === 'log' && Number.isSafeInteger(value);
+    return output.u8(isWhole ? TAG.wholeReal : TAG.number).f64(value);
+  }
   if (typeof value === 'string') return output.u8(TAG.text).text(value);
   if (typeof value === 'bigint') return output.u8(TAG.bigint).i64(value);
   return value === null ? output.u8(TAG.null) : output.u8(TAG.bytes).bytes(value);
@@ -221,7 +236,8 @@ const readStatement = (input: Input): BoundStatement => ({
 
 function readValue(input: Input): SqlValue {
   const tag = input.u8();
-  if (tag === TAG.number) return input.f64();
+  if (tag === TAG.wholeReal) return input.f64();
+  if (tag === TAG.number) return input.use === 'log' ? asInteger(input.f64()) : input.f64();
   if (tag === TAG.text) return input.text();
   if (tag === TAG.null) return null;
   if (tag === TAG.bigint) return input.i64();
@@ -235,9 +251,11 @@ const unknown = (field: string, value: number): Error =>
 /** Without a buffer, it only measures. */
 class Output {
   offset = 0;
+  readonly use: Use;
   readonly #buffer: Buffer | undefined;
 
-  constructor(buffer: Buffer | undefined) {
+  constructor(buffer: Buffer | undefined, use: Use = 'log') {
+    this.use = use;
     this.#buffer = buffer;
   }
 
@@ -282,10 +300,12 @@ class Output {
 }
 
 class Input {
+  readonly use: Use;
   readonly #buffer: Buffer;
   #offset = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, use: Use) {
+    this.use = use;
     this.#buffer = Buffer.isBuffer(bytes)
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -11,13 +11,14 @@ import {
   type Command,
   type CommandOf,
   encodedBytes,
+  hasWholeReal,
   SEED_BYTES,
 } from './command-codec.ts';
 import { atStatement, refused } from './failures.ts';
 import { badArgument, valuesFor, wellFormed } from './parameters.ts';
 import { classifyScript } from './script.ts';
 
-export { type Command, commandCodec } from './command-codec.ts';
+export { callCodec, type Command, commandCodec } from './command-codec.ts';
 
 export const argumentsCodec = valueCodec<readonly unknown[]>();
 
@@ -73,8 +74,12 @@ export function transactionCommand(
   return withinLimit({ kind: 'transaction', seed: newSeed(), name, args: bytes });
 }
 
-/** The first version of the state machine that accepts the command's SQL. */
+/** The first version of the state machine whose log can hold a whole number as a REAL. */
+export const REAL_VERSION = 4;
+
+/** The first version of the state machine that accepts the command's SQL and its values. */
 export function sqlVersionOf(command: Command): number {
+  if ('statements' in command && command.statements.some(hasWholeReal)) return REAL_VERSION;
   // A transaction's steps may be savepoints, and only its pragmas can need more than version 2.
   const statements =
     command.kind === 'replay' || command.kind === 'part'

@@ -9,7 +9,7 @@ import {
   type SqlFunction,
 } from './driver.ts';
 import { translate } from './failures.ts';
-import { fromNative, toNative } from './values.ts';
+import { asInteger, fromNative, untilNul } from './values.ts';
 
 /** The settings in which the drivers' defaults could differ. Both refuse double-quoted strings. */
 const SETTINGS = `
@@ -19,7 +19,7 @@ const SETTINGS = `
   PRAGMA trusted_schema = ON;
   PRAGMA cache_size = -${SQL_LIMITS.pageCacheBytes / 1024};`;
 
-const UNLIMITED = { convert: (row: SqlValue[]) => row.map(fromNative) };
+const UNLIMITED = { convert: (row: SqlValue[]) => row.map((it) => untilNul(fromNative(it))) };
 
 /** Opens an SQLite file, or ':memory:', with the same behaviour for both drivers. */
 export function openConnection(file: string, options: { readOnly?: boolean } = {}): Connection {
@@ -77,7 +77,7 @@ export class Connection {
     }
   }
 
-  /** Runs one statement, and returns its rows. */
+  /** Runs one statement, and returns its rows. A whole number is bound as an INTEGER. */
   query(sql: string, ...values: SqlValue[]): SqlValue[][] {
     return this.compile(sql)(...values);
   }
@@ -87,7 +87,7 @@ export class Connection {
     const { native, returnsRows } = this.prepare(sql);
     return (...values) => {
       try {
-        const args = values.map(toNative);
+        const args = values.map(asInteger);
         if (returnsRows) return readRows(native, args, UNLIMITED);
         native.run(...args);
         return [];

@@ -3,6 +3,7 @@ import type { Classified } from './classify.ts';
 import type { Connection } from './connection.ts';
 import { explain, isPlainInsert } from './costs.ts';
 import { type Counter, COUNTER_FUNCTIONS, countersCalledIn } from './counters.ts';
+import { SeveralRows, severalRowsRefused } from './several-rows.ts';
 import { DML_VERBS, findOutside } from './syntax.ts';
 import { fold, hasWord, keyAt, type Tokens, tokensOf } from './tokens.ts';
 
@@ -20,11 +21,17 @@ export class SchemaCounters {
   readonly #withTriggers = new Set<string>();
   readonly #readsOfTriggers = new Map<string, readonly Counter[]>();
   readonly #reads = new WeakMap<Classified, readonly Counter[]>();
+  readonly #severalRows = new SeveralRows();
+  /** The triggers that `SeveralRows` refuses, and one of them for each statement that fires any. */
+  readonly #refusedTriggers = new Set<string>();
+  readonly #refusedTriggerOf = new WeakMap<Classified, string>();
   readonly #hasReads: boolean = false;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    for (const [type, name, table, sql] of connection.query(DEFINITIONS) as Definition[]) {
+    const definitions = connection.query(DEFINITIONS) as Definition[];
+    for (const [type, name, , sql] of definitions) this.#severalRows.add(type, name, sql);
+    for (const [type, name, table, sql] of definitions) {
       if (type === 'view' || /\b(?:without|ignore)\b/i.test(sql))
         this.#unusualTables.add(fold(table));
       if (type === 'trigger') this.#withTriggers.add(fold(table));
@@ -33,7 +40,8 @@ export class SchemaCounters {
       const isTrigger = type === 'trigger';
       const reads = isTrigger ? this.#readsOfTrigger(tokens, table) : countersCalledIn(tokens);
       if (isTrigger) this.#readsOfTriggers.set(name, reads);
-      this.#hasReads ||= reads.length > 0;
+      if (isTrigger && this.#severalRows.readsRowidInBody(tokens)) this.#refusedTriggers.add(name);
+      this.#hasReads ||= reads.length > 0 || this.#refusedTriggers.size > 0;
     }
   }
 
@@ -42,6 +50,11 @@ export class SchemaCounters {
     let reads = this.#reads.get(statement);
     if (reads === undefined) this.#reads.set(statement, (reads = this.#compiledReads(statement)));
     return reads;
+  }
+
+  /** For a statement whose `readsOf` has the rowid. */
+  refusalOf(statement: Classified): Error | undefined {
+    return refusalOf(statement, this.#severalRows, this.#refusedTriggerOf.get(statement));
   }
 
   alwaysInserts({ inserts, targets }: Classified): boolean {
@@ -78,13 +91,23 @@ export class SchemaCounters {
     for (const [, opcode, , , , operand] of explain(this.#connection, statement) ?? []) {
       const text = String(operand);
       if (opcode === 'Init' && text.startsWith(TRIGGER_LABEL)) {
-        ofTrigger = this.#readsOfTriggers.get(text.slice(TRIGGER_LABEL.length));
+        const trigger = text.slice(TRIGGER_LABEL.length);
+        ofTrigger = this.#readsOfTriggers.get(trigger);
+        if (this.#refusedTriggers.has(trigger)) {
+          this.#refusedTriggerOf.set(statement, trigger);
+          reads.add('rowid');
+        }
       }
       const counter = opcode === 'Function' && COUNTER_FUNCTIONS.get(text.replace('(0)', ''));
       if (counter && ofTrigger?.includes(counter) !== false) reads.add(counter);
     }
     return [...reads];
   }
+}
+
+function refusalOf(statement: Classified, rows = new SeveralRows(), trigger?: string) {
+  const isRefused = trigger !== undefined || rows.readsRowid([...tokensOf(statement.sql)]);
+  return isRefused ? severalRowsRefused(trigger) : undefined;
 }
 
 /** False for a definition, which only stores its calls. */
@@ -100,6 +123,8 @@ export interface CounterUse {
   readonly wanted: readonly Counter[];
   /** Whether it needs the mode 'kept' of `countersPragma`. */
   readonly mustKeep: boolean;
+  /** Set if the write must not be proposed. */
+  readonly refusal?: Error | undefined;
 }
 
 const UNUSED: CounterUse = { needed: NONE, wanted: NONE, mustKeep: false };
@@ -114,8 +139,11 @@ export function counterUseOf(
   const [needed, wanted] = [new Set<Counter>(), new Set<Counter>()];
   const set = { rowid: 'never', changes: 'never' };
   let mustKeep = false;
+  let refusal: Error | undefined;
   for (const statement of statements.slice(0, statements.findLastIndex(evaluates) + 1)) {
     for (const counter of readsOf(statement)) {
+      if (counter === 'rowid')
+        refusal ??= schema ? schema.refusalOf(statement) : refusalOf(statement);
       mustKeep ||= counter === 'changes' && schema?.mayResetChanges(statement) !== false;
       if (set[counter] !== 'always') wanted.add(counter);
       if (set[counter] === 'never' && evaluates(statement)) needed.add(counter);
@@ -124,7 +152,7 @@ export function counterUseOf(
     if (statement.inserts === 'never' || set.rowid === 'always') continue;
     set.rowid = schema?.alwaysInserts(statement) === true ? 'always' : 'maybe';
   }
-  return { needed: [...needed], wanted: [...wanted], mustKeep };
+  return { needed: [...needed], wanted: [...wanted], mustKeep, refusal };
 }
 
 /** For replicas that cannot keep `changes()`: they agree on it only if it starts at 0. */

@@ -1,5 +1,5 @@
 /** Executes users' statements on the writer's connection. The writer owns the transactions. */
-import { SqlError } from '../errors.ts';
+import { isSqlError, SqlError } from '../errors.ts';
 import type { ResultSet, SqlValue } from '../types.ts';
 import { SqlCache } from './cache.ts';
 import { checkInWrite, type Classified, classify, classifyQuery } from './classify.ts';
@@ -14,7 +14,7 @@ import {
   withTotalFrom,
 } from './counters.ts';
 import type { NativeStatement, Prepared } from './driver.ts';
-import { Postponed, refused, translate } from './failures.ts';
+import { PartialWrite, Postponed, refused, translate } from './failures.ts';
 import { DeterministicFunctions, type Inputs } from './functions.ts';
 import {
   defineGuardFunctions,
@@ -28,7 +28,7 @@ import { RecursionLimit } from './recursion.ts';
 import { USE_QUERY } from './refusals.ts';
 import { columnsOf, readResult, ResultBudget } from './rows.ts';
 import { editSchema } from './schema-edits.ts';
-import { Schema, type Table } from './schema.ts';
+import { MAY_FAIL, Schema, type Table } from './schema.ts';
 import {
   actionMissing,
   addDeleteActions,
@@ -342,17 +342,12 @@ export class Executor {
   #modify(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
     // A trigger can change rows even if its statement changes none.
     const totalBefore = plan.hasTriggers ? this.#readCounters()[2] : undefined;
-    const { native, returnsRows } = this.#prepared(plan);
     const hasInserted = plan.watchInsert?.();
     let result: ResultSet;
-    if (returnsRows) {
-      const returned = this.#read(plan, args, budget);
-      const [changes, rowid] = this.#readCounters();
-      result = { ...returned, changes: Number(changes), lastInsertRowid: fromInteger(rowid) };
-    } else {
-      const { changes, lastInsertRowid } = native.run(...args);
-      const rowid = fromInteger(lastInsertRowid);
-      result = { changes: Number(changes), lastInsertRowid: rowid, columns: NO_COLUMNS, rows: [] };
+    try {
+      result = this.#change(plan, args, budget);
+    } catch (error) {
+      throw this.#failureOf(plan, translate(error), totalBefore);
     }
     for (const check of plan.rowidChecks) check();
     this.counters.changes = result.changes;
@@ -363,6 +358,27 @@ export class Executor {
     this.#uncommittedRows += rows;
     if (rows > 0) this.changed.push(plan.tables);
     return result;
+  }
+
+  #change(plan: Plan, args: readonly unknown[], budget: ResultBudget): ResultSet {
+    const { native, returnsRows } = this.#prepared(plan);
+    if (returnsRows) {
+      const returned = this.#read(plan, args, budget);
+      const [changes, rowid] = this.#readCounters();
+      return { ...returned, changes: Number(changes), lastInsertRowid: fromInteger(rowid) };
+    }
+    const { changes, lastInsertRowid } = native.run(...args);
+    const rowid = fromInteger(lastInsertRowid);
+    return { changes: Number(changes), lastInsertRowid: rowid, columns: NO_COLUMNS, rows: [] };
+  }
+
+  /** Only FAIL leaves `changes()` above 0. The total also counts what triggers did before an ABORT. */
+  #failureOf({ statement }: Plan, error: unknown, totalBefore: bigint | undefined): unknown {
+    if (!isSqlError(error, 'SQLITE_CONSTRAINT') || !this.#connection.inTransaction) return error;
+    const [changes, , total] = this.#readCounters();
+    const mayFail = (): boolean => this.currentSchema().mayFail || MAY_FAIL.test(statement.sql);
+    const hasKept = changes > 0 || (total > (totalBefore ?? total) && mayFail());
+    return hasKept ? new PartialWrite(error) : error;
   }
 
   #readCounters(): [changes: bigint, lastRowid: bigint, totalChanges: bigint] {

@@ -100,6 +100,21 @@ export function refused(what: string, remedy: string): SqlError {
   return new SqlError('SQL_REFUSED', `${what} is refused: ${remedy}`);
 }
 
+/** Stands for the error of a statement whose earlier changes SQLite has kept. They are undone. */
+export class PartialWrite extends SqlError {
+  declare readonly cause: SqlError;
+
+  constructor(cause: SqlError) {
+    const remedy = 'use ABORT or IGNORE, or one statement for each row';
+    const fault = 'keeping a part of a statement, as FAIL does, is refused, so nothing has changed';
+    super('SQL_REFUSED', `${cause.message}; ${fault}: ${remedy}`, { cause });
+  }
+}
+
+/** The error as every version of the state machine has it. */
+export const asApplied = <T>(error: T): T | SqlError =>
+  error instanceof PartialWrite ? error.cause : error;
+
 /** More than one, because some may have been closed since the failure. */
 const DESCRIPTORS_TRIED = 16;
 

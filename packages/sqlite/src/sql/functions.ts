@@ -15,7 +15,7 @@ import {
   localFunctionRefused,
 } from './refusals.ts';
 import { fold } from './tokens.ts';
-import { fromNative, INTEGER_MAX } from './values.ts';
+import { INTEGER_MAX, untilNul } from './values.ts';
 
 /** Everything besides the database that a command's result may depend on. */
 export interface Inputs {
@@ -192,7 +192,7 @@ const readsClock = (word: string): boolean =>
 function wordOf(value: SqlValue): string {
   if (typeof value === 'string' && value.charCodeAt(0) < FIRST_LETTER) return '';
   const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
-  return typeof text === 'string' ? fold(fromNative(text) as string) : '';
+  return typeof text === 'string' ? fold(untilNul(text)) : '';
 }
 
 /** SQLite has the same rule: such a value would differ when it is computed again. */

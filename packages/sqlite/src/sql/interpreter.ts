@@ -1,20 +1,21 @@
 /** What each kind of write does. The writer surrounds it with an SQLite transaction. */
 import { isSqlError, SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
-import type { ResultSet, Transactions } from '../types.ts';
+import type { ResultSet, SqlValue, Transactions } from '../types.ts';
 import type { BoundStatement, CommandOf, WriteCommand } from './command-codec.ts';
 import { argumentsCodec } from './commands.ts';
 import type { Connection } from './connection.ts';
 import type { Executor } from './executor.ts';
-import { atStatement, refused } from './failures.ts';
+import { asApplied, atStatement, refused } from './failures.ts';
 import type { Meta } from './meta.ts';
 import { isApplied, recordMigration } from './migrations.ts';
-import { parametersOf, valuesFor } from './parameters.ts';
+import { badArgument, parametersOf, valuesFor } from './parameters.ts';
 import { storePart, takeSteps } from './parts.ts';
 import { ResultBudget } from './rows.ts';
 import { classifyScript, type ScriptStatement } from './script.ts';
 import { isSavepoint, type StepRunner } from './steps.ts';
 import { runFunction, type RunStatement, TransactionEnded } from './transaction.ts';
+import { asInteger, untilNul } from './values.ts';
 
 export interface Work {
   /** Whether it may share an SQLite transaction with other commands. It may then run twice. */
@@ -151,21 +152,22 @@ export class Interpreter {
     return { ...script, run };
   }
 
-  /** Version 1 logs the call of a function, and every replica runs it. */
+  /** Version 1 logs the call of a function. Every replica runs it, with that version's values. */
   #functionWork({ name, args }: CommandOf<'transaction'>, timeMs: number): Work {
     checkHasFunction(this.#transactions, name);
     const call = { name, body: this.#transactions[name]!, args: argumentsCodec.decode(args) };
     const runStatement: RunStatement = (mode, sql, params) => {
       const plan = this.#guarded(() => this.#executor.plan(sql));
       if (plan.statement.version > 1) throw refused('this statement', 'upgrade all replicas');
-      const values = valuesFor(plan.statement.placeholders, parametersOf(params));
+      const values = valuesFor(plan.statement.placeholders, parametersOf(params)).map(inVersion1);
       const budget = new ResultBudget();
-      return this.#guarded(() => {
+      const result = this.#guarded(() => {
         if (plan.statement.isQuery) return this.#executor[mode](plan, values, budget);
-        const result = this.#steps.atomically(() => this.#executor.execute(plan, values, budget));
-        this.#meta.recordResult(result);
-        return result;
+        const written = this.#steps.atomically(() => this.#executor.execute(plan, values, budget));
+        this.#meta.recordResult(written);
+        return written;
       });
+      return { ...result, rows: result.rows.map((row) => row.map(untilNul)) };
     };
     return { run: () => runFunction(call, timeMs, runStatement) };
   }
@@ -175,7 +177,7 @@ export class Interpreter {
       return action();
     } catch (cause) {
       // OR ROLLBACK and RAISE(ROLLBACK) end the transaction.
-      if (isSqlError(cause) && this.#connection.inTransaction) throw cause;
+      if (isSqlError(cause) && this.#connection.inTransaction) throw asApplied(cause);
       throw new TransactionEnded('the transaction has ended', { cause });
     }
   }
@@ -189,6 +191,11 @@ export class Interpreter {
       `FOREIGN KEY constraint failed: a row of ${violation[0]} has no parent in ${violation[1]}`,
     );
   }
+}
+
+function inVersion1(value: SqlValue, at: number): SqlValue {
+  if (untilNul(value) === value) return asInteger(value);
+  throw badArgument(`parameter ${at + 1} contains a NUL character: remove it, or pass a Buffer`);
 }
 
 export function checkHasFunction(transactions: Transactions, name: string): void {

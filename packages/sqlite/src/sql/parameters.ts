@@ -5,7 +5,6 @@ import { SqlError } from '../errors.ts';
 import { SQL_LIMITS } from '../limits.ts';
 import type { SqlArguments, SqlParameters, SqlValue } from '../types.ts';
 import { keyAt, type Tokens } from './tokens.ts';
-import { toNative } from './values.ts';
 
 export interface Placeholders {
   readonly count: number;
@@ -94,10 +93,10 @@ function namedValue(params: Readonly<Record<string, unknown>>, name: string): un
 
 function checkedValue(value: unknown, label: number | string): SqlValue {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
-  if (typeof value === 'string' && !value.includes('\0')) return wellFormed(value);
+  if (typeof value === 'string') return wellFormed(value);
   if (value === null) return value;
   if (types.isUint8Array(value)) return copyOf(value);
-  if (typeof value === 'boolean') return value ? 1 : 0;
+  if (typeof value === 'boolean') return value ? 1n : 0n;
   if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) return value;
   throw badArgument(`parameter ${label} ${problemOf(value)}`);
 }
@@ -113,16 +112,18 @@ function copyOf(bytes: Uint8Array): Uint8Array {
 function problemOf(value: unknown): string {
   if (value === undefined) return 'is undefined: pass null for NULL';
   if (typeof value === 'number') return 'is NaN, which SQLite cannot store: pass null for NULL';
-  if (typeof value === 'string') return 'contains a NUL character: remove it, or pass a Buffer';
   if (typeof value === 'bigint') return 'does not fit into 64 bits: pass it as a string';
   if (types.isDate(value)) return 'is a Date: pass its toISOString() or getTime()';
   return `is ${kindOf(value)}: pass null, a number, bigint, boolean, string or Uint8Array`;
 }
 
 /** The arguments for a driver's statement. */
-export function nativeArguments({ names }: Placeholders, values: readonly SqlValue[]): unknown[] {
-  if (names === undefined) return values.map(toNative);
+export function nativeArguments(
+  { names }: Placeholders,
+  values: readonly SqlValue[],
+): readonly unknown[] {
+  if (names === undefined) return values;
   const named = Object.create(null) as Record<string, SqlValue>;
-  for (const [at, name] of names.entries()) named[name] = toNative(values[at]!);
+  for (const [at, name] of names.entries()) named[name] = values[at]!;
   return [named];
 }

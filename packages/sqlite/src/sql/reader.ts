@@ -48,7 +48,6 @@ export class Reader {
   #costsVersion: unknown;
   #counters: SchemaCounters | undefined;
   #hasTimedViews: boolean | undefined;
-  #integerColumns: ReadonlySet<string> | undefined;
   #schemaGeneration: number;
 
   /** @param connection a read-only connection to the writer's file */
@@ -84,19 +83,6 @@ export class Reader {
     return (this.#hasTimedViews ??= this.#connection
       .query("SELECT sql FROM sqlite_schema WHERE type = 'view'")
       .some(([sql]) => mayReadClock([...tokensOf(sql as string)])));
-  }
-
-  /** The names, in lower case, of the columns that are integers in every table that has them. */
-  get integerColumns(): ReadonlySet<string> {
-    this.#followSchema();
-    return (this.#integerColumns ??= new Set(
-      this.#connection
-        .query(
-          `SELECT lower(c.name) FROM sqlite_schema t, pragma_table_xinfo(t.name) c
-          WHERE t.type = 'table' GROUP BY 1 HAVING min(c.type LIKE '%INT%')`,
-        )
-        .map(([name]) => name as string),
-    ));
   }
 
   /**
@@ -181,7 +167,6 @@ export class Reader {
     this.#schemaGeneration = this.#commits.schemaGeneration;
     this.#queries.clear();
     this.#costs = this.#schema = this.#counters = this.#hasTimedViews = undefined;
-    this.#integerColumns = undefined;
     // SQLite would not load the statistics of a later ANALYZE by itself.
     this.#connection.exec('PRAGMA writable_schema = RESET');
   }
@@ -232,8 +217,10 @@ function prepareQuery(connection: Connection, sql: string, schema: SchemaCounter
   return { native: connection.prepare(executable).native, placeholders, columns: undefined };
 }
 
-const argumentsFor = ({ placeholders }: Query, params: SqlParameters | undefined): unknown[] =>
-  nativeArguments(placeholders, valuesFor(placeholders, params));
+const argumentsFor = (
+  { placeholders }: Query,
+  params: SqlParameters | undefined,
+): readonly unknown[] => nativeArguments(placeholders, valuesFor(placeholders, params));
 
 export function unbound({ sql, values }: BoundStatement): Statement {
   const { names, isPositional } = classify(sql).placeholders;

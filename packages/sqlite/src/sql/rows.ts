@@ -5,7 +5,7 @@ import { MEMORY_LIMITS, SQL_LIMITS } from '../limits.ts';
 import { memoryBytesMax } from '../memory.ts';
 import type { ResultSet, Row, RunResult, SqlValue } from '../types.ts';
 import { type NativeStatement, readRows } from './driver.ts';
-import { fromNative } from './values.ts';
+import { fromNative, untilNul } from './values.ts';
 
 /** The size that counts for every value, in addition to its contents. */
 const VALUE_BYTES = 16;
@@ -27,11 +27,12 @@ export class ResultBudget {
   convert(row: SqlValue[]): SqlValue[] {
     for (let at = 0; at < row.length; at++) {
       if (Number.isInteger(row[at])) (this.wholeReals ??= new Set()).add(at);
-      const native = row[at] as SqlValue;
-      const value = (row[at] = fromNative(native));
-      if (typeof native === 'string' && value !== native) warnOfNul();
-      const hasLength = typeof value === 'string' || (typeof value === 'object' && value !== null);
-      this.#bytes += hasLength ? VALUE_BYTES + value.length : VALUE_BYTES;
+      const value = (row[at] = fromNative(row[at] as SqlValue));
+      // All versions must agree on whether a write exceeds the limit, and the first ones stop at a NUL.
+      const counted = this.#isLocal ? value : untilNul(value);
+      const hasLength =
+        typeof counted === 'string' || (typeof counted === 'object' && counted !== null);
+      this.#bytes += hasLength ? VALUE_BYTES + counted.length : VALUE_BYTES;
     }
     const { resultRowsMax, resultBytesMax } = SQL_LIMITS;
     if (++this.#rows <= resultRowsMax && this.#bytes <= resultBytesMax) return row;
@@ -111,17 +112,4 @@ function assignRowid(this: object, value: unknown): void {
 
 function plainCopy(this: object): object {
   return { ...this };
-}
-
-let hasWarnedOfNul = false;
-
-/** Warns once in a process. A parameter cannot contain a NUL, but SQL can make one, as from JSON. */
-function warnOfNul(): void {
-  if (hasWarnedOfNul) return;
-  hasWarnedOfNul = true;
-  process.emitWarning(
-    'a text in a result contains a NUL character, and is cut off there: select ' +
-      'CAST(... AS BLOB) to get all of it',
-    'DatabaseWarning',
-  );
 }

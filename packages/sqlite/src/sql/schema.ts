@@ -66,6 +66,8 @@ interface Entry {
 
 export const SHADOW_NAME =
   /^(.*)_(?:config|content|data|docsize|idx|node|parent|rowid|segdir|segments|stat)$/is;
+/** The conflict resolution FAIL, in any of its three places. */
+export const MAY_FAIL = /(?:\bor|\bconflict|\()\s*\bfail\b/i;
 export const ROWID_NAMES = ['rowid', '_rowid_', 'oid'];
 
 type Row = [database: Table['database'], type: string, tableName: string, sql: string];
@@ -95,6 +97,10 @@ export class Schema {
       if (entry.type === 'table' || entry.type === 'view') this.#add(entry, shadows);
     }
     for (const entry of this.#entries) this.#link(entry);
+  }
+
+  get mayFail(): boolean {
+    return this.#entries.some(({ sql }) => MAY_FAIL.test(sql));
   }
 
   find(name: string): Table | undefined {

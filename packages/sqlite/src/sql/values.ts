@@ -6,8 +6,8 @@ const SAFE_MIN = -SAFE_MAX;
 
 export const INTEGER_MAX = 2n ** 63n - 1n;
 
-/** Both drivers bind every number as REAL, so that `? / 2` or a TEXT column would show it. */
-export function toNative(value: SqlValue): SqlValue {
+/** The drivers bind every number as REAL. This makes a whole one an INTEGER. */
+export function asInteger(value: SqlValue): SqlValue {
   return Number.isSafeInteger(value) ? BigInt(value as number) : value;
 }
 
@@ -15,15 +15,17 @@ export function fromInteger(value: number | bigint): number | bigint {
   return value >= SAFE_MIN && value <= SAFE_MAX ? Number(value) : value;
 }
 
-/** Gives the same value for both drivers. Node.js 22 ends text at a NUL, as SQL's functions do. */
+/** Gives the same value for both drivers. */
 export function fromNative(value: SqlValue): SqlValue {
   if (typeof value === 'bigint') return fromInteger(value);
-  if (typeof value === 'string') {
-    const end = value.indexOf('\0');
-    return end < 0 ? value : value.slice(0, end);
-  }
-  if (typeof value === 'number' || value === null || Buffer.isBuffer(value)) return value;
+  if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value;
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+}
+
+/** A value as SQLite's parser and most of its functions see it: text ends at a NUL. */
+export function untilNul<Value extends SqlValue>(value: Value): Value {
+  const end = typeof value === 'string' ? value.indexOf('\0') : -1;
+  return end < 0 ? value : ((value as string).slice(0, end) as Value);
 }
 
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;

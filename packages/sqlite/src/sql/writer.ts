@@ -14,7 +14,7 @@ import type { Connection } from './connection.ts';
 import type { Counters } from './counters.ts';
 import { hashSlice, type Slice } from './digest.ts';
 import { Executor } from './executor.ts';
-import { Postponed } from './failures.ts';
+import { asApplied, Postponed } from './failures.ts';
 import type { Inputs } from './functions.ts';
 import { Interpreter, type Work } from './interpreter.ts';
 import { Meta } from './meta.ts';
@@ -254,7 +254,7 @@ export class Writer {
     if (!isResult) throw error;
     // A replica that has diverged must still agree on the lock. Only a transaction has dependants.
     if (id === index) this.#meta.lock = afterWrite(this.#meta.lock, id);
-    this.#meta.recordFailure(isSqlError(error) ? error.code : 'FUNCTION_FAILED');
+    this.#meta.recordFailure(isSqlError(error) ? asApplied(error).code : 'FUNCTION_FAILED');
     this.#index = index;
     return { ok: false, error: isSqlError(error) ? error : error.cause };
   }

@@ -59,13 +59,14 @@ export class Attempt {
   /**
    * Returns the step that must precede these, if they would otherwise read a wrong counter.
    *
-   * @throws as `pragmaFor`
+   * @throws SqlError SQL_REFUSED
    */
   countersStep(steps: readonly Step[], caller: Caller | undefined): Step | undefined {
     const own = this.draft.counters;
-    if (caller === undefined) return undefined;
     const statements = steps.filter((it) => !isSavepoint(it)).map(({ sql }) => classify(sql));
     let use = counterUseOn(this.#replica, statements);
+    if (use.refusal !== undefined) throw use.refusal;
+    if (caller === undefined) return undefined;
     if (use.mustKeep && this.#replica.cluster.lowestVersion < KEPT_VERSION)
       use = withoutKeeping(use);
     if (!use.mustKeep && use.wanted.every((counter) => counter in own)) return undefined;

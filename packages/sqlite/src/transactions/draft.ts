@@ -243,9 +243,8 @@ export function fingerprintOf(outcome: StepOutcome): string {
   return text.length < HASHED_FROM_CHARS ? text : hashOf(text);
 }
 
-/** No text contains a NUL. */
 function textOf(value: SqlValue): string {
-  if (typeof value === 'string') return `\0'${value}`;
+  if (typeof value === 'string') return `\0${value.length}'${value}`;
   return typeof value === 'object' && value !== null ? `\0x${hashOf(value)}` : `\0${value}`;
 }
 

@@ -1,6 +1,5 @@
 import { onceAborted, realTime } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
-import type { Cautions } from '../cautions.ts';
 import { isSqlError } from '../errors.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
 import type { Replica } from '../replica.ts';
@@ -22,7 +21,6 @@ export class LocalSession implements Session {
   readonly #attempt: Attempt;
   readonly #options: WriteOptions;
   readonly #caller: Caller | undefined;
-  readonly #cautions: Cautions;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
   readonly #limit: TimeLimit;
@@ -33,13 +31,11 @@ export class LocalSession implements Session {
     options: WriteOptions,
     chosenMs: number | undefined,
     { caller, hasWaitingWrites }: Beginner,
-    cautions: Cautions,
   ) {
     const { signal } = options;
     this.#attempt = attempt;
     this.#options = options;
     this.#caller = caller;
-    this.#cautions = cautions;
     attempt.signal = this.signal;
     this.#limit = new TimeLimit(
       {
@@ -65,7 +61,7 @@ export class LocalSession implements Session {
     const call = { options, beganMs: realTime.nowMs() };
     const attempt = await Attempt.begin(replica, replica.writes.newTurn(), call);
     const chosenMs = replica.machine.timing.transactionLimitMs(options);
-    return new LocalSession(attempt, options, chosenMs, beginner, replica.machine.cautions);
+    return new LocalSession(attempt, options, chosenMs, beginner);
   }
 
   get timeMs(): number {
@@ -79,7 +75,6 @@ export class LocalSession implements Session {
   async run(steps: readonly Step[]): Promise<ResultSet[]> {
     this.signal.throwIfAborted();
     for (const step of steps) this.#attempt.draft.reserve(step);
-    for (const step of steps) this.#cautions.onStatement(step);
     if (steps.some(switchesForeignKeysOff)) await this.#attempt.switchForeignKeysOff();
     const counters = this.#attempt.countersStep(steps, this.#caller);
     if (counters !== undefined) await this.#run([counters]);
@@ -87,7 +82,6 @@ export class LocalSession implements Session {
     const outcomes = steps.length > 1 ? await this.#runAtomically(kept) : await this.#run(kept);
     return outcomes.map((outcome, at) => {
       if (outcome.ok) return outcome.value;
-      if (steps.length === 1) this.#cautions.onFailed(steps[0]!.sql, outcome.error);
       throw atStatement(outcome.error, at);
     });
   }

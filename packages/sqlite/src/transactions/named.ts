@@ -1,7 +1,6 @@
 /* Runs a function of the `transactions` option on this replica, and logs only its SQL. */
 import { realTime } from '@bellwether/basics';
 import { isClusterError } from '@bellwether/cluster';
-import type { Cautions } from '../cautions.ts';
 import { isSqlError } from '../errors.ts';
 import { unknownFunction } from '../function-gate.ts';
 import { TRANSACTION_LIMITS } from '../limits.ts';
@@ -80,7 +79,7 @@ async function rehearse(
   attempt: Attempt,
   newCall: () => FunctionCall,
   caller: Caller | undefined,
-  { outbox, machine }: OpenReplica,
+  { outbox }: OpenReplica,
 ): Promise<Outcome> {
   /** The texts and positions of the statements that have been tried. */
   const tried = new Set<string | number>();
@@ -89,7 +88,7 @@ async function rehearse(
     try {
       return await attempt.rehearse((rehearsals, job) =>
         rehearsals.runBlocking(job, (run) => {
-          const statements = statementsOn(job.draft, tried, run, countersFor, machine.cautions);
+          const statements = statementsOn(job.draft, tried, run, countersFor);
           const unlimited = statementsWithLargeValues(statements);
           return outcomeOf(newCall(), job.draft, statementsWithPuts(unlimited, outbox));
         }),
@@ -121,12 +120,10 @@ function statementsOn(
   tried: ReadonlySet<string | number>,
   run: (step: Step, isTried: boolean) => StepOutcome,
   countersFor: (step: Step) => Step | undefined,
-  cautions: Cautions,
 ): RunStatement {
   return (mode, sql, args) => {
     const step = stepOf({ sql, params: parametersOf(args) }, mode);
     draft.reserve(step);
-    cautions.onStatement(step);
     const counters = countersFor(step);
     let outcome: StepOutcome;
     try {
@@ -137,7 +134,6 @@ function statementsOn(
       throw new TransactionEnded('the transaction has ended', { cause });
     }
     if (outcome.ok) return outcome.value;
-    cautions.onFailed(step.sql, outcome.error);
     throw outcome.error;
   };
 }

@@ -53,6 +53,7 @@ export function writeWithCounters(
   use = counterUseOn(replica, classifyCommand(command)),
 ): Promise<Outcome> {
   const { writes } = replica;
+  if (use.refusal !== undefined) return Promise.reject(use.refusal);
   const isUnused = use.wanted.length === 0 && !use.mustKeep;
   if (counters === undefined || isUnused) return writes.write(command, options);
   const [extended, at] = withPragma(command, pragmaFor(use, counters));

@@ -13,6 +13,7 @@ import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
 import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
+import { proposeToAll } from './older-members.ts';
 import { FULL_LOAD, type Review } from './review.ts';
 import { type Tried, Vetter } from './vetter.ts';
 
@@ -171,7 +172,7 @@ export class WriteQueue {
    */
   commit(turn: Turn, command: Command, call: Call, draft: Draft | undefined): Promise<Outcome> {
     this.#commitsInFlight += 1;
-    const proposed = this.#node.cluster.propose(command, this.optionsOf(call));
+    const proposed = proposeToAll(this.#node.cluster, command, this.optionsOf(call));
     const onAnswer = (outcome: Outcome | undefined): void => {
       this.#commitsInFlight -= 1;
       if (draft !== undefined) this.pending.delete(draft);
@@ -217,7 +218,7 @@ export class WriteQueue {
     this.#load += load;
     this.#writesInFlight += 1;
     this.#bytesInFlight += write.bytes;
-    return this.#node.cluster.propose(timed, this.optionsOf(call)).then(
+    return proposeToAll(this.#node.cluster, timed, this.optionsOf(call)).then(
       (outcome) => {
         const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
         this.#onApplied(load);

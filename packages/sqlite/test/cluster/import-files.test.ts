@@ -107,7 +107,6 @@ describe('the findings of an import', () => {
       'table "orphans" has 2 rows whose foreign key',
       'table "mismatched" has a foreign key mismatch',
       'table "lost" has a foreign key to the missing table "gone"',
-      'table "plain" has text with a NUL',
       'trigger "slugs" calls slug()',
       'trigger "slugs" calls regexp()',
       'trigger "quoted" has "changed"',

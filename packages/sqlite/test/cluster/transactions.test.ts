@@ -54,7 +54,7 @@ describe('an interactive transaction', () => {
     await tx.get("SELECT random(), sqlite_version(), datetime('now', 'localtime')");
     await tx.run("INSERT INTO notes (body) VALUES (hex(randomblob(8)) || datetime('subsec'))");
     await expect(tx.run('INSERT OR FAIL INTO notes VALUES (7, 0), (1, 0)')).rejects.toMatchObject(
-      code('SQLITE_CONSTRAINT_PRIMARYKEY'),
+      code('SQL_REFUSED'),
     );
     await tx.run('INSERT INTO notes (body) VALUES (last_insert_rowid()), (?)', Buffer.alloc(0));
     const seen = await bodiesOf(tx);

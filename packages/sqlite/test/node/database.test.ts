@@ -182,7 +182,7 @@ describe('groups of a ClusterHost', { timeout: 60_000 }, () => {
     expect(addOnThree).toHaveBeenCalledOnce();
     await three.stop();
     const upgraded = await start(3);
-    await expect.poll(() => db.cluster.lowestVersion).toBe(3);
+    await expect.poll(() => db.cluster.lowestVersion).toBe(4);
     expect(await db.transaction('clear')).toBe(1);
     expect(await countOf(upgraded)).toBe(0);
   });

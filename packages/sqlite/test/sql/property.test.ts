@@ -10,6 +10,7 @@ import {
   transactionCommand,
 } from '../../src/sql/commands.ts';
 import type { Gate } from '../../src/sql/executor.ts';
+import { asInteger } from '../../src/sql/values.ts';
 import type { Outcome } from '../../src/sql/writer.ts';
 import type { Statement, Transaction } from '../../src/types.ts';
 import { Replica, temporaryFile } from './replica.ts';
@@ -33,6 +34,16 @@ function caught(tx: Transaction, statements: Statement[]): unknown[] {
 function commandOf({ kind, statements }: Operation): Command {
   if (kind === 'script') return scriptCommand(statements.map(({ sql }) => sql).join(';\n'));
   return kind === 'caught' ? transactionCommand(kind, [statements]) : batchCommand(statements);
+}
+
+/** A function in the log has the values of version 1, where a whole number is an INTEGER. */
+function asApplied(operation: Operation): Operation {
+  if (operation.kind !== 'caught') return operation;
+  const statements = operation.statements.map(({ sql, params }) => ({
+    sql,
+    params: params?.map(asInteger),
+  }));
+  return { ...operation, statements };
 }
 
 /** Commits and ticks at random, and sometimes loses its run in a crash and applies it again. */
@@ -62,7 +73,7 @@ it.each(SEEDS)('agrees with plain SQLite, wherever runs end (seed %i)', (seed) =
     const label = operation.statements.map(({ sql }) => sql).join('; ');
     log.push(commandOf(operation));
     const outcome = steady.apply(log.at(-1)!);
-    expect(summaryOf(outcome), label).toEqual(plain.perform(operation));
+    expect(summaryOf(outcome), label).toEqual(plain.perform(asApplied(operation)));
     expect(applyUnsteadily(unsteady, log, random), label).toEqual(outcome);
     if (outcome.ok) successes++;
   }

@@ -1,14 +1,15 @@
 import * as fc from 'fast-check';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { commandCodec, statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
-import type * as Rows from '../../src/sql/rows.ts';
 import type { SqlArguments, SqlInput, SqlParameters } from '../../src/types.ts';
 import { codeOf, errorOf, Replica, temporaryFile } from './replica.ts';
 
 describe('values', () => {
   it.each<[SqlInput, string, unknown]>([
-    [1, 'integer', 1],
+    [1, 'real', 1],
+    [1n, 'integer', 1],
+    ['a\0b', 'text', 'a\0b'],
     [1.5, 'real', 1.5],
     [2 ** 53, 'real', 2 ** 53],
     [-Infinity, 'real', -Infinity],
@@ -31,7 +32,6 @@ describe('values', () => {
     [undefined, 'pass null'],
     [Number.NaN, 'NaN'],
     [new Date(0), 'toISOString'],
-    ['a\0b', 'NUL'],
     [2n ** 63n, '64 bits'],
     [new Float64Array(1), 'an object'],
   ])('refuses the parameter %o', (value, hint) => {
@@ -42,8 +42,8 @@ describe('values', () => {
     ]);
   });
 
-  it('returns text up to a NUL with either driver', () => {
-    expect(new Replica().run("SELECT 'a' || char(0) || 'b'").rows).toEqual([['a']]);
+  it('returns all of a text that has a NUL', () => {
+    expect(new Replica().run("SELECT 'a' || char(0) || 'b'").rows).toEqual([['a\0b']]);
   });
 
   it('returns a column named __proto__ as an ordinary property', () => {
@@ -129,16 +129,4 @@ describe('the command format', () => {
     expect(() => commandCodec.decode(bytes.subarray(0, -1))).toThrow('truncated');
     expect(() => commandCodec.decode(bytes.fill(3, 0, 1))).toThrow('unknown format 3');
   });
-});
-
-it('warns once of a text that is cut off at a NUL', async () => {
-  // A copy of the module, because an earlier test may have caused the warning.
-  const path = '../../src/sql/rows.ts?unwarned';
-  const { ResultBudget } = (await import(path)) as typeof Rows;
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  onTestFinished(() => warn.mockRestore());
-  new ResultBudget().convert(['a', 1n, Buffer.from([0])]);
-  expect(warn).not.toHaveBeenCalled();
-  expect(new ResultBudget().convert(['a\0b', 'c\0'])).toEqual(['a', 'c']);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('NUL'), 'DatabaseWarning']]);
 });

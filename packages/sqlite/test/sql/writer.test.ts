@@ -21,7 +21,8 @@ describe('a failed statement', () => {
 
   it.each([
     ['INSERT INTO t (u) VALUES (2), (1)', 'SQLITE_CONSTRAINT_UNIQUE'],
-    ['INSERT OR FAIL INTO t (u) VALUES (2), (1)', 'SQLITE_CONSTRAINT_UNIQUE'],
+    ['INSERT OR FAIL INTO t (u) VALUES (2), (1)', 'SQL_REFUSED'],
+    ['INSERT OR FAIL INTO t (u) VALUES (1), (2)', 'SQLITE_CONSTRAINT_UNIQUE'],
     ['INSERT OR ROLLBACK INTO t (u) VALUES (2), (1)', 'SQLITE_CONSTRAINT_UNIQUE'],
     ["INSERT INTO t (u) VALUES (2), ('stop')", 'SQLITE_CONSTRAINT_TRIGGER'],
     ["INSERT OR IGNORE INTO t (id) VALUES (5), ('x')", 'SQLITE_MISMATCH'],
