@@ -65,6 +65,7 @@ process.on('exit', (code) => record({ kind: 'exit', code }));
 const options = JSON.parse(JOIN_OPTIONS);
 // An earlier release may not know these options.
 if (release === 'earlier') for (const name of ['restartTimeoutMs', 'history']) delete options[name];
+if (release !== 'earlier' && !process.env.BELLWETHER_DATA_DIR) options.dataDir = ':memory:';
 const app = await joinCluster({ name: 'shop', log: 'info', ...options });
 app.on('error', recordError);
 record({ kind: 'joined' });

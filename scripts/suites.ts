@@ -70,7 +70,8 @@ const INTEGRATION = [
   ),
   ...tests(
     'sqlite',
-    `cluster/* node/database node/import-backup node/repair node/temporary-files sql/property`,
+    `cluster/* node/database node/import-backup node/repair node/temporary-files node/variables
+     sql/property`,
   ),
   ...tests('storage', 'crash file-guard log-place model shared-log torn-tail'),
   ...tests('testbed', 'node-faults'),
@@ -144,7 +145,7 @@ export const ISOLATED = [
      moved-peers news peer-tls snapshot-pace tcp-transport`,
   ),
   ...tests('coordination', 'watch-cost znodes-limit'),
-  ...tests('sqlite', 'node/checks'),
+  ...tests('sqlite', 'node/checks node/variables'),
   ...tests('testbed', 'network'),
 ];
 

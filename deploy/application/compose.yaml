@@ -1,5 +1,5 @@
 # Replicas of your application that use joinCluster without disks. Replace `shop` with its name.
-# An application with a queue or a database needs disks: start from disks/compose.yaml.
+# An application with a queue, map, counter or database needs disks: start from disks/compose.yaml.
 # Every Compose command reads the secret from .env. In this directory:
 #   [ -f .env ] || (umask 077; echo "SHOP_SECRET=$(openssl rand -hex 32)" >.env)
 #   docker compose up --scale app=3

@@ -1,5 +1,5 @@
 # Two replicas of your application, with a witness and without disks. Replace `shop` with its name.
-# An application with a queue or a database needs disks: start from examples/shop/kubernetes.yaml.
+# An application with a queue, map, counter or database needs disks: start from examples/shop/kubernetes.yaml.
 # kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
 apiVersion: apps/v1
 kind: Deployment

@@ -1,5 +1,5 @@
 # Replicas of your application that use joinCluster without disks. Replace `shop` with its name.
-# An application with a queue or a database needs disks: start from disks/kubernetes.yaml.
+# An application with a queue, map, counter or database needs disks: start from disks/kubernetes.yaml.
 # kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
 apiVersion: apps/v1
 kind: Deployment

@@ -33,7 +33,7 @@ const isLeader = ({ leadership }) => leadership.role === 'leader';
 
 async function startApp() {
   // A busy machine must not end a session, which would leave an addition indeterminate.
-  const app = await joinCluster({ ...settings, sessionTimeoutMs: 30_000 });
+  const app = await joinCluster({ dataDir: ':memory:', ...settings, sessionTimeoutMs: 30_000 });
   const server = createServer(app.handler).listen(0, '127.0.0.1');
   await once(server, 'listening');
   return {

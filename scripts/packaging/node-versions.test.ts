@@ -38,7 +38,7 @@ const { joinCluster } = require('bellwether');
 
 const ports = process.argv.slice(2).map(Number);
 const discovery = ports.map((port) => '127.0.0.1:' + port);
-const join = (port) => joinCluster({ discovery, port, secret: 'the secret of this test' });
+const join = (port) => joinCluster({ dataDir: ':memory:',  discovery, port, secret: 'the secret of this test' });
 Promise.all(ports.map(join)).then(async ([one, two]) => {
   await one.map('flags').set('beta', true);
   console.log(await two.map('flags').read('beta'));

@@ -34,9 +34,10 @@ const uses = {
     return result;
   },
   servers: async () => useObjects(await (await import('bellwether')).joinCluster({ servers })),
-  alone: async () => useObjects(await (await import('bellwether')).joinCluster()),
+  alone: async () =>
+    useObjects(await (await import('bellwether')).joinCluster({ dataDir: ':memory:' })),
   async signal() {
-    const app = await (await import('bellwether')).joinCluster();
+    const app = await (await import('bellwether')).joinCluster({ dataDir: ':memory:' });
     await app.lock('l').acquire();
     await new Promise((resolve) => process.on('SIGTERM', resolve).kill(process.pid, 'SIGTERM'));
     console.log('42');

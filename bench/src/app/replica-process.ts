@@ -35,6 +35,16 @@ function witness(file: string, { fencingToken, isHeld }: Library.SingletonContex
   setInterval(look, 1);
 }
 
+/** 0.5.0, which `--against` may name, would take ':memory:' for a directory. */
+async function inMemory(): Promise<Library.JoinOptions> {
+  const ofOldRelease = { allowMemoryOnly: true, signal: AbortSignal.abort() };
+  const { code } = await joinCluster(ofOldRelease).then(
+    () => ({ code: undefined }),
+    (error: Library.ClusterError) => error,
+  );
+  return code === 'BAD_OPTIONS' ? { dataDir: ':memory:' } : {};
+}
+
 const TASKS = {
   ...queueTasks(() => app, ENTRY),
 
@@ -44,7 +54,7 @@ const TASKS = {
     const discovery = listed.map(({ host, port }) => `${host}:${port}`);
     const { port } = peers[id - 1]!;
     const options = JSON.parse(process.argv[3]!) as Library.JoinOptions;
-    const own = options.dataDir === undefined ? {} : { dataDir };
+    const own = options.dataDir === undefined ? await inMemory() : { dataDir };
     app = await joinCluster({
       log: 'error',
       ...options,

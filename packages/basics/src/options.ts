@@ -23,10 +23,13 @@ export const NO_OPTIONS: object = Object.freeze({});
 /**
  * Describes the first invalid option, or returns undefined. Omits values that may be secret.
  * Inherited properties are checked too, because they are read too.
+ *
+ * @param removed what replaces each option that an earlier release had
  */
 export function problemInOptions(
   given: unknown,
   known: Readonly<Record<string, OptionRule>>,
+  removed?: Readonly<Record<string, string>>,
 ): string | undefined {
   if (given === NO_OPTIONS) return undefined;
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
@@ -38,7 +41,8 @@ export function problemInOptions(
     if (rule === true) continue;
     const value = values[name];
     if (isValid(rule, value) || isTolerated(name, known)) continue;
-    return describe(name, value, known);
+    if (removed === undefined || !Object.hasOwn(removed, name)) return describe(name, value, known);
+    return `the option "${name}" was removed: ${removed[name]}`;
   }
   return undefined;
 }

@@ -26,6 +26,7 @@ export { WorkerChannel } from './service/channel/worker-channel.ts';
 export {
   DISCOVERY_OPTIONS,
   problemsInDiscovery,
+  problemsInLoneNode,
   replicaTlsOf,
   secretsOf,
 } from './service/formation/discovery-options.ts';

@@ -1,8 +1,8 @@
 /* Starts this process's replica of a database, wherever it is placed, and brings it up to date. */
 import { clearTimer, setTimer } from '@bellwether/basics';
 import { Cluster, isClusterError } from '@bellwether/cluster';
-import type { ClusterHost, ClusterOptions } from '@bellwether/cluster';
-import type { AttachedGroup } from '@bellwether/cluster/internal';
+import type { ClusterHost, ClusterOptions, DiscoveryOptions } from '@bellwether/cluster';
+import { type AttachedGroup, withVariables } from '@bellwether/cluster/internal';
 import type { Application } from './application.ts';
 import { startChecks } from './checks.ts';
 import { DatabaseClock } from './clock.ts';
@@ -151,5 +151,9 @@ async function startReplica(
     ...node,
     stateMachine: machine,
   } as NodeOptions);
-  return { cluster, machine, isAlone: !hasPeers && node.discovery === undefined };
+  return {
+    cluster,
+    machine,
+    isAlone: !hasPeers && withVariables(node as DiscoveryOptions).discovery === undefined,
+  };
 }

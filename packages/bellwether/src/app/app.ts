@@ -64,7 +64,6 @@ import { DRAIN_MS, LATE_RUNS_MS, OVERTIME_MS, RESTART_TIMEOUT_MS } from '../obje
 import { checkFunction } from '../objects/arguments.ts';
 import { checkName } from '../objects/object-path.ts';
 import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
-import { warnOfMemoryOnly } from './memory-only.ts';
 import { EnclosingTransactions } from '../objects/queues/enclosing-transactions.ts';
 import type { AppQueueOptions } from '../objects/queues/options.ts';
 import type { AppQueue } from '../objects/queues/queue.ts';
@@ -94,8 +93,8 @@ export interface OpenAppOptions extends PatienceOptions {
   readonly failFast?: boolean | undefined;
   readonly servedFile?: string | undefined;
   readonly startWaitMs?: number | undefined;
-  /** True if queues would have no disk, and the program has not accepted that. */
-  readonly warnsOfQueues?: boolean | undefined;
+  /** True if the state is only in memory, and the program has not chosen that. */
+  readonly lacksDisk?: boolean | undefined;
   readonly log: Logger;
   /** Cancels the opening, which waits for as long as the cluster has no leader. */
   readonly signal?: AbortSignal | undefined;
@@ -123,7 +122,7 @@ interface AppParts<Metadata> {
  * ```ts
  * import { joinCluster } from 'bellwether';
  *
- * const app = await joinCluster();
+ * const app = await joinCluster({ dataDir: 'data' });
  * await app.lock('invoice:7').use(() => console.log('only one caller is here at a time'));
  * const orderNumber = await app.counter('orders').add();
  * const logins = app.rateLimit('login', { limit: 5, windowMs: 60_000 });
@@ -200,9 +199,7 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     this.#options = options;
     this.#maps = maps;
     this.#activity = new Activity(new Deadlocks(context));
-    this.#queues = new Queues(context, this.#activity, (name) => {
-      if (options.warnsOfQueues) warnOfMemoryOnly(context, name);
-    });
+    this.#queues = new Queues(context, this.#activity);
     this.#counters = new Counters(context);
     this.#rateLimits = new RateLimits(context);
     this.#singletons = new Roles(context, 'singleton');
@@ -344,18 +341,25 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
     );
   }
 
-  /** Returns the work queue with this name. Options stay in effect for later calls. */
+  /**
+   * Returns the work queue with this name. Options stay in effect for later calls.
+   *
+   * @throws ClusterError BAD_OPTIONS without `dataDir` or `servers`, as do `map` and `counter`
+   */
   queue<T = unknown>(name: string, options?: AppQueueOptions): AppQueue<T> {
+    this.#checkDisk('queue()');
     return this.#queues.get(name, options);
   }
 
   /** Returns the map with this name. The join loads it, so reads are correct at once. */
   map<Value = unknown>(name: string, options?: MapOptions<Value>): SharedMap<Value> {
+    this.#checkDisk('map()');
     return this.#maps.get(name, options);
   }
 
   /** Returns the counter with this name. */
   counter(name: string): SharedCounter {
+    this.#checkDisk('counter()');
     return this.#counters.get(name);
   }
 
@@ -491,6 +495,15 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   get #jointDrainMs(): number {
     const { drainTimeoutMs, overtimeMs = 0 } = this.#context;
     return drainTimeoutMs + overtimeMs + LATE_RUNS_MS;
+  }
+
+  #checkDisk(call: string): void {
+    if (this.#options.lacksDisk !== true) return;
+    throw new ClusterError(
+      'BAD_OPTIONS',
+      `${call} needs a disk, or a restart would lose its contents: give each replica a dataDir ` +
+        "(BELLWETHER_DATA_DIR), or use servers. If memory is enough, set dataDir: ':memory:'",
+    );
   }
 
   #streams(call: string): Streams {

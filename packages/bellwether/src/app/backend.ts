@@ -29,7 +29,7 @@ export interface Backend extends CrashBackend {
   readonly replica: ReplicaIdentity;
   /** True if the servers are external. */
   readonly hasServers?: boolean;
-  /** True if a script's replicas have no disks, and do not accept that for their queues. */
+  /** True if a script's replicas have no disks, and have not chosen memory. */
   readonly lacksDisk?: boolean | undefined;
   /** Why this replica cannot serve requests, or undefined if it can. */
   readonly problem: string | undefined;

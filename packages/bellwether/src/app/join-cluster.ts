@@ -8,7 +8,7 @@ import type { Backend } from './backend.ts';
 import type { ReplicaIdentity } from '../objects/context.ts';
 import { connectToServers } from './external-backend.ts';
 import { loggerFor } from './log.ts';
-import { settingsOf, type AppSettings, type JoinOptions } from './options.ts';
+import { lacksDisk, settingsOf, type AppSettings, type JoinOptions } from './options.ts';
 import { joinOnce } from './process/duplicates.ts';
 import { onExit, waitMs } from './process/exit-hooks.ts';
 import { warnOfCutJobsAtExit } from './process/exit-warning.ts';
@@ -19,7 +19,6 @@ import {
   pm2Warning,
 } from './process/pm2.ts';
 import { closeOnStopSignals } from './process/stop-signals.ts';
-import { lacksDisk } from './memory-only.ts';
 import { type ConnectToClusterOptions, scriptSettingsOf } from './scripts/options.ts';
 import { settlesWithin } from '../objects/within.ts';
 
@@ -43,8 +42,8 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
  * application. Jobs and workers that are then declared again replace the earlier ones.
  *
  * Most programs set only `name`, and leave the rest to the environment of each deployment:
- * `discovery` finds the other replicas, `secret` protects their traffic, `expectedReplicas` says
- * how many there are, and `dataDir` keeps the state on disk. A web server also sets `startWaitMs`
+ * `discovery` finds the other replicas, `secret` protects their traffic, and `dataDir` keeps
+ * the state on disk, which queues, maps and counters need. A web server also sets `startWaitMs`
  * and `closeOnSignals`. The other options tune rare cases.
  *
  * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, LISTEN_FAILED, DATA_DIR_FAILED or ABORTED
@@ -139,14 +138,13 @@ async function start<Metadata>(
   const joining = open(signal).then(async (backend) => {
     let app: App<Metadata> | undefined;
     endSessionsAtExit(settings, backend.client, () => app?.context.patience.opened);
-    const warnsOfQueues = backend.lacksDisk ?? lacksDisk(settings);
     try {
       app = await openApp<Metadata>(backend, {
         ...settings,
         signal,
         log,
         onClosing,
-        warnsOfQueues,
+        lacksDisk: backend.lacksDisk ?? lacksDisk(settings),
       });
       warnOfCutJobsAtExit(app, settings);
       return app;
@@ -189,14 +187,6 @@ async function openBackend(settings: AppSettings, log: Logger): Promise<Backend>
   const replica = newIdentity(settings);
   if (settings.servers !== undefined)
     return connectToServers(settings.servers, settings, replica, log);
-  const { NODE_ENV, KUBERNETES_SERVICE_HOST } = process.env;
-  const isDeployed = NODE_ENV === 'production' || KUBERNETES_SERVICE_HOST !== undefined;
-  if (settings.discovery === undefined && isDeployed) {
-    log.warn(
-      'BELLWETHER_DISCOVERY is not set, so this replica runs alone: any other replica has its ' +
-        'own singletons, locks and maps',
-    );
-  }
   const reloadRisk = settings.dataDir === undefined ? pm2Warning() : undefined;
   if (reloadRisk !== undefined) log.warn(reloadRisk);
   // Loaded on demand: programs that use only `Cluster`, or `servers`, do not need the server.

@@ -5,10 +5,12 @@ import { ClusterError, type DiscoveryOptions, type RecoveryOptions } from '@bell
 import {
   DISCOVERY_OPTIONS,
   FORMATION_LIMITS,
+  IN_MEMORY,
   isOneOfSeveral,
   type Environment,
   LEASE_LIMITS,
   problemsInDiscovery,
+  problemsInLoneNode,
   problemsInPlace,
   problemsInRecovery,
   problemsInWitnessValue,
@@ -34,14 +36,10 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   readonly metadata?: Metadata | undefined;
   /**
    * Keeps the state on disk, so that it survives a restart of all replicas. Each replica needs its
-   * own directory. Default: the state is in memory, and lasts as long as a majority of the voters.
+   * own directory. Queues, maps and counters need it, or `servers`. With `':memory:'`, their state
+   * lasts as long as a majority of the voters. Default: none.
    */
   readonly dataDir?: string | undefined;
-  /**
-   * Accepts that a cluster without `dataDir` loses its queues when all replicas stop. Otherwise the
-   * log, `bellwether health` and the dashboard warn of that. Default: false.
-   */
-  readonly allowMemoryOnly?: boolean | undefined;
   /**
    * After this long without a majority, the survivors start a new cluster from the newest state
    * among them. The latest writes may be lost, and a network partition that lasts this long results
@@ -135,6 +133,8 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
 export type AppSettings<Metadata = unknown> = JoinOptions<Metadata> & {
   readonly name: string;
   readonly sessionTimeoutMs: number;
+  /** True for `dataDir: ':memory:'`, which leaves `dataDir` undefined. */
+  readonly isMemoryChosen?: boolean;
 };
 
 const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
@@ -143,7 +143,6 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   replicaName: 'text',
   metadata: true,
   dataDir: 'text',
-  allowMemoryOnly: 'flag',
   backups: true,
   history: true,
   recoverAfterMs: 'positive',
@@ -167,6 +166,8 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   closeOnSignals: 'flag',
 };
 
+const REMOVED = { allowMemoryOnly: `set dataDir: '${IN_MEMORY}'` };
+
 const SESSION_TIMEOUT_MS = 5_000;
 const REPLICA_NAME_CHARACTERS_MAX = 255;
 
@@ -180,7 +181,6 @@ const HOST_VARIABLES: Variables<JoinOptions> = {
 
 const EMBEDDED_VARIABLES: Variables<JoinOptions> = {
   ...NODE_VARIABLES,
-  allowMemoryOnly: ['BELLWETHER_ALLOW_MEMORY_ONLY', 'flag'],
   leaseMs: ['BELLWETHER_LEASE_MS', 'integer'],
   recoverAfterMs: ['BELLWETHER_RECOVER_AFTER_MS', 'integer'],
   memoryQuotaBytes: ['BELLWETHER_MEMORY_QUOTA_BYTES', 'integer'],
@@ -194,15 +194,18 @@ const EMBEDDED_ONLY = Object.keys({
   strictLease: true,
   backups: true,
   history: true,
-}).filter((option) => !['signal', 'allowMemoryOnly'].includes(option)) as (keyof JoinOptions)[];
+}).filter((option) => option !== 'signal') as (keyof JoinOptions)[];
 
 /** @throws ClusterError BAD_OPTIONS, naming every invalid option */
 export function settingsOf<Metadata>(
   given: JoinOptions<Metadata>,
   environment: Environment = process.env,
 ): AppSettings<Metadata> {
-  const wrongKind = problemInOptions(given, JOIN_OPTIONS);
+  const wrongKind = problemInOptions(given, JOIN_OPTIONS, REMOVED);
   if (wrongKind !== undefined) throw refusal(wrongKind);
+  if (environment['BELLWETHER_ALLOW_MEMORY_ONLY']?.trim()) {
+    throw refusal(`BELLWETHER_ALLOW_MEMORY_ONLY was removed: set BELLWETHER_DATA_DIR=${IN_MEMORY}`);
+  }
   const own = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const merged: JoinOptions<Metadata> = {
     ...readVariables(HOST_VARIABLES, given, environment),
@@ -216,11 +219,16 @@ export function settingsOf<Metadata>(
     ...(merged.servers === undefined && isOneOfSeveral(environment) && { discovery: 'local' }),
     ...(Number.isFinite(merged.startWaitMs) && { failFast: true }),
     ...merged,
+    ...(merged.dataDir === IN_MEMORY && { dataDir: undefined, isMemoryChosen: true }),
   } as AppSettings<Metadata>;
   const problems = problemsIn(settings);
   if (problems.length > 0) throw refusal(problems.join('; '));
   return settings;
 }
+
+/** True if a restart would lose queues, maps and counters, and the program has not chosen that. */
+export const lacksDisk = ({ dataDir, servers, isMemoryChosen }: AppSettings): boolean =>
+  dataDir === undefined && servers === undefined && isMemoryChosen !== true;
 
 /** A variable is ignored if the program has chosen the other kind of cluster. */
 function fromEnvironment(given: JoinOptions, environment: Environment): object {
@@ -272,7 +280,8 @@ function problemsInEmbedded(settings: AppSettings): readonly string[] {
   const { durationMsMin, durationMsMax } = LEASE_LIMITS;
   const { recoverAfterMsMin } = FORMATION_LIMITS;
   const problems = [
-    // Scripts and a single process ignore the witness, and so need no pod.
+    ...problemsInLoneNode(settings),
+    // Scripts ignore the witness, and so need no pod.
     ...problemsInDiscovery({ ...settings, witness: undefined }),
     ...problemsInWitnessValue(settings.witness),
     ...problemsInPlace(settings),

@@ -11,13 +11,10 @@ export function checkOptions(
   given: unknown,
   known: Readonly<Record<string, OptionRule>>,
   source: string,
-  removed: Readonly<Record<string, string>> = {},
+  removed?: Readonly<Record<string, string>>,
 ): void {
-  const problem = problemInOptions(given, known);
-  if (problem === undefined) return;
-  const name = Object.keys(removed).find((it) => it in Object(given));
-  const text = name === undefined ? problem : `the option "${name}" was removed: ${removed[name]}`;
-  throw new ClusterError('BAD_OPTIONS', `${source}: ${text}`);
+  const problem = problemInOptions(given, known, removed);
+  if (problem !== undefined) throw new ClusterError('BAD_OPTIONS', `${source}: ${problem}`);
 }
 
 /** Throws BAD_OPTIONS unless `work` is a function. */

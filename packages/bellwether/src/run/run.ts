@@ -112,6 +112,7 @@ export class Run {
     const password = process.env['BELLWETHER_DASHBOARD_PASSWORD'];
     const options: JoinOptions<Metadata | undefined> = {
       ...cluster,
+      dataDir: cluster.dataDir ?? (process.env['BELLWETHER_DATA_DIR']?.trim() || ':memory:'),
       leaseMs,
       strictLease: true,
       sessionTimeoutMs: sessionMsOf({ leaseMs }),

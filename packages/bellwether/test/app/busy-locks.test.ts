@@ -65,7 +65,7 @@ describe.each([
 });
 
 it('takes a free lock of an embedded server without a listing, and a busy one in turn', async () => {
-  await using app = await joinCluster({ log: false, closeOnSignals: false });
+  await using app = await joinCluster({ dataDir: ':memory:', log: false, closeOnSignals: false });
   const lock = app.lock('door');
   const getChildren = vi.spyOn(app.client, 'getChildren');
   const hold = await lock.acquire();
@@ -103,7 +103,12 @@ it('needs one failed attempt to learn that the servers have deleted its parents'
 });
 
 it('leaves the reserve of a full memory quota to locks in use and counters', async () => {
-  const app = await joinCluster({ memoryQuotaBytes: 2 ** 20, log: false, closeOnSignals: false });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    memoryQuotaBytes: 2 ** 20,
+    log: false,
+    closeOnSignals: false,
+  });
   onTestFinished(() => app.close());
   const fill = async (): Promise<void> => {
     for (const at of numbers(1_000)) await app.map('cache').set(`${at}`, 'x'.repeat(20_000));
@@ -121,7 +126,7 @@ describe('a call that waits for a holder in its own process', () => {
   it('is reported after 30 s, unless it has given up', async () => {
     const lines: string[] = [];
     const log = { info() {}, warn: (line: string) => void lines.push(line), error() {} };
-    const app = await joinCluster({ log, closeOnSignals: false });
+    const app = await joinCluster({ dataDir: ':memory:', log, closeOnSignals: false });
     onTestFinished(() => app.close());
     const timers = vi.spyOn(realTime, 'setTimeout');
     const cleared = vi.spyOn(realTime, 'clearTimeout');

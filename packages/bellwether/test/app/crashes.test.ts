@@ -29,7 +29,7 @@ interface Child {
 function startChild(test: TestContext, options: JoinOptions, program: string): Child {
   const source = `
     const { joinCluster } = await import(${JSON.stringify(ENTRY)});
-    const app = await joinCluster(${JSON.stringify({ ...options, log: false })});
+    const app = await joinCluster(${JSON.stringify({ dataDir: ':memory:', ...options, log: false })});
     ${program}`;
   const child = spawn(process.execPath, ['--input-type=module', '--eval', source], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -43,7 +43,13 @@ let started = 0;
 
 async function startHere(test: TestContext, options: JoinOptions): Promise<App> {
   const replicaName = `here-${++started}`;
-  const app = await joinCluster({ replicaName, ...options, closeOnSignals: false, log: false });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    replicaName,
+    ...options,
+    closeOnSignals: false,
+    log: false,
+  });
   test.onTestFinished(() => app.close());
   return app;
 }

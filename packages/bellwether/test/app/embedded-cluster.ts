@@ -49,7 +49,13 @@ export class EmbeddedCluster implements Servers {
     const port = await findFreePortBlock(6);
     const discovery = [0, 2, 4].map((offset) => `127.0.0.1:${port + offset}`);
     const join = (replicaName: string): Promise<App> =>
-      joinCluster({ discovery, replicaName, closeOnSignals: false, log: false });
+      joinCluster({
+        dataDir: ':memory:',
+        discovery,
+        replicaName,
+        closeOnSignals: false,
+        log: false,
+      });
     return new EmbeddedCluster(await Promise.all(discovery.map(join)));
   }
 

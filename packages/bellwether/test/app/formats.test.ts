@@ -29,7 +29,7 @@ describe("the format of an application's znodes", () => {
   });
 
   it('is checked by restore', async () => {
-    const app = await joinCluster({ log: false, closeOnSignals: false });
+    const app = await joinCluster({ dataDir: ':memory:', log: false, closeOnSignals: false });
     onTestFinished(() => app.close());
     const file = join(scratchDirectory(), 'backup');
     await app.client.setData(app.root, '{"format":2}');

@@ -20,7 +20,12 @@ const CREATE = {
 };
 
 async function join(options: JoinOptions = {}): Promise<App> {
-  const app = await joinCluster({ log: false, closeOnSignals: false, ...options });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    log: false,
+    closeOnSignals: false,
+    ...options,
+  });
   onTestFinished(() => app.close());
   return app;
 }

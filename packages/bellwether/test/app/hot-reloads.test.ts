@@ -3,7 +3,13 @@ import { joinCluster, type JoinOptions } from '../../src/app/index.ts';
 
 async function join(options: JoinOptions = {}) {
   const log = { info() {}, warn() {}, error() {} };
-  const app = await joinCluster({ name: 'reloaded', log, closeOnSignals: false, ...options });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    name: 'reloaded',
+    log,
+    closeOnSignals: false,
+    ...options,
+  });
   onTestFinished(() => app.close());
   return app;
 }

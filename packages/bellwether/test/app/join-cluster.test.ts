@@ -19,7 +19,13 @@ let started = 0;
 
 async function start(test: TestContext, options: JoinOptions = {}): Promise<App> {
   const replicaName = `replica-${++started}`;
-  const app = await joinCluster({ closeOnSignals: false, log: false, replicaName, ...options });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    closeOnSignals: false,
+    log: false,
+    replicaName,
+    ...options,
+  });
   test.onTestFinished(() => app.close());
   return app;
 }

@@ -3,7 +3,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { joinCluster } from '../../src/app/index.ts';
 
 async function start(metadata?: unknown) {
-  const app = await joinCluster({ metadata, log: false, closeOnSignals: false });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    metadata,
+    log: false,
+    closeOnSignals: false,
+  });
   onTestFinished(() => app.close());
   return app;
 }

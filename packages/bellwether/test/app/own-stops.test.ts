@@ -3,7 +3,7 @@ import { joinCluster } from '../../src/app/index.ts';
 import { gate } from './replicas.ts';
 
 it('lets a singleton and a cron run await their own stop', async () => {
-  await using app = await joinCluster({ log: false, closeOnSignals: false });
+  await using app = await joinCluster({ dataDir: ':memory:', log: false, closeOnSignals: false });
   const singleton = app.singleton('once', (): Promise<void> => singleton.stop());
   await expect.poll(() => singleton.state).toBe('stopped');
 

@@ -2,7 +2,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { joinCluster } from '../../src/app/index.ts';
 
 it('refuses more data at the quota, while everything else goes on', async () => {
-  const app = await joinCluster({ memoryQuotaBytes: 2 ** 20, log: false, closeOnSignals: false });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    memoryQuotaBytes: 2 ** 20,
+    log: false,
+    closeOnSignals: false,
+  });
   onTestFinished(() => app.close());
   const errors: unknown[] = [];
   app.on('error', (error) => errors.push(error));
@@ -36,7 +41,12 @@ it('refuses more data at the quota, while everything else goes on', async () => 
 
 it('stops the objects that grow, names the option, and keeps room for the small ones', async () => {
   const memoryQuotaBytes = 2 ** 22;
-  await using app = await joinCluster({ memoryQuotaBytes, log: false, closeOnSignals: false });
+  await using app = await joinCluster({
+    dataDir: ':memory:',
+    memoryQuotaBytes,
+    log: false,
+    closeOnSignals: false,
+  });
   const value = 'x'.repeat(50_000);
   let count = 0;
   const fill = async (add: () => Promise<unknown>): Promise<void> => {

@@ -33,7 +33,7 @@ describe('the option witness', () => {
   });
 
   it('comes from the environment, except with servers', () => {
-    const environment = { BELLWETHER_WITNESS: 'kubernetes' };
+    const environment = { BELLWETHER_DISCOVERY: 'shop', BELLWETHER_WITNESS: 'kubernetes' };
     expect(optionsFromEnvironment(environment).witness).toBe('kubernetes');
     expect(settingsOf({}, environment).witness).toBe('kubernetes');
     expect(settingsOf({ servers: 'zk' }, environment).witness).toBeUndefined();

@@ -34,7 +34,7 @@ function startReplica(ports: readonly number[], port: number, eachLine = ''): Ma
     import { Pool } from 'pg';
     import { joinCluster, postgresWitness } from ${JSON.stringify(ENTRY)};
     const pool = new Pool(${JSON.stringify(server.login)}).on('error', () => {});
-    const app = await joinCluster({ ...${JSON.stringify(options)}, witness: postgresWitness(pool) });
+    const app = await joinCluster({ dataDir: ':memory:',  ...${JSON.stringify(options)}, witness: postgresWitness(pool) });
     app.on('error', ({ code }) => console.log(code));
     (await import('node:http')).createServer(app.handler).listen(${port + 2}, '127.0.0.1');
     for await (const id of createInterface(process.stdin)) {

@@ -11,9 +11,11 @@ import { DiscoveredNode, type RunningNode } from '../service/formation/discovere
 import {
   DISCOVERY_OPTIONS,
   problemsInDiscovery,
+  problemsInLoneNode,
   replicaTlsOf,
   type DiscoveryOptions,
 } from '../service/formation/discovery-options.ts';
+import { withVariables } from '../service/node-options.ts';
 
 /** The options that discovery decides itself. */
 const DECIDED = [
@@ -29,8 +31,8 @@ const DECIDED = [
 /** The options of `Cluster.start` or `ClusterHost.start` with `discovery` for `id` and `peers`. */
 export type WithDiscovery<Options> = Omit<Options, (typeof DECIDED)[number]> &
   DiscoveryOptions & {
-    /** Undefined runs a single node without a network, as in development. */
-    readonly discovery: DiscoveryOptions['discovery'];
+    /** Default: `BELLWETHER_DISCOVERY`. Without either, a single node runs without a network. */
+    readonly discovery?: DiscoveryOptions['discovery'];
   };
 
 type StartOptions = Pick<ClusterOptions, 'id' | 'peers' | 'dataDir' | 'clusterId' | 'onEvent'>;
@@ -44,7 +46,8 @@ export interface NodeKind<Options, Node> {
 }
 
 export function usesDiscovery<Options>(given: unknown): given is WithDiscovery<Options> {
-  if (typeof given !== 'object' || given === null || !('discovery' in given)) return false;
+  if (typeof given !== 'object' || given === null) return false;
+  if (!('discovery' in given)) return !DECIDED.some((key) => key in given);
   return given.discovery !== undefined || !('peers' in given);
 }
 
@@ -146,7 +149,7 @@ export async function startDiscovered<
 
 /** `secret`, `tls` and `witness` go into both parts. @throws ClusterError BAD_OPTIONS */
 function splitOptions(given: DiscoveryOptions): readonly [DiscoveryOptions, object] {
-  const entries = Object.entries(given).filter(([, value]) => value !== undefined);
+  const entries = Object.entries(withVariables(given));
   const isOwn = (key: string): boolean => Object.hasOwn(DISCOVERY_OPTIONS, key);
   const options: DiscoveryOptions = Object.fromEntries(entries.filter(([key]) => isOwn(key)));
   const rest = Object.fromEntries(entries.filter(([key]) => !isOwn(key)));
@@ -154,8 +157,9 @@ function splitOptions(given: DiscoveryOptions): readonly [DiscoveryOptions, obje
   const problems = [
     ...DECIDED.filter((key) => key in rest).map((key) => `${key}: cannot be used with discovery`),
     ...(wrongKind === undefined ? problemsInDiscovery(options) : [wrongKind]),
+    ...problemsInLoneNode(options),
   ];
   if (problems.length > 0) throw new ClusterError('BAD_OPTIONS', problems.join('; '));
-  const witness = options.discovery === undefined ? undefined : options.witness;
-  return [options, { ...rest, witness, secret: options.secret, tls: replicaTlsOf(options.tls) }];
+  const { witness, secret, tls } = options;
+  return [options, { ...rest, witness, secret, tls: replicaTlsOf(tls) }];
 }

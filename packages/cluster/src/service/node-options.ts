@@ -68,15 +68,31 @@ export function readVariables(
 }
 
 /**
- * Reads the `BELLWETHER_` variables as `joinCluster` does, for a `Cluster`, a `ClusterHost` or a
- * standalone database: `openDatabase({ dataDir: 'data', ...optionsFromEnvironment() })`.
+ * Returns the options that the `BELLWETHER_` variables set. Every entry point reads them itself, for
+ * the options that the program leaves out.
  *
  * @throws ClusterError BAD_OPTIONS for a malformed value
  */
 export function optionsFromEnvironment(environment: Environment = process.env): EnvironmentOptions {
-  const discovery = isOneOfSeveral(environment) ? 'local' : undefined;
-  return { discovery, ...readVariables(NODE_VARIABLES, {}, environment) };
+  return withVariables({}, environment);
 }
+
+/** Fills in the options that are missing or undefined. @throws ClusterError BAD_OPTIONS */
+export function withVariables(
+  given: DiscoveryOptions,
+  environment: Environment = process.env,
+): EnvironmentOptions {
+  const own = Object.entries(given).filter(([, value]) => value !== undefined);
+  return {
+    // Each of several processes would otherwise run alone.
+    discovery: isOneOfSeveral(environment) ? 'local' : undefined,
+    ...readVariables(NODE_VARIABLES, given, environment),
+    ...Object.fromEntries(own),
+  };
+}
+
+/** The `dataDir` with which an application chooses to have none. */
+export const IN_MEMORY = ':memory:';
 
 /** Checks the directories and the zone, as far as they are given. */
 export function problemsInPlace(
@@ -86,6 +102,11 @@ export function problemsInPlace(
   const directories = (['dataDir', 'dataLogDir'] as const)
     .filter((option) => place[option] !== undefined && !isPath(place[option]))
     .map((option) => `${option}: must be a path`);
+  if (place.dataDir === IN_MEMORY) {
+    directories.push(
+      `dataDir: must be a directory, because only joinCluster accepts '${IN_MEMORY}'`,
+    );
+  }
   const isZoneValid = place.zone === undefined || isZone(place.zone);
   return isZoneValid ? directories : [...directories, `zone: must be ${ZONE_RULE}`];
 }

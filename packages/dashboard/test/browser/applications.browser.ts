@@ -136,7 +136,7 @@ describe.skipIf(missing !== undefined)(title, () => {
   test('shows where the jobs run, with their last and next runs', async () => {
     const join = async (replicaName: string) => {
       const options = { servers: cluster.clients, log: false, closeOnSignals: false } as const;
-      const app = await joinCluster({ name: 'shop', replicaName, ...options });
+      const app = await joinCluster({ dataDir: ':memory:', name: 'shop', replicaName, ...options });
       closeLast.push(app);
       app.singleton('mailer', async ({ signal }) => {
         await new Promise((resolve) => signal.addEventListener('abort', resolve));

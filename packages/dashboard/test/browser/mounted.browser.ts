@@ -16,6 +16,7 @@ test.skipIf(NO_CHROMIUM)(
     const port = await findFreePortBlock(2);
     const network = { port, discovery: [`localhost:${port}`] };
     const app = await joinCluster({
+      dataDir: ':memory:',
       name: 'shop',
       ...network,
       dashboard,
@@ -67,6 +68,7 @@ test.skipIf(NO_CHROMIUM).for([3, 5, 7])(
     const ports = Array.from({ length: replicas }, (_, at) => first + 2 * at);
     const join = async (port: number, at: number) => {
       const app = await joinCluster({
+        dataDir: ':memory:',
         name: 'shop',
         replicaName: `ticket-shop-7d9f8c6b5d-x2k4${at}`,
         port,

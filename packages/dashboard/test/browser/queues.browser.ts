@@ -19,6 +19,7 @@ async function join(options: Parameters<typeof joinCluster>[0] = {}): Promise<Ap
   const dashboard = { authorize: () => true, allowChanges: true };
   const quiet = { log: false, closeOnSignals: false, drainTimeoutMs: 100 } as const;
   const app = await joinCluster({
+    dataDir: ':memory:',
     name: 'shop',
     replicaName: 'web-1',
     dashboard,

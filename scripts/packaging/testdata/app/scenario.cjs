@@ -65,7 +65,7 @@ async function useClient({ Client, ClientError }, { Lock }, { server, client: ke
 async function useApp({ joinCluster, rateLimitStore }, { Client }, { discovery }) {
   const secret = 'the secret of this scenario';
   const join = (port) =>
-    joinCluster({
+    joinCluster({ dataDir: ':memory:', 
       discovery: discovery.map((each) => `127.0.0.1:${each}`),
       port,
       secret,

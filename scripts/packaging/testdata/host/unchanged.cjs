@@ -29,7 +29,7 @@ async function main() {
     assert.deepStrictEqual(state(), before);
     await node.stop();
   }
-  const app = await require('bellwether').joinCluster({ closeOnSignals: false });
+  const app = await require('bellwether').joinCluster({ dataDir: ':memory:',  closeOnSignals: false });
   await app.map('flags').set('beta', true);
   assert.deepStrictEqual(state(), before);
   await app.close();

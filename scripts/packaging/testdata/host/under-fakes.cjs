@@ -45,7 +45,7 @@ async function useCluster(kind, onStarted, advance) {
 }
 
 async function useApp(onStarted, advance) {
-  const app = await require('bellwether').joinCluster();
+  const app = await require('bellwether').joinCluster({ dataDir: ':memory:' });
   onStarted();
   await new Promise((resolve) => app.singleton('mailer', resolve));
   await app.lock('flags').use(async (hold) => {

@@ -14,7 +14,6 @@ import type { GroupReport } from '../../remote/reports/group-report.ts';
 import type { ServerParts } from '../embedded/server-parts.ts';
 import { type AppGroups, problemOf } from '../groups/app-groups.ts';
 import { outboxNotes } from '../groups/outbox-reports.ts';
-import { memoryOnlyNotes } from '../memory-only.ts';
 import { longRunNotes } from './long-runs.ts';
 import { readReport, withReport } from './program-report.ts';
 
@@ -34,7 +33,6 @@ export function appNodeOf({ node, groups, settings, votersDeclared }: ServerPart
     ...(failovers !== undefined && { failovers: failoversOf(failovers) }),
   }));
   const notes = () => [
-    ...memoryOnlyNotes(settings, defaultGroup.service.coordinator),
     ...outboxNotes(groups),
     ...longRunNotes(settings.name, defaultGroup.service.coordinator, realTime.wallMs()),
   ];

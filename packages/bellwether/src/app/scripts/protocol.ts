@@ -34,7 +34,7 @@ export interface Welcome {
   readonly version: number;
   readonly sessionTimeoutMs: number;
   readonly isDurable: boolean;
-  /** True if a queue deserves a warning. Absent in older releases. */
+  /** True if the replica has no disk, and has not chosen memory. */
   readonly lacksDisk?: boolean;
   readonly refusal?: Refusal | undefined;
 }

@@ -3,7 +3,7 @@ import { BlockList } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { optionsFromEnvironment } from '@bellwether/cluster';
-import { parseDiscovery } from '@bellwether/cluster/internal';
+import { expectedReplicasOf, parseDiscovery } from '@bellwether/cluster/internal';
 import type { ListenConfig } from '../../common/addresses.ts';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
@@ -39,9 +39,6 @@ export interface RunFlags extends DataFlags {
   readonly cert?: string;
   readonly key?: string;
 }
-
-/** A single replica behind a DNS name never starts a cluster, whatever DNS and firewalls do. */
-const EXPECTED_REPLICAS = 3;
 
 const refusal = (message: string): UserError => new UserError(message, EXIT_USAGE);
 
@@ -140,14 +137,14 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
   }
   if (cert && !ca) throw refusal("--cert needs --ca, the authority of the replicas' certificates");
   const parsed = parseDiscovery(discovery, given.port);
-  const isOpen = typeof parsed !== 'string' && parsed.kind === 'name' && !witness;
+  const isName = typeof parsed !== 'string' && parsed.kind === 'name' && !witness;
   return {
     name,
     // Replicas on one machine differ in their ports.
     replicaName: replicaName ?? [hostname(), given.port].filter(Boolean).join(':'),
     discovery,
     dataDir: flags.stateDir || stateDirectory(flags, given.port, environment),
-    expectedReplicas: given.expectedReplicas ?? (isOpen ? EXPECTED_REPLICAS : undefined),
+    expectedReplicas: isName ? expectedReplicasOf(given, parsed) : given.expectedReplicas,
   };
 }
 

@@ -28,11 +28,9 @@ export class Queues implements QueueOwner {
   readonly #context: JobContext;
   readonly #probation = new Probation();
   readonly #open = new Map<string, OpenQueue>();
-  readonly #onFirstQueue: (name: string) => void;
   #isClosing = false;
 
-  constructor(context: JobContext, activity: Activity, onFirstQueue: (name: string) => void) {
-    this.#onFirstQueue = onFirstQueue;
+  constructor(context: JobContext, activity: Activity) {
     this.activity = activity;
     this.#context = context;
     context.onClose(async () => {
@@ -88,7 +86,6 @@ export class Queues implements QueueOwner {
     };
     const open = { queue: new AppQueue(scope, this), settings };
     this.#open.set(name, open);
-    if (this.#open.size === 1) this.#onFirstQueue(name);
     return open;
   }
 }

@@ -8,7 +8,11 @@ import { connectToCluster, joinCluster, nodeCronCoordinator } from '../../../dis
 
 const { kind, isScript, ...options } = JSON.parse(process.argv[2]);
 const print = (line) => writeSync(1, `${line}\n`);
-const app = await (isScript ? connectToCluster : joinCluster)({ log: false, ...options });
+const app = await (isScript ? connectToCluster : joinCluster)({
+  dataDir: ':memory:',
+  log: false,
+  ...options,
+});
 app.on('error', (error, source) => print(`${error.code} ${source}: ${error.message}`));
 
 const kept = [];

@@ -2,7 +2,7 @@
 import { serveTasks } from '@bellwether/testbed/tasks';
 import { joinCluster } from 'bellwether';
 
-const app = await joinCluster({ ...JSON.parse(process.argv[2]), log: false });
+const app = await joinCluster({ dataDir: ':memory:', ...JSON.parse(process.argv[2]), log: false });
 
 /** Objects with 100 bytes of JSON each. */
 const valueOf = (bytes, round) =>

@@ -13,7 +13,13 @@ import { gate } from '../replicas.ts';
 async function optionsFor(hosts: number): Promise<JoinOptions> {
   const port = await findFreePortBlock(2 * hosts);
   const discovery = Array.from({ length: hosts }, (_, at) => `localhost:${port + 2 * at}`);
-  return { discovery, secret: 'a secret of enough characters', closeOnSignals: false, log: false };
+  return {
+    discovery,
+    dataDir: ':memory:',
+    secret: 'a secret of enough characters',
+    closeOnSignals: false,
+    log: false,
+  };
 }
 
 async function opened(test: TestContext, opening: Promise<App>): Promise<App> {

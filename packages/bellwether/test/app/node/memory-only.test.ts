@@ -1,43 +1,43 @@
+import { existsSync } from 'node:fs';
 import { realTime } from '@bellwether/basics';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { connectToCluster, type JoinOptions } from '../../../src/app/index.ts';
-import { settingsOf } from '../../../src/app/options.ts';
+import { connectToCluster, joinCluster, type JoinOptions } from '../../../src/app/index.ts';
+import { lacksDisk, settingsOf } from '../../../src/app/options.ts';
 import { findFreePortPairs } from '../../../src/testing/ports.ts';
 import { scratchDirectory } from '../../support/scratch.ts';
 import { gate } from '../replicas.ts';
-import { get, SLOW } from './handler-calls.ts';
-import { healthOf, logInto } from './reports.ts';
+import { SLOW } from './handler-calls.ts';
+import { healthOf } from './reports.ts';
 import { start } from './shop.ts';
-
-const RISK = 'only in memory';
 
 async function startReplicas(count: number, options: JoinOptions = {}) {
   const ports = await findFreePortPairs(count);
   const discovery = ports.map((port) => `localhost:${port}`);
   const network = { name: 'shop', discovery, secret: 'x'.repeat(32) };
-  const lines: string[] = [];
-  const shared = { ...network, log: logInto(lines), closeOnSignals: false };
+  const shared = { ...network, log: false, closeOnSignals: false } as const;
   const [app] = await Promise.all(ports.map((port) => start({ ...shared, port, ...options })));
   const script = await connectToCluster(shared);
   onTestFinished(() => script.close());
-  const warnings = () => lines.filter((it) => it.startsWith('warn') && it.includes(RISK));
-  return { app: app!, script, warnings, health: () => healthOf(network) };
+  return { app: app!, script, health: () => healthOf(network) };
 }
 
-it('warns once of queues without a disk, and stays healthy and ready', SLOW, async () => {
-  const { app, warnings, health } = await startReplicas(3);
-  expect((await health()).out).not.toContain(RISK);
-  for (const name of ['mail', 'mail', 'bills']) app.queue(name);
-  expect(warnings()).toEqual([expect.stringMatching(/queue "mail".*dataDir.*allowMemoryOnly/)]);
-  await expect.poll(health, SLOW).toMatchObject({ code: 0, out: expect.stringContaining(RISK) });
-  expect(await get(app.handler, 'ready')).toMatch(/^200/);
-});
+const OBJECTS = ['queue', 'map', 'counter'] as const;
+const NEEDS_DISK = {
+  code: 'BAD_OPTIONS',
+  message: expect.stringContaining("':memory:'") as string,
+};
 
-it('warns of a queue that only a script uses', SLOW, async () => {
-  const { script, warnings, health } = await startReplicas(1);
-  await script.queue('mail').put(1);
-  expect(warnings()).toHaveLength(1);
-  expect((await health()).out).toContain(RISK);
+it('refuses queues, maps and counters without a disk, in replicas and scripts', SLOW, async () => {
+  const { app, script } = await startReplicas(1, { dataDir: undefined });
+  await using alone = await joinCluster({ closeOnSignals: false });
+  for (const it of [app, script, alone]) {
+    for (const kind of OBJECTS) {
+      expect(() => it[kind]('mail')).toThrow(expect.objectContaining(NEEDS_DISK));
+    }
+    expect(await it.lock('a').use(() => 1)).toBe(1);
+    const { allowed } = await it.rateLimit('a', { limit: 5, windowMs: 60_000 }).consume('ada');
+    expect(allowed).toBe(true);
+  }
 });
 
 it('notes a cron run that blocks the next, and an item that runs very long', SLOW, async () => {
@@ -53,12 +53,13 @@ it('notes a cron run that blocks the next, and an item that runs very long', SLO
   expect(out).toMatch(/an item of queue "mail" has run for 2/);
 });
 
-it.each(['dataDir', 'allowMemoryOnly'])('does not warn with %s', SLOW, async (option) => {
-  const value = option === 'dataDir' ? scratchDirectory() : true;
-  const { app, script, warnings, health } = await startReplicas(1, { [option]: value });
+it.each(['a directory', ':memory:'])('has them with %s', SLOW, async (place) => {
+  const dataDir = place === ':memory:' ? place : scratchDirectory();
+  const { app, script, health } = await startReplicas(1, { dataDir });
   await Promise.all([app.queue('mail').put(1), script.queue('mail').put(2)]);
-  expect(warnings()).toEqual([]);
-  expect(await health()).toMatchObject({ code: 0, out: expect.not.stringContaining(RISK) });
+  expect([await app.counter('orders').add(), await script.counter('orders').add()]).toEqual([1, 2]);
+  expect(await health()).toMatchObject({ code: 0 });
+  expect(existsSync(':memory:')).toBe(false);
 });
 
 it('is degraded while two of three expected replicas run', SLOW, async () => {
@@ -67,13 +68,20 @@ it('is degraded while two of three expected replicas run', SLOW, async () => {
   await expect.poll(health, SLOW).toMatchObject({ code: 1, out });
 });
 
-it('does not warn a process that runs alone', async () => {
-  const lines: string[] = [];
-  await (await start({ log: logInto(lines) })).queue('mail').put(1);
-  expect(lines.join()).not.toContain(RISK);
+it('reads the choice from the environment, and names it in place of the removed option', () => {
+  expect(lacksDisk(settingsOf({}, {}))).toBe(true);
+  expect(lacksDisk(settingsOf({}, { BELLWETHER_DATA_DIR: ':memory:' }))).toBe(false);
+  expect(lacksDisk(settingsOf({}, { BELLWETHER_SERVERS: 'zk' }))).toBe(false);
+  expect(() => settingsOf({ allowMemoryOnly: true } as JoinOptions, {})).toThrow(':memory:');
+  expect(() => settingsOf({}, { BELLWETHER_ALLOW_MEMORY_ONLY: 'true' })).toThrow(':memory:');
 });
 
-it('reads the intention from the environment, and accepts it with servers', () => {
-  expect(settingsOf({}, { BELLWETHER_ALLOW_MEMORY_ONLY: 'true' }).allowMemoryOnly).toBe(true);
-  expect(settingsOf({ allowMemoryOnly: true }, { BELLWETHER_SERVERS: 'zk' }).servers).toBe('zk');
+it.each([
+  { BELLWETHER_SECRET: 'x'.repeat(32) },
+  { BELLWETHER_ALLOW_PLAINTEXT: 'true' },
+  { BELLWETHER_WITNESS: 'kubernetes' },
+])('refuses to run alone with %j', (variables) => {
+  expect(() => settingsOf({}, { ...variables, BELLWETHER_DISCOVER: 'shop' })).toThrow(
+    'discovery: is empty or missing',
+  );
 });

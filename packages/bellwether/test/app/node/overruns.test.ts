@@ -6,7 +6,12 @@ import { PATIENT, untilEmpty } from '../queues/support.ts';
 import { gate, untilAborted } from '../replicas.ts';
 
 it('a holder that outlasts the drain keeps its lock while it cleans up', async () => {
-  await using app = await joinCluster({ closeOnSignals: false, log: false, drainTimeoutMs: 1 });
+  await using app = await joinCluster({
+    dataDir: ':memory:',
+    closeOnSignals: false,
+    log: false,
+    drainTimeoutMs: 1,
+  });
   let wasHeld = false;
   const using = app.lock('l').use(async (hold) => {
     void app.close();
@@ -18,7 +23,12 @@ it('a holder that outlasts the drain keeps its lock while it cleans up', async (
 });
 
 it('an item whose function returns because of its signal is not done', async () => {
-  await using app = await joinCluster({ closeOnSignals: false, log: false, drainTimeoutMs: 1 });
+  await using app = await joinCluster({
+    dataDir: ':memory:',
+    closeOnSignals: false,
+    log: false,
+    drainTimeoutMs: 1,
+  });
   await app.queue('q').put(1);
   const started = gate();
   const using = app.queue('q').use(({ signal }) => {

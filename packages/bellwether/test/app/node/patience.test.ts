@@ -12,7 +12,7 @@ const SHORT = { sessionTimeoutMs: 1_000, closeOnSignals: false, log: false } as 
 const block = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 async function join(options: JoinOptions = {}): Promise<App> {
-  const app = await joinCluster({ ...SHORT, ...options });
+  const app = await joinCluster({ dataDir: ':memory:', ...SHORT, ...options });
   onTestFinished(() => app.close());
   return app;
 }

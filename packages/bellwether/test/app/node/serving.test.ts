@@ -114,7 +114,7 @@ describe('startWaitMs', { timeout: 60_000 }, () => {
   const QUIET = { log: false, closeOnSignals: false } as const;
 
   it('changes nothing if the cluster is there in time', async () => {
-    await using app = await joinCluster({ ...QUIET, startWaitMs: 60_000 });
+    await using app = await joinCluster({ dataDir: ':memory:', ...QUIET, startWaitMs: 60_000 });
     expect([app.hasJoined, app.map('m').size]).toEqual([true, 0]);
   });
 
@@ -123,7 +123,7 @@ describe('startWaitMs', { timeout: 60_000 }, () => {
     for (const signal of [AbortSignal.abort(), AbortSignal.timeout(300)]) {
       await expect(joinCluster({ ...options, signal })).rejects.toMatchObject({ code: 'ABORTED' });
     }
-    const app = await joinCluster({ ...options, startWaitMs: 0 });
+    const app = await joinCluster({ dataDir: ':memory:', ...options, startWaitMs: 0 });
     await app.close();
     await expect(app.ready()).rejects.toMatchObject({ code: 'STOPPED' });
   });

@@ -17,7 +17,12 @@ export const openShop = (
 
 /** Starts a replica that is closed when the test ends. */
 export async function start(options: JoinOptions): Promise<App> {
-  const app = await joinCluster({ log: false, closeOnSignals: false, ...options });
+  const app = await joinCluster({
+    dataDir: ':memory:',
+    log: false,
+    closeOnSignals: false,
+    ...options,
+  });
   onTestFinished(() => app.close());
   return app;
 }

@@ -41,7 +41,7 @@ const sideOf = ({ app }: Pick<LinkedReplica, 'app'>) =>
 async function savedIn(messages: readonly string[], { onTestFinished }: TestContext) {
   const file = () => /saved (?:its state )?in (\S+\.backup)/.exec(messages.join())?.[1];
   await expect.poll(file, SLOW).toBeDefined();
-  const app = await joinCluster({ log: false, closeOnSignals: false });
+  const app = await joinCluster({ dataDir: ':memory:', log: false, closeOnSignals: false });
   onTestFinished(() => app.close());
   await app.restore(file()!);
   rmSync(dirname(file()!), { recursive: true });

@@ -4,7 +4,7 @@ import { joinCluster } from 'bellwether';
 import { openDatabase } from 'bellwether/sqlite';
 
 const { httpPort, migration = 'CREATE TABLE t (n)', ...options } = JSON.parse(process.argv[2]);
-const app = await joinCluster({ log: false, ...options });
+const app = await joinCluster({ dataDir: ':memory:', log: false, ...options });
 const db = options.dataDir && (await openDatabase({ app, name: 'db', migrations: [migration] }));
 
 const errors = [];

@@ -18,6 +18,7 @@ function fail(): never {
 
 async function join(name: string, replicaName?: string) {
   const app = await joinCluster({
+    dataDir: ':memory:',
     name,
     replicaName,
     servers: replicas.server.connectString,
@@ -136,7 +137,7 @@ it('answers with the previous reading while the server is silent, and asks only 
 it('serves them in an embedded replica and in a script, with any name', SLOW, async () => {
   const port = await findFreePortBlock(2);
   const shared = { discovery: [`127.0.0.1:${port}`], secret: 'a secret of this test', ...QUIET };
-  const app = await joinCluster({ ...shared, port });
+  const app = await joinCluster({ dataDir: ':memory:', ...shared, port });
   onTestFinished(() => app.close());
   const script = await connectToCluster(shared);
   onTestFinished(() => script.close());

@@ -24,7 +24,7 @@ export const PROGRAM = `
   const log = { debug() {}, info() {}, warn: keep, error: keep };
   let app;
   serveTasks({
-    join: async (options) => void (app = await joinCluster({ ...options, log })),
+    join: async (options) => void (app = await joinCluster({ dataDir: ':memory:',  ...options, log })),
     count: () => app.counter('calls').add(),
     warnings: () => lines.join('\\n'),
   });`;

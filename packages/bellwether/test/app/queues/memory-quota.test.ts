@@ -3,7 +3,11 @@ import { joinCluster } from '../../../src/app/index.ts';
 import { numbers, untilEmpty } from './support.ts';
 
 it('a queue that has filled the memory quota is drained, with retries and failures', async () => {
-  await using app = await joinCluster({ memoryQuotaBytes: 2 ** 22, log: false });
+  await using app = await joinCluster({
+    dataDir: ':memory:',
+    memoryQuotaBytes: 2 ** 22,
+    log: false,
+  });
   const queue = app.queue<string>('q');
   let count = 0;
   for (const length of [999_000, 5_000, 1]) {
@@ -35,7 +39,11 @@ it.for([
   'putMany adds all or nothing at the quota: %s',
   { timeout: 60_000 },
   async ([, count, lengthOf]) => {
-    await using app = await joinCluster({ memoryQuotaBytes: 2 ** 22, log: false });
+    await using app = await joinCluster({
+      dataDir: ':memory:',
+      memoryQuotaBytes: 2 ** 22,
+      log: false,
+    });
     const queue = app.queue<string>('q');
     const itemsIn = (call: number) =>
       numbers(count).map((at) => ({ value: 'x'.repeat(lengthOf(at)), key: `${call}-${at}` }));
@@ -51,7 +59,11 @@ it.for([
 );
 
 it('putMany names the items that it has added if the room runs out midway', async () => {
-  await using app = await joinCluster({ memoryQuotaBytes: 2 ** 21, log: false });
+  await using app = await joinCluster({
+    dataDir: ':memory:',
+    memoryQuotaBytes: 2 ** 21,
+    log: false,
+  });
   const queue = app.queue<[number, string]>('q');
   await queue.put([0, ''], { key: '0' });
   // As on a server that does not know the query.

@@ -121,7 +121,8 @@ function missingCondition({ settings, table, nowMs }: Situation): string | undef
   const needed = foundersOf(settings);
   if (present < needed) {
     const what = countsHosts ? 'hosts' : 'replicas';
-    return `${present} of ${expectedReplicas} expected ${what} found; a new cluster needs ${needed}`;
+    const advice = isDynamic ? '. If fewer are meant to run, set `expectedReplicas`' : '';
+    return `${present} of ${expectedReplicas} expected ${what} found; a new cluster needs ${needed}${advice}`;
   }
   // On another host, a cluster may run on ports that only its new neighbours find.
   const hasUnlisted = siblings.length > 0;

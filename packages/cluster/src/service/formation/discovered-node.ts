@@ -19,7 +19,7 @@ import type {
   ManagedNode,
   NodePlan,
 } from './environment.ts';
-import { formationSettingsOf, secondClusterRisk } from './formation-settings.ts';
+import { formationSettingsOf } from './formation-settings.ts';
 import { Formation } from './formation.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { isAnyListening } from './listening.ts';
@@ -241,8 +241,6 @@ export class DiscoveredNode {
   async #begin(): Promise<void> {
     this.#directory = await this.#directories?.adopt();
     const address = this.#discovery === undefined ? ALONE : await this.#listen(this.#discovery);
-    const risk = secondClusterRisk(this.#options.options, this.#discovery);
-    if (risk !== undefined) this.#options.onEvent(risk, 'warn');
     this.#form(address);
     if (this.#directories && !this.#directory) this.#planAdoption(this.#directories, address);
   }

@@ -35,7 +35,8 @@ export interface DiscoveryOptions {
   readonly allowPlaintext?: boolean | undefined;
   /**
    * The number of replicas at the first start. A new cluster needs a majority of them, so that a
-   * network partition cannot produce two. Default: the length of a host list, and otherwise 1.
+   * network partition cannot produce two. Default: the length of a host list, 3 for a DNS name
+   * without a witness, and otherwise 1.
    */
   readonly expectedReplicas?: number | undefined;
   /** Five replicas vote if this is 5, the default, and that many run. Otherwise up to three do. */
@@ -72,6 +73,8 @@ export const DISCOVERY_OPTIONS: KnownOptions<DiscoveryOptions> = {
   signal: 'signal',
 };
 
+const CLUSTER_ONLY = ['secret', 'tls', 'allowPlaintext', 'witness'] as const;
+
 export function secretsOf(secret: DiscoveryOptions['secret']): readonly string[] | undefined {
   return typeof secret === 'string' ? [secret] : secret;
 }
@@ -89,6 +92,18 @@ export function problemsInSecurity({
   if (secret === undefined) return tls === undefined ? [] : problemsInTls(tls);
   if (tls !== undefined) return ['use either secret or tls, not both'];
   return problemsInSecrets(secretsOf(secret));
+}
+
+/** Settings that only a cluster needs show that `discovery` has been lost, as by a misspelling. */
+export function problemsInLoneNode(options: DiscoveryOptions): readonly string[] {
+  const given = CLUSTER_ONLY.filter((option) => Boolean(options[option]));
+  if (options.discovery !== undefined || given.length === 0) return [];
+  const names = given.join(' and ');
+  return [
+    `discovery: is empty or missing, although the settings have ${names}, so each replica would ` +
+      `run alone. Set it, or BELLWETHER_DISCOVERY. To run alone, remove ${names}, also from the ` +
+      'BELLWETHER_ variables',
+  ];
 }
 
 /** Returns one message for each invalid value. */

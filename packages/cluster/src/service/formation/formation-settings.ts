@@ -10,6 +10,20 @@ type Derived = Omit<FormationSettings, 'name' | 'isDurable'>;
 const tagOf = (secret: string): number =>
   createHash('sha256').update(`witness ${secret}`).digest().readUInt16BE();
 
+/** One replica is not a majority of these, so it cannot start a second cluster while it is hidden. */
+const REPLICAS_BEHIND_NAME = 3;
+
+/** A witness knows of any other cluster, and a name of loopback can hide no replica. */
+export function expectedReplicasOf(
+  { expectedReplicas, witness }: Pick<DiscoveryOptions, 'expectedReplicas' | 'witness'>,
+  { kind, entries }: Discovery,
+): number {
+  if (expectedReplicas !== undefined) return expectedReplicas;
+  if (kind === 'list') return entries.length;
+  const isLocal = entries.every(({ host }) => host === 'localhost' || isLoopback(host));
+  return isLocal || witness !== undefined ? 1 : REPLICAS_BEHIND_NAME;
+}
+
 /** The settings that follow from the options. Without discovery, a replica is the whole cluster. */
 export function formationSettingsOf(
   options: DiscoveryOptions,
@@ -25,7 +39,7 @@ export function formationSettingsOf(
   return {
     address,
     isDynamic: kind === 'name',
-    expectedReplicas: expectedReplicas ?? listed,
+    expectedReplicas: expectedReplicasOf(options, discovery),
     countsHosts: hasSiblings && listsHosts && expectedReplicas === undefined,
     siblings: hasSiblings ? addressesFrom({ host: address.host, port: entries[0]!.port }) : [],
     maxVoters,
@@ -36,18 +50,4 @@ export function formationSettingsOf(
       secretTags: secretsOf(options.secret)?.map(tagOf),
     }),
   };
-}
-
-/** A name does not say how many replicas there are, and nothing shows that until it is too late. */
-export function secondClusterRisk(
-  { expectedReplicas, witness }: DiscoveryOptions,
-  discovery: Discovery | undefined,
-): string | undefined {
-  if (discovery?.kind !== 'name' || (expectedReplicas ?? witness) !== undefined) return undefined;
-  if (discovery.entries.every(({ host }) => host === 'localhost' || isLoopback(host)))
-    return undefined;
-  return (
-    'a new replica that DNS or a firewall hides from the others would start a second cluster: set ' +
-    '`expectedReplicas` to the number of replicas'
-  );
 }

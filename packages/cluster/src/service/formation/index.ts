@@ -22,3 +22,4 @@ export { type Discovery, parseDiscovery } from './discovery.ts';
 export { lookUpDiscovery } from './listing.ts';
 export type * from './scripts.ts';
 export { checkRenewal } from '../../shared/transport/key-material.ts';
+export { expectedReplicasOf } from './formation-settings.ts';

@@ -6,7 +6,7 @@ import { type AppGroups, problemOf } from '../../groups/app-groups.ts';
 import { refusingHost } from '../../groups/group-host.ts';
 import type { AppSettings } from '../../options.ts';
 import { settlesWithin } from '../../../objects/within.ts';
-import { lacksDisk } from '../../memory-only.ts';
+import { lacksDisk } from '../../options.ts';
 import type { Streams } from '../../streams.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
 import { type Greeting, type Refusal, SCRIPT_VERSION, type Welcome } from '../protocol.ts';

@@ -57,7 +57,7 @@ export async function connectToReplicas(
     client,
     replica,
     groups,
-    lacksDisk: first.welcome.lacksDisk === true && settings.allowMemoryOnly !== true,
+    lacksDisk: first.welcome.lacksDisk === true && settings.isMemoryChosen !== true,
     process: HOST_PROCESS,
     connectPatiently: (timeoutMs) => (isDurable ? connect(timeoutMs) : undefined),
     backups: remoteBackups(groups.admin),
