@@ -130,10 +130,10 @@ export const ISOLATED = [
   ...tests('basics', 'names timers'),
   ...tests(
     'bellwether',
-    `cli/keys cli/server-option condition/systemd config/secured-ensembles dev/screen discovery/*
+    `cli/keys cli/server-option condition/systemd config/secured-ensembles dev/screen discovery/* docs/pages
      e2e/private-files e2e/security-matrix e2e/tls fuzz/* interop/bad-links interop/containers
      interop/discovery interop/single-server log/logger node/*
-     run/idle-connections run/last-responses run/tcp-stop server/failed-reports
+     run/idle-connections run/last-responses run/tcp-stop security/peer-port server/failed-reports
      server/report-costs testing/*`,
   ),
   ...tests('bellwether', 'app/node/diverged-databases witnesses/options'),

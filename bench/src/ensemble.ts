@@ -135,7 +135,8 @@ function serverOf(system: System, site: Site, plan: ServerPlan): TestServer {
     name: `server ${id} of ${system.name}`,
     host: plan.address,
     modeAt: system.roleOf,
-    environment: site.environmentOf(id),
+    // The other systems use plaintext too.
+    environment: { ...site.environmentOf(id), BELLWETHER_ALLOW_PLAINTEXT: 'true' },
     outputTo: { file: join(plan.dataDirectory, 'log') },
     isDetached: true,
     servingMsMax: READY_TIMEOUT_MS,

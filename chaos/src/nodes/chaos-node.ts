@@ -64,7 +64,8 @@ export class ChaosNode extends TestServer {
     super(PORTS.client, () => deployment.commandOn(id, serve()), {
       name: `node ${id}`,
       host: deployment.addressOf(id),
-      environment: deployment.variablesOf(id),
+      // Without the trait `tls`, the proof covers plaintext between the nodes.
+      environment: { ...deployment.variablesOf(id), BELLWETHER_ALLOW_PLAINTEXT: 'true' },
       outputTo: { file: join(directory, LOG_FILE) },
       isDetached: true,
       servingMsMax: START_MS_MAX,

@@ -25,8 +25,13 @@ commonAnnotations: {}
 # The user "super", who bypasses all ACLs. The chart changes the members as this user.
 auth:
   superPassword: '' # generated at the first installation when empty
-  existingSecret: '' # a Secret of your own, in place of superPassword
+  # Without tls, the nodes authenticate each other with this, and encrypt their traffic.
+  peerSecret: '' # generated at the first installation when empty
+  existingSecret: '' # a Secret of your own, in place of superPassword and peerSecret
   existingSecretKey: password
+  existingPeerSecretKey: peer-secret
+  # true: any pod may connect as a node. migrating: the same, while the nodes get their secret.
+  allowPlaintext: false
 
 maxClientCnxns: 60 # from one address; 0: no limit
 maxSessionTimeout: 60000 # ms

@@ -28,8 +28,10 @@ export {
   problemsInDiscovery,
   problemsInLoneNode,
   replicaTlsOf,
+  secretOptionsOf,
   secretsOf,
 } from './service/formation/discovery-options.ts';
+export { isExposed } from './service/plaintext.ts';
 export * from './service/formation/index.ts';
 export { Catalogue, livesOn, moveCommand, OTHER_NODES } from './service/groups/catalogue.ts';
 export type {

@@ -11,6 +11,7 @@ import { HOST, transports } from './transports.ts';
 
 const OLD = 'the old secret of this test';
 const NEW = 'the new secret of this test';
+const MIGRATING = { secrets: [NEW], isMigrating: true };
 const OTHER = 'a secret of another cluster';
 
 async function listen(onSocket: (socket: Socket) => void): Promise<number> {
@@ -61,6 +62,20 @@ describe('secure sockets', () => {
   ])('keep %j from %j, and both sides know why', async (calling, called, why) => {
     const both = [expect.stringMatching(why), expect.stringMatching(why)];
     expect(await meet({ secrets: calling }, { secrets: called })).toEqual(both);
+  });
+
+  it.each([
+    [MIGRATING, {}],
+    [{}, MIGRATING],
+    [MIGRATING, { secrets: [NEW] }],
+    [{ secrets: [NEW] }, MIGRATING],
+  ])('connect %j to %j during a migration', async (calling, called) => {
+    expect(await meet(calling, called)).toEqual(['hello', 'hello']);
+  });
+
+  it('do not fall back to plaintext for a peer that has another secret', async () => {
+    const [outcome] = await meet(MIGRATING, { secrets: [OLD], isMigrating: true });
+    expect(outcome).toMatch(/^denied: wrong secret/);
   });
 
   it('distinguish a closed port from a silent one', async () => {

@@ -68,3 +68,25 @@ securityContext: {{- toYaml .Values.containerSecurityContext | nindent 2 }}
 - { name: BELLWETHER_TLS_CERT, value: /tls/tls.crt }
 - { name: BELLWETHER_TLS_KEY, value: /tls/tls.key }
 {{- end }}
+
+{{/* The protection of the peer port. Values that an older chart lacks may be missing. */}}
+{{- define "bellwether.peerVariables" -}}
+{{- $auth := .Values.auth }}
+{{- $name := include "bellwether.fullname" . }}
+{{- $plaintext := $auth.allowPlaintext | default false | toString }}
+{{- if and .Values.tls.enabled (ne .Values.tls.peers "required") (eq $plaintext "false") }}
+{{- fail "tls.peers also accepts plaintext unless it is required: set auth.allowPlaintext=migrating while the cluster switches" }}
+{{- end }}
+{{- if and (not .Values.tls.enabled) (ne $plaintext "true") }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and $running (eq $plaintext "false") (not (toJson $running.spec | contains "BELLWETHER_SECRET")) }}
+{{- fail "the running nodes have no secret: upgrade with auth.allowPlaintext=migrating, and then with auth.allowPlaintext=false" }}
+{{- end }}
+- name: BELLWETHER_SECRET
+  valueFrom:
+    secretKeyRef:
+      name: {{ $auth.existingSecret | default (printf "%s-auth" $name) | quote }}
+      key: {{ and $auth.existingSecret $auth.existingPeerSecretKey | default "peer-secret" | quote }}
+{{- end }}
+- { name: BELLWETHER_ALLOW_PLAINTEXT, value: {{ quote $plaintext }} }
+{{- end }}

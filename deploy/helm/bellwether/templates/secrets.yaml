@@ -10,10 +10,12 @@ data:
 {{- if not .Values.auth.existingSecret }}
 {{- $present := lookup "v1" "Secret" .Release.Namespace (printf "%s-auth" (include "bellwether.fullname" .)) }}
 {{- $generated := dig "data" "password" (randAlphaNum 32 | b64enc) $present }}
+{{- $peerSecret := dig "data" "peer-secret" (randAlphaNum 48 | b64enc) $present }}
 ---
 apiVersion: v1
 kind: Secret
 {{ include "bellwether.metadata" (dict "root" . "suffix" "-auth") }}
 data:
   password: {{ b64enc .Values.auth.superPassword | default $generated | quote }}
+  peer-secret: {{ .Values.auth.peerSecret | default "" | b64enc | default $peerSecret | quote }}
 {{- end }}

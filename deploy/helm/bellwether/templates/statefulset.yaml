@@ -28,7 +28,7 @@ spec:
       labels:
         {{- merge (include "bellwether.nodeLabels" . | fromYaml) .Values.podLabels .Values.commonLabels | toYaml | nindent 8 }}
       annotations:
-        checksum/config: {{ print (include "bellwether.settings" .) .Values.auth.superPassword | sha256sum | quote }}
+        checksum/config: {{ print (include "bellwether.settings" .) .Values.auth.superPassword (.Values.auth.peerSecret | default "") | sha256sum | quote }}
         {{- if not (hasKey (.Values.podAnnotations | default dict) "proxy.istio.io/config") }}
         # Istio's classic sidecar would end five seconds into the preStop hook, before the hand-over.
         proxy.istio.io/config: |
@@ -56,6 +56,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
+            {{- include "bellwether.peerVariables" . | trim | nindent 12 }}
             {{- if include "bellwether.onlyTls" . }}
             - name: POD_NAME
               valueFrom:

@@ -290,6 +290,10 @@ export const settingsSchema = group({
   audit: auditSchema.optional(),
   health: healthSchema.optional(),
   metrics: metricsSchema.optional(),
+  secretFile: file.optional(),
+  allowPlaintext: z
+    .union([z.boolean(), z.literal('migrating')], { error: 'true, false or migrating' })
+    .optional(),
   tls: tlsSchema.optional(),
   digest: digestSchema.optional(),
   sasl: saslSchema.optional(),

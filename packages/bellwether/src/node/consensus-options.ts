@@ -5,6 +5,7 @@ import {
   consensusOptionsFor,
   HISTORY_DEFAULT,
   type ListenAddress,
+  secretOptionsOf,
 } from '@bellwether/cluster/internal';
 import { consensusMemberOf } from './members/member-note.ts';
 import type { NodeConfig, PeerListenConfig } from './node-config.ts';
@@ -27,6 +28,7 @@ export function consensusOptionsOf(config: NodeConfig, tls: PeerTls | undefined)
     timing,
     history: withDefaults(HISTORY_DEFAULT, config.history ?? {}),
     tls,
+    ...secretOptionsOf(config),
     snapshotsWhenQuiet: true,
   });
 }

@@ -13,6 +13,10 @@ export interface NodeConfig extends GivenSettings {
   readonly client: ClientListenConfig;
   /** TLS for clients, peers and the admin server. */
   readonly security?: SecurityConfig | undefined;
+  /** Protects the peer port, unless that has certificates. See `withPeerSecret`. */
+  readonly secret?: readonly string[] | undefined;
+  readonly secretFile?: string | undefined;
+  readonly allowPlaintext?: boolean | 'migrating' | undefined;
   /** Undefined when this node is the only member. */
   readonly peerListen: PeerListenConfig | undefined;
   /** The initial members, sorted by id, this node included. The log records later changes. */

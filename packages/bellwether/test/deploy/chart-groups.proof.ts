@@ -59,6 +59,7 @@ describe('a release with a named group', { timeout: 900_000 }, () => {
     const { key, cert } = authority.issue([`*.${HEADLESS}`, HEADLESS]);
     await addSecret('keys', { 'tls.key': key, 'tls.crt': cert, 'ca.crt': ca });
     const tls = { ca, ...authority.issue(['app']) };
+    await outputOf(release('auth.allowPlaintext=migrating'));
     for (const clients of ['accepted', 'required', 'accepted']) {
       const keys = 'tls.enabled=true,tls.existingSecret=keys,tls.peers=accepted';
       await outputOf(release(keys, `tls.clients=${clients}`));

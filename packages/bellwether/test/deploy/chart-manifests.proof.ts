@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { packageVersion } from '../../src/common/release.ts';
 import { ROOT } from '../docs/blocks.ts';
@@ -104,12 +104,24 @@ describe.each([
     const { data } = objectIn(render(...values), 'Secret', 'zk-config') as Secret;
     const text = atob(data['node.yaml']!).replace('hostname', '0').replace('/auth/', '');
     const directory = scratchDirectory({ 'node.yaml': text, password: 'word' });
+    if (render(...values).includes('BELLWETHER_SECRET'))
+      vi.stubEnv('BELLWETHER_SECRET', 'x'.repeat(48));
+    onTestFinished(() => void vi.unstubAllEnvs());
     const { code, err } = await outcomeOf('serve', '--check', join(directory, 'node.yaml'));
     expect(code, err).toBe(0);
   });
 });
 
 describe('the chart', () => {
+  it('gives the nodes a secret, unless they have certificates or plaintext is allowed', () => {
+    expect(render()).toMatch(/name: BELLWETHER_SECRET\s[^-]*name: "zk-auth"\s+key: "peer-secret"/);
+    expect(render('auth.allowPlaintext=migrating')).toContain('BELLWETHER_SECRET');
+    for (const value of ['tls.enabled=true', 'auth.allowPlaintext=true']) {
+      expect(render(value)).not.toContain('BELLWETHER_SECRET');
+    }
+    expect(() => render('tls.enabled=true,tls.peers=accepted')).toThrow('auth.allowPlaintext');
+  });
+
   it("keeps Istio's sidecar for the hand-over, unless the user configures it", () => {
     expect(render()).toContain('EXIT_ON_ZERO_ACTIVE_CONNECTIONS');
     const manifests = render(String.raw`podAnnotations.proxy\.istio\.io/config=own`);

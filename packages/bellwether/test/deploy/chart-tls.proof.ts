@@ -78,13 +78,15 @@ describe('a TLS-only release', () => {
 });
 
 describe('a release that began without TLS', () => {
-  it('switches to it in three upgrades', { timeout: 900_000 }, async () => {
+  it('switches to it upgrade by upgrade', { timeout: 900_000 }, async () => {
     await uninstall();
     await outputOf(release('minReadySeconds=0'));
     await untilVoters(3);
     const witness = await Witness.start(HEADLESS);
     onTestFinished(() => witness.stop());
-    for (const peers of ['accepted', 'preferred', 'required']) {
+    await outputOf(release('auth.allowPlaintext=migrating'));
+    await untilVoters(3);
+    for (const peers of ['accepted', 'preferred', 'required,auth.allowPlaintext=false']) {
       await outputOf(release(WITH_KEYS, 'tls.clients=accepted', `tls.peers=${peers}`));
       await untilVoters(3);
       await witness.expectUnharmed(`TLS ${peers}`);
@@ -115,12 +117,14 @@ describe('a release that began with TLS only', () => {
     witness = await Witness.start(HEADLESS);
   });
 
-  it.each(['tls.peers=preferred', 'tls.peers=accepted', 'tls.enabled=false'])(
-    'goes back to %s',
-    async (value) => {
-      await outputOf(release(value));
-      await expectAllAt(2181);
-      await witness.expectUnharmed(`back to ${value}`);
-    },
-  );
+  it.each([
+    'tls.peers=preferred,auth.allowPlaintext=migrating',
+    'tls.peers=accepted',
+    'tls.enabled=false',
+    'auth.allowPlaintext=false',
+  ])('goes back to %s', async (value) => {
+    await outputOf(release(value));
+    await expectAllAt(2181);
+    await witness.expectUnharmed(`back to ${value}`);
+  });
 });

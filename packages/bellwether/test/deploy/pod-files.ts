@@ -49,8 +49,11 @@ function laySecret(
   renameSync(join(directory, '..data_tmp'), join(directory, '..data'));
 }
 
-/** NAME=VALUE, with the fields of the pod and earlier variables filled in. */
-export function variablesOf({ metadata, spec }: Pod): readonly string[] {
+/** NAME=VALUE, with the fields of the pod, Secrets and earlier variables filled in. */
+export function variablesOf(
+  { metadata, spec }: Pod,
+  secrets: readonly Secret[],
+): readonly string[] {
   const fields = new Map([['metadata.name', metadata.name]]);
   for (const [label, value] of Object.entries(metadata.labels ?? {})) {
     fields.set(`metadata.labels['${label}']`, value);
@@ -58,7 +61,10 @@ export function variablesOf({ metadata, spec }: Pod): readonly string[] {
   const values = new Map<string, string>();
   for (const { name, value, valueFrom } of spec.containers[0].env ?? []) {
     const filled = value?.replace(/\$\((\w+)\)/g, (all, other: string) => values.get(other) ?? all);
-    values.set(name, filled ?? fields.get(valueFrom?.fieldRef.fieldPath ?? '') ?? '');
+    const { fieldRef, secretKeyRef: from } = valueFrom ?? {};
+    const secret =
+      from && atob(secrets.find((it) => it.metadata.name === from.name)!.data[from.key]!);
+    values.set(name, filled ?? secret ?? fields.get(fieldRef?.fieldPath ?? '') ?? '');
   }
   return [...values].map((pair) => pair.join('='));
 }

@@ -90,9 +90,10 @@ export class PodRunner {
   async #start(pod: Pod): Promise<void> {
     const { plane, network, directory } = this.#parts;
     const volumes = join(directory, pod.metadata.uid);
-    layVolumes(pod, await plane.list<Secret>('secrets'), { volumes, claims: this.claims });
+    const secrets = await plane.list<Secret>('secrets');
+    layVolumes(pod, secrets, { volumes, claims: this.claims });
     const host = this.#freeHosts.shift()!;
-    const running = new RunningPod(pod, { network, host, volumes, etc: this.#etc });
+    const running = new RunningPod(pod, { network, host, volumes, etc: this.#etc }, secrets);
     this.history.push(running);
     this.#present.set(running, '');
   }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Network, signalProcess } from '@bellwether/testbed';
 import { ENTRYPOINT, IMAGE_ROOT, IMAGE_VARIABLES, RUN_CONTAINER } from '../interop/image.ts';
 import { ServerProcess } from '../interop/server-process.ts';
-import type { Pod, Probe } from './objects.ts';
+import type { Pod, Probe, Secret } from './objects.ts';
 import { variablesOf } from './pod-files.ts';
 import { type Ended, runTool } from './tools.ts';
 
@@ -29,11 +29,11 @@ export class RunningPod {
   preStop: Ended | undefined;
   readonly #variables: readonly string[];
 
-  constructor(pod: Pod, { network, host, volumes, etc }: PodPlace) {
+  constructor(pod: Pod, { network, host, volumes, etc }: PodPlace, secrets: readonly Secret[]) {
     this.pod = pod;
     this.host = host;
     this.address = network.addressOf(host);
-    this.#variables = [...IMAGE_VARIABLES, ...variablesOf(pod)];
+    this.#variables = [...IMAGE_VARIABLES, ...variablesOf(pod, secrets)];
     const { command = ENTRYPOINT } = pod.spec.containers[0];
     const args = [IMAGE_ROOT!, volumes, etc, this.name, ...this.#variables, ...command];
     this.container = new ServerProcess(network.commandOn(host, [RUN_CONTAINER, ...args]));

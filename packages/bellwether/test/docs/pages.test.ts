@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findFreePorts, titled } from '@bellwether/testbed';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { TestNode } from '../interop/test-node.ts';
 import { outcomeOf } from '../support/outcome.ts';
 import { readBlocks, type Block } from './blocks.ts';
@@ -55,6 +55,7 @@ const RUN: ReadonlySet<string> = new Set([
 const isElsewhere = ({ page, language, code }: Block): boolean =>
   ELSEWHERE.some((each) => each[0] === page && each[1] === language && each[2].test(code));
 const blocks = readBlocks().filter((block) => block.language !== 'text' && !isElsewhere(block));
+const SECRET = 'the secret of these pages';
 const GIVEN = 'names that a fragment does not declare stand before it: <!-- given: NAME, NAME -->';
 const isProgram = ({ language }: Block): boolean => language === 'js' || language === 'ts';
 
@@ -118,7 +119,10 @@ describe('every block of the pages', () => {
     const ours = whole.replace(/(?<=^dataDir[=:] ?)\S+/m, join(directory, 'data'));
     const file = join(directory, language === 'yaml' ? 'page.yaml' : 'page.cfg');
     writeFileSync(file, ours);
-    const outcome = await outcomeOf('serve', file, '--check');
+    writeFileSync(join(directory, 'secret'), SECRET);
+    // A zoo.cfg has no setting for it.
+    if (language === 'properties') vi.stubEnv('BELLWETHER_SECRET', SECRET);
+    const outcome = await outcomeOf('serve', file, '--check').finally(() => vi.unstubAllEnvs());
     expect(outcome.code, outcome.err).toBe(0);
   }
 });

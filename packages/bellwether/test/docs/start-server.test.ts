@@ -130,7 +130,7 @@ it.skipIf(noOpenssl !== undefined)(
   titled(`the super user of ${IMPORT_PAGE} has the password in its file`, noOpenssl),
   async () => {
     const cwd = scratchDirectory({});
-    const script = blockOf(IMPORT_PAGE, '(umask 077');
+    const script = blockOf(IMPORT_PAGE, '(umask 077; openssl');
     const { stdout } = await promisify(execFile)('sh', ['-ec', script], { cwd });
     const password = readFileSync(join(cwd, 'super-password'), 'utf8').trim();
     expect(stdout).toBe(

@@ -25,6 +25,7 @@ async function waitingNode(name: string, nameServers = '') {
   const settings = JSON.stringify({
     nodeId: 1,
     dataDir: 'data',
+    allowPlaintext: true,
     peers: [name, HOST].map((host, at) => ({ id: at + 1, host, port: peerPorts[at] })),
     client: { address: HOST, port },
     health: { address: HOST, port: health },

@@ -27,7 +27,10 @@ interface Compose {
   >;
 }
 const COMPOSE = readFileSync(join(REPOSITORY, 'deploy/container/compose.yaml'), 'utf8');
-const { services } = parse(COMPOSE, { merge: true }) as Compose;
+const { services } = parse(
+  COMPOSE.replace(/\$\{BELLWETHER_SECRET.*\}/, 'the secret of this test'),
+  { merge: true },
+) as Compose;
 
 const title = `containers${ROOT === undefined ? ' (skipped: npm run proof -- container runs them)' : ''}`;
 

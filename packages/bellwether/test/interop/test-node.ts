@@ -4,6 +4,8 @@ import type { NodeView } from '../../src/remote/reports/node-view.ts';
 import { serverCommand } from './server-command.ts';
 
 const SERVING_DEADLINE_MS = 30_000;
+/** For the tests that have host names or a network of their own, but no certificates. */
+const ALLOW_PLAINTEXT = { BELLWETHER_ALLOW_PLAINTEXT: 'true' };
 
 /** Where a node runs, when that is not simply this machine. */
 export interface TestHost {
@@ -23,6 +25,8 @@ export class TestNode extends TestServer {
   readonly id: number;
   readonly clientPort: number;
   readonly configFile: string;
+  /** Those of its next start, besides the variables of this process. */
+  readonly variables: NodeJS.ProcessEnv;
   /** The build of Bellwether that its next start runs; that of this checkout when undefined. */
   program: string | undefined;
 
@@ -34,14 +38,16 @@ export class TestNode extends TestServer {
     environment: NodeJS.ProcessEnv = {},
     host: TestHost = THIS_MACHINE,
   ) {
+    // With extra certificates, Node.js parses all of its built-in ones at every start.
+    const variables = { NODE_EXTRA_CA_CERTS: undefined, ...ALLOW_PLAINTEXT, ...environment };
     super(clientPort, () => this.#commandOn(host), {
       name: `node ${id}`,
       host: host.address,
-      // With extra certificates, Node.js parses all of its built-in ones at every start.
-      environment: { NODE_EXTRA_CA_CERTS: undefined, ...environment },
+      environment: variables,
       servingMsMax: SERVING_DEADLINE_MS,
     });
     this.id = id;
+    this.variables = variables;
     this.clientPort = clientPort;
     this.configFile = configFile;
   }

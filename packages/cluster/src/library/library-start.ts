@@ -147,7 +147,7 @@ export async function startDiscovered<
   return node!;
 }
 
-/** `secret`, `tls` and `witness` go into both parts. @throws ClusterError BAD_OPTIONS */
+/** The witness and the options of security go into both parts. @throws ClusterError BAD_OPTIONS */
 function splitOptions(given: DiscoveryOptions): readonly [DiscoveryOptions, object] {
   const entries = Object.entries(withVariables(given));
   const isOwn = (key: string): boolean => Object.hasOwn(DISCOVERY_OPTIONS, key);
@@ -160,6 +160,6 @@ function splitOptions(given: DiscoveryOptions): readonly [DiscoveryOptions, obje
     ...problemsInLoneNode(options),
   ];
   if (problems.length > 0) throw new ClusterError('BAD_OPTIONS', problems.join('; '));
-  const { witness, secret, tls } = options;
-  return [options, { ...rest, witness, secret, tls: replicaTlsOf(tls) }];
+  const { witness, secret, allowPlaintext, tls } = options;
+  return [options, { ...rest, witness, secret, allowPlaintext, tls: replicaTlsOf(tls) }];
 }

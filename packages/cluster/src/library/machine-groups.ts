@@ -34,7 +34,8 @@ export function openMachine(
   return (
     (keeper.replicaOf(group) as Promise<AnyGroup> | undefined) ??
     keeper.open(group, async (consensusOf) => {
-      const options = { ...optionsOf(), tls: undefined, secret: undefined };
+      // A group has no port of its own.
+      const options = { ...optionsOf(), tls: undefined, secret: undefined, allowPlaintext: true };
       return Cluster.startWithConsensus(options, consensusOf, { id: group.id, onWarning });
     })
   );

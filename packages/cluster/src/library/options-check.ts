@@ -18,6 +18,7 @@ import { LIMITS } from '../shared/limits.ts';
 import { memberOf } from '../shared/membership/initial-membership.ts';
 import { problemsInMembers } from '../shared/membership/members-check.ts';
 import { problemsInPlace } from '../service/node-options.ts';
+import { type PeerProtection, problemInExposure } from '../service/plaintext.ts';
 import { completeTiming, type ClusterOptions, type EmbeddingLimits } from './options.ts';
 import { isDurable, type AnyStateMachine, type StateMachine } from '../shared/state-machine.ts';
 import { problemsInRecovery } from '../service/backup/settings.ts';
@@ -33,6 +34,7 @@ export const CLUSTER_OPTIONS: KnownOptions<ClusterOptions> = {
   clusterId: true,
   tls: true,
   secret: true,
+  allowPlaintext: 'flag',
   timing: true,
   leaseReads: true,
   compareReplicas: ['off', 'results', 'state'],
@@ -164,7 +166,8 @@ function problemsInValues<Command, Result, Query, Answer>(
   ];
 }
 
-function problemsInPeers({ id, peers }: Pick<ClusterOptions, 'id' | 'peers'>): Problems {
+function problemsInPeers(options: Pick<ClusterOptions, 'id' | 'peers'> & PeerProtection): Problems {
+  const { id, peers } = options;
   if (!Array.isArray(peers) || peers.length === 0) {
     const example = "[{ id: 1, host: '10.0.0.1', port: 4101 }]";
     return [`peers: must be an array of all members, including this node, like ${example}`];
@@ -172,7 +175,12 @@ function problemsInPeers({ id, peers }: Pick<ClusterOptions, 'id' | 'peers'>): P
   const named = peers.flatMap((peer) => byName('peers: ', peer, MEMBER));
   if (named.length > 0) return named;
   const problems = problemsInMembers(peers.map(memberOf)).map((problem) => `peers: ${problem}`);
-  if (peers.some((peer) => peer.id === id)) return problems;
+  const own = peers.find((peer) => peer.id === id);
+  if (own !== undefined && problems.length > 0) return problems;
+  if (own !== undefined) {
+    const exposure = own.port > 0 ? problemInExposure(own.host, options) : undefined;
+    return exposure === undefined ? [] : [exposure];
+  }
   const what = typeof id === 'number' ? `node ${id} is not among the peers` : notANumber(id);
   return [...problems, `id: ${what}`];
 }

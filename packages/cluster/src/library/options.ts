@@ -42,13 +42,19 @@ export interface ClusterOptions<
   readonly stateMachine: AnyStateMachine<Command, Result, Query, Answer>;
   /** Guards against joining the wrong cluster. The same on all nodes. Default: 'bellwether'. */
   readonly clusterId?: string;
-  /** TLS between the nodes. Default: plaintext. */
+  /** TLS between the nodes. Beyond loopback, a node needs this, `secret` or `allowPlaintext`. */
   readonly tls?: PeerTls | undefined;
   /**
    * Instead of `tls`: a random string of at least 16 characters, which authenticates the nodes and
    * encrypts their traffic. To rotate it, restart the nodes with `[old, new]`, and then with `new`.
    */
   readonly secret?: string | readonly string[] | undefined;
+  /**
+   * Allows a port for peers beyond loopback that accepts them without a secret or a certificate.
+   * With 'migrating', a node that has a secret also works with peers that have none, so that a running
+   * cluster can get its first one. Default: false.
+   */
+  readonly allowPlaintext?: boolean | 'migrating' | undefined;
   /** Heartbeat and failure detection timing. The same on all nodes. Default: DEFAULT_TIMING. */
   readonly timing?: Partial<ConsensusTiming>;
   /**

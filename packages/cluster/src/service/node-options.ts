@@ -23,7 +23,7 @@ export const NODE_VARIABLES: Variables<EnvironmentOptions> = {
   secret: ['BELLWETHER_SECRET', 'list'],
   port: ['BELLWETHER_PORT', 'port'],
   host: ['BELLWETHER_HOST', 'text'],
-  allowPlaintext: ['BELLWETHER_ALLOW_PLAINTEXT', 'flag'],
+  allowPlaintext: ['BELLWETHER_ALLOW_PLAINTEXT', 'plaintext'],
   expectedReplicas: ['BELLWETHER_EXPECTED_REPLICAS', 'integer'],
   minCopies: ['BELLWETHER_MIN_COPIES', 'integer'],
   witness: ['BELLWETHER_WITNESS', 'text'],
@@ -38,16 +38,20 @@ function asInteger(text: string, variable: string): number {
   throw refusal(`${variable}: must be a whole number, but is ${JSON.stringify(text.slice(0, 40))}`);
 }
 
+function asFlag(text: string, variable: string, values: string): boolean {
+  if (/^(true|1|false|0)$/i.test(text)) return /^(true|1)$/i.test(text);
+  throw refusal(`${variable}: must be ${values}`);
+}
+
 const PARSERS = {
   text: (text) => text,
   list: (text) => text.split(',').map((item) => item.trim()),
   integer: asInteger,
   /** Kubernetes sets BELLWETHER_PORT to a URL in a namespace that has a Service of that name. */
   port: (text, variable) => (text.startsWith('tcp://') ? undefined : asInteger(text, variable)),
-  flag(text, variable) {
-    if (/^(true|1|false|0)$/i.test(text)) return /^(true|1)$/i.test(text);
-    throw refusal(`${variable}: must be true or false`);
-  },
+  flag: (text, variable) => asFlag(text, variable, 'true or false'),
+  plaintext: (text, variable) =>
+    text === 'migrating' ? text : asFlag(text, variable, 'true, false or migrating'),
 } satisfies Record<string, (text: string, variable: string) => unknown>;
 
 /** Reads the variables that are not empty, for the options that are not `given`. */

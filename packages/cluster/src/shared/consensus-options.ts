@@ -36,6 +36,8 @@ export interface ConsensusOptions {
    * their lists have a secret in common.
    */
   readonly secrets?: readonly string[] | undefined;
+  /** See `SecurityOptions.isMigrating`. */
+  readonly isMigrating?: boolean | undefined;
   /** Lets `bellwether/testing` partition nodes. */
   readonly partitionTable?: PartitionTable | undefined;
   /**

@@ -25,7 +25,12 @@ it('restores its snapshot before it applies the log, however long its own name t
   vi.stubEnv('BELLWETHER_DNS', names.place);
   onTestFinished(() => void vi.unstubAllEnvs());
   const [port = 0] = await findFreePorts(1);
-  const node = { id: 1, peers: [{ id: 1, host: HOST, port }], dataDir: temporaryDirectory() };
+  const node = {
+    id: 1,
+    peers: [{ id: 1, host: HOST, port }],
+    allowPlaintext: true,
+    dataDir: temporaryDirectory(),
+  };
 
   const retention = { snapshotAfterBytes: 10_000 };
   const first = await Cluster.start({ ...node, retention, stateMachine: new Accounts() });

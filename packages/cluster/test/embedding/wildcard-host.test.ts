@@ -16,7 +16,13 @@ it('records the real hosts of nodes that list themselves as 0.0.0.0', async () =
         port,
       }));
       const dataDir = join(directory, String(id));
-      const node = await Cluster.start({ id, peers, dataDir, stateMachine: new Accounts() });
+      const node = await Cluster.start({
+        id,
+        peers,
+        dataDir,
+        secret: 'the secret of this test',
+        stateMachine: new Accounts(),
+      });
       onTestFinished(() => node.stop());
       return node;
     }),

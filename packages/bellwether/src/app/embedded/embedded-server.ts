@@ -10,7 +10,7 @@ import {
   resolveBackups,
   type NodeSetup,
   replicaTlsOf,
-  secretsOf,
+  secretOptionsOf,
 } from '@bellwether/cluster/internal';
 import { encodeRequestCommand, lastZxid, NO_IDENTITIES } from '@bellwether/coordination';
 import { JuteWriter, OpCode, OPEN_ACL, writeCreateRequest } from '@bellwether/protocol';
@@ -198,7 +198,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
   const consensus = platform.createConsensus(
     {
       ...options,
-      secrets: secretsOf(settings.secret),
+      ...secretOptionsOf(settings),
       storage: setup.dataDir === undefined ? 'memory' : 'disk',
       history: { ...historyBoundsOf(settings), isOnlyForGroups: true },
       promotionChecks: PROMOTION_CHECKS,

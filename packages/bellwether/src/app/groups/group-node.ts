@@ -61,6 +61,8 @@ export class GroupNode {
     return {
       id,
       peers,
+      // A group has no port of its own.
+      allowPlaintext: true,
       clusterId,
       dataDir: dataDirectory,
       history: bounds,

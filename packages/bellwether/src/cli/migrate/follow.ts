@@ -5,6 +5,7 @@ import { createLogger } from '../../common/log/logger.ts';
 import { setCommandTarget } from '../../common/printed-commands.ts';
 import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts';
 import { loadConfig } from '../../config/load-config.ts';
+import { withPeerSecret } from '../../config/peer-secret.ts';
 import { renewalCheck } from '../../node/check-keys.ts';
 import type { RunningServer } from '../../serve/start-server.ts';
 import { NodeSecurity } from '../../tls/node-security.ts';
@@ -29,7 +30,7 @@ export interface FollowOptions extends LinkOptions {
 export async function follow(hosts: string, options: FollowOptions): Promise<number> {
   const servers = asArgument(() => readOldServers(hosts));
   setCommandTarget({ '--config': resolve(options.config) });
-  const loaded = loadConfig(options.config);
+  const loaded = withPeerSecret(loadConfig(options.config), options.config);
   const { config } = loaded;
   const link = linkOf(config, options);
   const log = createLogger(config.log, 'follow');

@@ -3,6 +3,7 @@ import { serverIdOf } from '../../common/server-id.ts';
 import { checkKeys } from '../../node/check-keys.ts';
 import { ConfigError, type Finding, formatFinding } from '../../config/findings.ts';
 import { loadConfig, type LoadedConfig } from '../../config/load-config.ts';
+import { withPeerSecret } from '../../config/peer-secret.ts';
 
 /**
  * Validates a configuration without starting a node.
@@ -10,9 +11,9 @@ import { loadConfig, type LoadedConfig } from '../../config/load-config.ts';
  * @throws ConfigError with all errors, unless they are printed as JSON
  */
 export async function checkConfig(file: string, form: 'text' | 'json'): Promise<number> {
-  if (form === 'text') return printText(await withKeys(loadConfig(file)));
+  if (form === 'text') return printText(await withKeys(withPeerSecret(loadConfig(file), file)));
   try {
-    const { config, warnings, notes } = await withKeys(loadConfig(file));
+    const { config, warnings, notes } = await withKeys(withPeerSecret(loadConfig(file), file));
     const members = config.members.map(({ id }) => serverIdOf(id));
     return printJson(EXIT_DONE, [...warnings, ...notes], serverIdOf(config.nodeId), members);
   } catch (error) {

@@ -17,6 +17,7 @@ import { onStopSignals, ignoreClosedOutput } from '../../common/stop-signals.ts'
 import { UserError } from '../../common/user-error.ts';
 import { ConfigFile, type LoadedConfig } from '../../config/config-file.ts';
 import { formatFinding } from '../../config/findings.ts';
+import { withPeerSecret } from '../../config/peer-secret.ts';
 import { DiskWatch } from '../../node/log/disk-watch.ts';
 import { LeadershipLog } from '../../node/log/leadership-log.ts';
 import { NodeCondition } from '../../node/probes/node-condition.ts';
@@ -54,7 +55,7 @@ export async function serve(file: string, options: ServeOptions): Promise<number
     return checkConfig(file, options.json ? 'json' : 'text');
   }
   setCommandTarget({ '--config': resolve(file) });
-  const loaded = await load(new ConfigFile(file));
+  const loaded = withPeerSecret(await load(new ConfigFile(file)), file);
   const { logLevel: level, logFormat: format } = options;
   const config = { ...loaded.config, log: withDefaults(loaded.config.log, { level, format }) };
   const log = createLogger(config.log, 'serve');

@@ -241,6 +241,8 @@ function resolveSettings(settings: Settings, file: string): ServerConfig {
     health: settings.health && { address: settings.health.address, port: settings.health.port },
     metrics: resolveMetrics(settings),
     security: resolveSecurity(settings, file),
+    secretFile: settings.secretFile && resolve(dirname(file), settings.secretFile),
+    allowPlaintext: settings.allowPlaintext,
     session: settings.session,
     limits: settings.limits,
     timing: settings.timing,

@@ -75,7 +75,9 @@ function coerceScalar(value: unknown, schema: unknown, source: () => string | un
   if (schema instanceof z.ZodNumber || schema instanceof z.ZodCustom) {
     return /^-?\d+$/.test(text) ? Number(text) : value;
   }
-  if (schema instanceof z.ZodBoolean) return booleanIn(text) ?? value;
+  // The only union is a boolean with a third value.
+  if (schema instanceof z.ZodBoolean || schema instanceof z.ZodUnion)
+    return booleanIn(text) ?? value;
   if (!(schema instanceof z.ZodEnum)) return value;
   return schema.options.find((one) => String(one).toLowerCase() === text.toLowerCase()) ?? value;
 }

@@ -72,7 +72,7 @@ function startOnMachine(
   files: Record<string, string>,
 ) {
   const command = machines.commandOn(at, [process.execPath, ...args], files);
-  const environment = { BELLWETHER_DNS: undefined };
+  const environment = { BELLWETHER_DNS: undefined, BELLWETHER_SECRET: SECRET };
   const program = new ManagedProcess(command, { name: `app${at}`, environment });
   program.start();
   onTestFinished(() => program.kill());
@@ -277,7 +277,7 @@ describe.skipIf(whyNoNetworks())(
         import { Cluster, valueRestore, valueSnapshot } from ${JSON.stringify(library)};
         const stateMachine = { apply: () => 'applied', snapshot: () => valueSnapshot(0),
           restore: () => valueRestore(() => {}) };
-        const options = ${JSON.stringify({ id, peers, dataDir: 'data' })};
+        const options = ${JSON.stringify({ id, peers, dataDir: 'data', secret: SECRET })};
         const cluster = await Cluster.start({ ...options, stateMachine, onEvent: console.log });
         console.log(await cluster.propose(Buffer.of(1), { timeoutMs: 40_000 }));`;
         return startOnMachine(machines, id, ['main.mjs'], { 'main.mjs': main });

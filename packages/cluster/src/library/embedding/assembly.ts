@@ -3,7 +3,7 @@ import type { GroupId } from '@bellwether/storage';
 import { completeTiming, DEFAULT_LIMITS, historyOf, type ClusterOptions } from '../options.ts';
 import { StateDirectory } from '../../service/state-directory.ts';
 import type { ClusterError } from '../../shared/errors.ts';
-import { secretsOf } from '../../service/formation/discovery-options.ts';
+import { secretOptionsOf } from '../../service/formation/discovery-options.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import type { Leadership, NodeStatus } from '../../shared/service.ts';
 import { StateMachineService } from '../state-machine-service.ts';
@@ -162,7 +162,7 @@ function consensusOptions<Command, Result, Query, Answer>(
   return consensusOptionsFor(options, {
     id,
     tls,
-    secrets: secretsOf(options.secret),
+    ...secretOptionsOf(options),
     leaseReads,
     clusterId: options.clusterId ?? 'bellwether',
     members: peers,

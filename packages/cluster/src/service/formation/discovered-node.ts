@@ -10,7 +10,7 @@ import { checkedLookUp } from './address-warnings.ts';
 import { type Address, addressText, isSameAddress } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
 import { DirectoryWatch } from './directory-watch.ts';
-import { replicaTlsOf, secretsOf, type DiscoveryOptions } from './discovery-options.ts';
+import { replicaTlsOf, secretOptionsOf, type DiscoveryOptions } from './discovery-options.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { parseDiscovery, sharesHost, type Discovery } from './discovery.ts';
 import type {
@@ -132,7 +132,10 @@ export class DiscoveredNode {
     this.#witness = parsed && witness && witnessOf(witness, { name: options.name, discovery });
     const isSecured = secret !== undefined || tls !== undefined;
     const onWarning = (text: string): void => options.onEvent(text, 'warn');
-    this.security = new SecureSockets({ secrets: secretsOf(secret), tls: replicaTlsOf(tls) });
+    this.security = new SecureSockets({
+      ...secretOptionsOf(options.options),
+      tls: replicaTlsOf(tls),
+    });
     this.#port = new DiscoveryPort(
       this.security,
       parsed?.kind === 'local'

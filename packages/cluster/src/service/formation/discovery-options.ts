@@ -1,6 +1,7 @@
 import type { KnownOptions } from '@bellwether/basics';
 import { LIMITS } from '../../shared/limits.ts';
 import { problemsInTls } from '../../shared/transport/key-material.ts';
+import type { SecurityOptions } from '../../shared/transport/peer-security.ts';
 import type { PeerTls } from '../../shared/transport/peer-tls.ts';
 import { problemsInSecrets } from '../../shared/transport/shared-secret.ts';
 import { parseDiscovery } from './discovery.ts';
@@ -31,8 +32,12 @@ export interface DiscoveryOptions {
    * the authority is trusted unless `peerNames` narrows that.
    */
   readonly tls?: PeerTls | undefined;
-  /** Allows listening beyond loopback with neither `secret` nor `tls`. Default: false. */
-  readonly allowPlaintext?: boolean | undefined;
+  /**
+   * Allows a port for peers beyond loopback that accepts them without a secret or a certificate.
+   * With 'migrating', a node that has a secret also works with peers that have none, so that a running
+   * cluster can get its first one. Default: false.
+   */
+  readonly allowPlaintext?: boolean | 'migrating' | undefined;
   /**
    * The number of replicas at the first start. A new cluster needs a majority of them, so that a
    * network partition cannot produce two. Default: the length of a host list, 3 for a DNS name
@@ -77,6 +82,14 @@ const CLUSTER_ONLY = ['secret', 'tls', 'allowPlaintext', 'witness'] as const;
 
 export function secretsOf(secret: DiscoveryOptions['secret']): readonly string[] | undefined {
   return typeof secret === 'string' ? [secret] : secret;
+}
+
+/** The options of the transport that follow from `secret` and `allowPlaintext`. */
+export function secretOptionsOf({
+  secret,
+  allowPlaintext,
+}: Pick<DiscoveryOptions, 'secret' | 'allowPlaintext'>): Omit<SecurityOptions, 'tls'> {
+  return { secrets: secretsOf(secret), isMigrating: allowPlaintext === 'migrating' };
 }
 
 /** Replicas have changing addresses, which their certificates cannot name. */

@@ -1,5 +1,6 @@
 import { lookUpAddresses, sleep } from '@bellwether/basics';
 import { ClusterError } from '../../shared/errors.ts';
+import { problemInExposure } from '../plaintext.ts';
 import { addressText, type Address } from './announcement.ts';
 import type { DiscoveryOptions } from './discovery-options.ts';
 import type { DiscoveryPort } from './discovery-port.ts';
@@ -157,14 +158,8 @@ async function tryListen(
   address: Address,
   { listener, options }: Search,
 ): Promise<'listening' | 'inUse' | 'notLocal'> {
-  const isSecured = options.secret !== undefined || options.tls !== undefined;
-  if (!isSecured && options.allowPlaintext !== true && !isLoopback(address.host)) {
-    throw new ClusterError(
-      'BAD_OPTIONS',
-      `replicas at ${address.host} would accept anyone on the network: set \`secret\` or \`tls\`, ` +
-        'or set `allowPlaintext: true` on a network that you trust',
-    );
-  }
+  const exposure = problemInExposure(address.host, options);
+  if (exposure !== undefined) throw new ClusterError('BAD_OPTIONS', exposure);
   if (!(await isOwnAddress(address.host))) return 'notLocal';
   try {
     await listener.listen(address);

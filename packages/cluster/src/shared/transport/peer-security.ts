@@ -25,6 +25,7 @@ import type { RemotePeer } from './remote-peer.ts';
 import { readBytes } from './read-bytes.ts';
 import {
   declineSecret,
+  HAS_NO_SECRET,
   problemsInSecrets,
   SECRET_FIRST_BYTE,
   SharedSecrets,
@@ -38,6 +39,8 @@ export interface SecurityOptions {
   readonly tls?: PeerTls | undefined;
   /** Two nodes connect if their lists have a secret in common. */
   readonly secrets?: readonly string[] | undefined;
+  /** With `secrets`: also accepts plaintext, and uses it for a peer that says that it has none. */
+  readonly isMigrating?: boolean | undefined;
 }
 
 type Destination = TcpNetConnectOpts & { readonly host: string };
@@ -66,6 +69,12 @@ interface InUse {
   readonly material: Given<KeyMaterial>;
 }
 
+/** The failure of an attempt after which the next one uses plaintext. */
+export const FALLS_BACK =
+  'it has no secret, so this node connects in plaintext while it is migrating';
+
+const keyOf = ({ host, port }: Destination): string => `${host} ${port}`;
+
 const isEarly = ({ rules }: InUse): boolean => startMsOf(rules.own) > realTime.wallMs();
 
 /**
@@ -76,12 +85,16 @@ const isEarly = ({ rules }: InUse): boolean => startMsOf(rules.own) > realTime.w
 export class PeerSecurity {
   readonly #tls: PeerTls | undefined;
   readonly #secrets: readonly string[] | undefined;
+  readonly #isMigrating: boolean;
+  /** The ports that have no secret. Each is asked again once a plaintext connection has ended. */
+  readonly #withoutSecret = new Set<string>();
   #latest: InUse | undefined;
   /** Used until the latest certificate is valid. */
   #interim: InUse | undefined;
   #shared: SharedSecrets | undefined;
 
-  constructor({ tls, secrets }: SecurityOptions) {
+  constructor({ tls, secrets, isMigrating = false }: SecurityOptions) {
+    this.#isMigrating = isMigrating;
     this.#tls = tls;
     this.#secrets = secrets;
   }
@@ -148,12 +161,16 @@ export class PeerSecurity {
       then.onReady(ready);
     };
     const onRefused = (reason: string): void => {
-      failure ??= new ClusterError('PEER_PROTOCOL', reason);
+      const fallsBack = this.#isMigrating && reason === HAS_NO_SECRET;
+      if (fallsBack) this.#withoutSecret.add(keyOf(to));
+      failure ??= new ClusterError('PEER_PROTOCOL', fallsBack ? FALLS_BACK : reason);
       socket.destroy();
     };
+    const isPlain = this.#secrets === undefined || this.#withoutSecret.has(keyOf(to));
+    if (isPlain) socket.once('close', () => this.#withoutSecret.delete(keyOf(to)));
     socket.on('error', (error) => (failure ??= error)).once('close', onClose);
     socket.once('connect', () => {
-      if (this.#secrets === undefined) onReady(socket);
+      if (isPlain) onReady(socket);
       else this.#sharedSecrets.call(socket, { onReady, onRefused });
     });
     return socket;
@@ -224,6 +241,7 @@ export class PeerSecurity {
 
   #refusalOfProtocol(security: WireSecurity): string | undefined {
     if (this.#secrets !== undefined) {
+      if (this.#isMigrating && security === 'plain') return undefined;
       const used = security === 'tls' ? 'certificates' : 'no secret';
       return `the caller uses ${used}, but this node requires the cluster's secret`;
     }

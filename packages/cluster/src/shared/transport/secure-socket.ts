@@ -10,7 +10,12 @@ import { ClusterError } from '../errors.ts';
 import { LIMITS } from '../limits.ts';
 import { FrameSplitter } from '../wire/frame.ts';
 import { readRefusal } from '../wire/handshake.ts';
-import { PeerSecurity, rejectConnection, type SecurityOptions } from './peer-security.ts';
+import {
+  FALLS_BACK,
+  PeerSecurity,
+  rejectConnection,
+  type SecurityOptions,
+} from './peer-security.ts';
 import { readBytes } from './read-bytes.ts';
 import { callerAddress, remotePeerOf } from './remote-peer.ts';
 
@@ -73,11 +78,15 @@ export class SecureSockets {
     port: number,
     { lookup, ...options }: HandshakeOptions & { readonly lookup?: LookupFunction } = {},
   ): Promise<Socket> {
-    return handshake(options, (then) =>
-      this.#security.connect(
-        { host, port, noDelay: true, ...(lookup && { lookup }) },
-        { onReady: (socket) => askForAnswer(socket, then), onFailed: then.onFailed },
-      ),
+    const attempt = (): Promise<Socket> =>
+      handshake(options, (then) =>
+        this.#security.connect(
+          { host, port, noDelay: true, ...(lookup && { lookup }) },
+          { onReady: (socket) => askForAnswer(socket, then), onFailed: then.onFailed },
+        ),
+      );
+    return attempt().catch((error: Error) =>
+      error.message === FALLS_BACK ? attempt() : Promise.reject(error),
     );
   }
 

@@ -33,6 +33,8 @@ const TLS_OPTIONS = {
 } as const;
 
 const WRONG_SECRET = 'wrong secret: the two nodes have no secret in common';
+/** The refusal that a caller gets from a node without a secret. */
+export const HAS_NO_SECRET = 'this node has a secret, but it has none';
 const NOT_PROVEN = 'wrong secret: it did not prove that it has the secret';
 
 interface Key {
@@ -93,7 +95,7 @@ export class SharedSecrets {
     socket.write(Buffer.concat([Uint8Array.of(SECRET_FIRST_BYTE, ids.length), ...ids]));
     readBytes(socket, 2, ([first, position = NO_MATCH]) => {
       if (first !== SECRET_FIRST_BYTE) return then.onRefused('this is not a Bellwether peer');
-      if (position === NO_SECRET) return then.onRefused('this node has a secret, but it has none');
+      if (position === NO_SECRET) return then.onRefused(HAS_NO_SECRET);
       const key = this.#keys[position];
       if (key === undefined) then.onRefused(WRONG_SECRET);
       else this.#handshake(socket, key, then);

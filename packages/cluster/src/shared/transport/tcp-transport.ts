@@ -108,10 +108,13 @@ export class TcpTransport implements DirectTransport {
    * if the certificates or secrets are unusable.
    */
   async listen(): Promise<void> {
-    const { listenOn, tls, secrets, onEvent } = this.#options;
+    const { listenOn, tls, secrets, isMigrating, onEvent } = this.#options;
     this.#security.load();
     if (tls !== undefined) onEvent(describeTls(tls), { event: 'peerTls' });
-    if (secrets !== undefined) onEvent('TLS between nodes: shared secret', { event: 'peerTls' });
+    if (secrets !== undefined) {
+      const also = isMigrating === true ? '; plaintext is accepted too' : '';
+      onEvent(`TLS between nodes: shared secret${also}`, { event: 'peerTls' });
+    }
     if (listenOn !== undefined) await this.#openPort(listenOn);
     this.#isListening = true;
     this.#openToPeers();
