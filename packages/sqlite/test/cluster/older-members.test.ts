@@ -26,6 +26,27 @@ it.each([1, 2])(
   },
 );
 
+it.each([1, 3, 4])(
+  'binds a number as REAL beside a member of version %i',
+  { timeout: 30_000 },
+  async (version) => {
+    const { start, startMachine } = newDatabase();
+    const older = Object.assign(new DatabaseMachine({}), { version });
+    const [db, , member] = await Promise.all([start(1), start(2), startMachine(3, older)]);
+    await member.propose({ kind: 'announce', names: [], forget: [] });
+    await db.exec(TABLES);
+    await expect.poll(() => db.cluster.lowestVersion, PATIENT).toBe(version);
+    const insert =
+      "INSERT INTO t VALUES ((1999 / :n) || :text || :n || ' ' || :big) RETURNING :n / 8";
+    const params = { n: 100, text: '\0', big: 7n };
+    expect(await db.get(insert, params)).toEqual({ ':n / 8': 12.5 });
+    if (version > 1) await db.transaction((tx) => tx.run(insert, params));
+    const rows = await member.read(({ reader }) => reader.all('SELECT DISTINCT a FROM t'));
+    expect(rows).toEqual([{ a: '19.99\x00100.0 7' }]);
+    await member.stop();
+  },
+);
+
 it.each([
   [1, '', '1 0'],
   [2, "PRAGMA bellwether_counters = '5 2';", '5 0'],

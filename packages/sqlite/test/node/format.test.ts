@@ -95,3 +95,19 @@ it.each([
   const db = await open({ dataDir });
   expect(await db.all('SELECT value FROM seen')).toEqual(values.map((value) => ({ value })));
 });
+
+// A statement, a batch and a transaction divide 1999 by parameters. Then follow OR FAIL, and
+// last_insert_rowid() in two rows. Release 0.5.0 wrote version 3.
+it.each([
+  ['3-numbers', [19, 19, 3998, 19, 'rows 2'], -695095855],
+  ['4', [19.99, 19, 3998, 19.99, 'rows 0'], -1990259439],
+])('replays the numbers and outcomes in a log of version %s', async (version, values, hash) => {
+  const dataDir = temporaryDirectory();
+  const fixture = new URL(`../testdata/log-version-${version}`, import.meta.url);
+  cpSync(fixture, dataDir, { recursive: true });
+  const db = await open({ dataDir });
+  expect(await db.all('SELECT value FROM seen')).toEqual(values.map((value) => ({ value })));
+  await db.close();
+  const stored = "SELECT value FROM _bellwether_meta WHERE key = 'outcome_hash'";
+  expect(queryFile(fileIn(dataDir), stored)).toEqual([[hash]]);
+});

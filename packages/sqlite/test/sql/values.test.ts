@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { commandCodec, statementCommand } from '../../src/sql/commands.ts';
+import { callCodec, commandCodec, sqlVersionOf, statementCommand } from '../../src/sql/commands.ts';
 import { openConnection } from '../../src/sql/connection.ts';
 import type { SqlArguments, SqlInput, SqlParameters } from '../../src/types.ts';
 import { codeOf, errorOf, Replica, temporaryFile } from './replica.ts';
@@ -118,6 +118,14 @@ describe('the command format', () => {
         expect(commandCodec.decode(new Uint8Array(commandCodec.encode(command)))).toEqual(command);
       }),
     );
+  });
+
+  it("gives a whole number a tag of version 4 in the log, and the usual one in a script's call", () => {
+    const command = statementCommand({ sql: 'SELECT ?', params: [2] });
+    const [logged, sent] = [commandCodec.encode(command), callCodec.encode(command)];
+    expect([logged.at(-9), sqlVersionOf(command), sent.at(-9)]).toEqual([5, 4, 1]);
+    expect(callCodec.decode(sent)).toMatchObject({ statements: [{ values: [2] }] });
+    expect(commandCodec.decode(sent)).toMatchObject({ statements: [{ values: [2n] }] });
   });
 
   it('keeps its bytes, and rejects other formats and truncated commands', () => {

@@ -74,7 +74,7 @@ describe("last_insert_rowid() is the caller's own", { timeout: 60_000 }, () => {
     ['a transaction', (db, tag) => db.transaction((tx) => tx.run(line(tag)))],
     ['a named transaction', (db, tag) => db.transaction('run', line(tag))],
     ['a default', (db, tag) => db.run('INSERT INTO lines (tag) VALUES (?)', tag)],
-    ['a view', (db, tag) => db.run('INSERT INTO lines SELECT id, ? FROM latest', tag)],
+    ['a view', (db, tag) => db.run('INSERT INTO lines SELECT id, ? FROM latest LIMIT 1', tag)],
     ['a trigger', (db, tag) => db.run('INSERT INTO entries VALUES (?)', tag)],
   ])('in %s', (_, call) => expectOwnOrders(3, addOrder, call));
 
