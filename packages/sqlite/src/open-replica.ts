@@ -136,7 +136,7 @@ async function startReplica(
   const { callBytes, waitingMin } = MEMORY_LIMITS;
   const readsMax = Math.max(waitingMin, Math.floor(memoryBytesMax() / callBytes));
   const limits = { readsMax, ...given.limits };
-  const node = { compareReplicas: 'results' as const, ...given, retention, limits };
+  const node = { ...given, retention, limits };
   if (app !== undefined) {
     const beforeCreation = importFrom === undefined ? checkNoneLeftBehind : undefined;
     const request = { name, kind: 'sqlite', stateMachine: machine, beforeCreation } as const;

@@ -203,7 +203,7 @@ type NodeSettings = Omit<ClusterOptions, 'stateMachine' | 'checkSnapshots'>;
 
 /**
  * All other settings of the node are the host's. Give the host what `openDatabase` would otherwise
- * set: `compareReplicas: 'results'`, `history: {}` and `retention: { entriesKept: 5_000_000 }`. On
+ * set: `history: {}` and `retention: { entriesKept: 5_000_000 }`. On
  * shutdown, call `host.stop()`: a closed database cannot hand over its vote.
  */
 interface GroupSettings {

@@ -64,16 +64,16 @@ export interface ClusterOptions<
    */
   readonly leaseReads?: boolean;
   /**
-   * Detects non-deterministic state machines. With 'results', nodes compare command results. With
-   * 'state', they also compare the whole state every 64 entries, which suits tests and small
-   * states. A node that differs from the majority rebuilds its state; it stops with DIVERGED if
-   * that keeps happening or `selfRepair` is false. Default: 'results', or 'off' if NODE_ENV is
-   * production.
+   * Detects non-deterministic state machines. With 'results', nodes compare command results, or a
+   * sample if all would take more than 5% of the time. With 'state', they compare all results, and
+   * the whole state every 64 entries, which suits tests and small states.
+   * A node that differs from the majority rebuilds its state; it stops with DIVERGED if
+   * that keeps happening or `selfRepair` is false. Default: 'results'.
    */
   readonly compareReplicas?: 'off' | 'results' | 'state';
   /**
    * Tests `snapshot` and `restore` at startup and a few times during the first commands of a new
-   * log, so that a bug in them shows early. Default: true, unless NODE_ENV is production. Durable
+   * log, so that a bug in them shows early. Default: true. Durable
    * state machines are not checked.
    *
    * It tries the empty state, and that after 1, 4, 16 and up to 1,024 commands while a snapshot is

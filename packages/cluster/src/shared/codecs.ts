@@ -2,8 +2,9 @@ import type { Codec, RestoreSink } from './state-machine.ts';
 import { type Dialect, jsonDialect, valueDialect } from './codecs/dialects.ts';
 import { CHUNK_CHARS, EXTENDED_COMMAND_MARK } from './codecs/format.ts';
 import { Reader } from './codecs/reader.ts';
+import { sharedObjectsOf } from './codecs/references.ts';
 import { SmallJson } from './codecs/small-json.ts';
-import { encodeValue } from './codecs/writer.ts';
+import { encodeValue, type WriterOptions } from './codecs/writer.ts';
 import { EMBEDDING_LIMITS } from './embedding/limits.ts';
 
 const encoder = new TextEncoder();
@@ -26,14 +27,17 @@ export function valueCodec<T>(): Codec<T> {
 }
 
 /**
- * Encodes a state of any size, made of the values that `valueCodec` accepts. The whole state is
- * encoded during the call, so later commands cannot change the snapshot; the chunks stay in memory,
- * outside the JavaScript heap, until the snapshot has been written.
+ * Encodes a state of any size, made of the values that `valueCodec` accepts. An object that
+ * occurs more than once, also in a cycle, is restored as one object.
+ *
+ * The whole state is encoded during the call, so later commands cannot change the snapshot; the
+ * chunks stay in memory, outside the JavaScript heap, until the snapshot has been written.
  *
  * @throws TypeError with the path of a value that would not be restored as it is
  */
 export function valueSnapshot(state: unknown): Iterable<Uint8Array> {
-  return encodeState(state, valueDialect, 'valueSnapshot');
+  const options = { dialect: valueDialect, helper: 'valueSnapshot', mayRefer: true };
+  return encodeState(state, options, () => true);
 }
 
 /**
@@ -71,12 +75,14 @@ export function jsonCodec<T>(): Codec<T> {
 }
 
 /**
- * Like `valueSnapshot`, but writes JSON, by the rules of `jsonCodec`.
+ * Like `valueSnapshot`, but writes JSON, by the rules of `jsonCodec`. An object that occurs twice is
+ * written twice, with white space by which `jsonRestore` makes it one again.
  *
- * @throws TypeError with the path of a value whose content JSON would lose
+ * @throws TypeError with the path of a cycle, or of a value whose content JSON would lose
  */
 export function jsonSnapshot(state: unknown): Iterable<Uint8Array> {
-  return encodeState(state, jsonDialect, 'jsonSnapshot');
+  const options = { dialect: jsonDialect, helper: 'jsonSnapshot' };
+  return encodeState(state, options, (it) => typeof Reflect.get(it, 'toJSON') !== 'function');
 }
 
 /**
@@ -108,6 +114,12 @@ function decodeCommand(bytes: Uint8Array): unknown {
   return reader.end();
 }
 
-function encodeState(state: unknown, dialect: Dialect, helper: string): Iterable<Uint8Array> {
-  return encodeValue(state, { dialect, helper, root: 'state', chunkChars: CHUNK_CHARS }).chunks;
+function encodeState(
+  state: unknown,
+  options: Pick<WriterOptions, 'dialect' | 'helper' | 'mayRefer'>,
+  isKept: (value: object) => boolean,
+): Iterable<Uint8Array> {
+  const found = sharedObjectsOf(state, isKept);
+  const shared = found.size > 0 ? found : undefined;
+  return encodeValue(state, { ...options, root: 'state', chunkChars: CHUNK_CHARS, shared }).chunks;
 }

@@ -10,6 +10,7 @@ import {
   valueSnapshot,
 } from '../../src/shared/codecs.ts';
 import { type Dialect, jsonDialect, valueDialect } from '../../src/shared/codecs/dialects.ts';
+import { withoutMarks } from '../../src/shared/codecs/format.ts';
 import { encodeValue } from '../../src/shared/codecs/writer.ts';
 import { LIMITS } from '../../src/shared/limits.ts';
 
@@ -164,13 +165,6 @@ describe('the value helpers', () => {
     expect(() => jsonSnapshot(runInNewContext(source))).toThrow('state.a[0], which is a Map');
   });
 
-  it('restore an object that occurs twice as two copies', () => {
-    const shared = { at: new Date(1) };
-    const [first, second] = restored(valueSnapshot([shared, shared])) as unknown[];
-    expect([first, second]).toEqual([shared, shared]);
-    expect(first).not.toBe(second);
-  });
-
   it('write only the viewed part of a buffer', () => {
     const view = Uint8Array.of(1, 2, 3, 4).subarray(1, 3);
     expect(restored(valueSnapshot(view))).toStrictEqual(Uint8Array.of(2, 3));
@@ -278,8 +272,80 @@ describe.each([
     expect(textOf(snapshot(restored([bytesOf(nested)]))) === nested).toBe(true);
   });
 
-  it('refuses a circular reference, with its path', () => {
-    expect(() => snapshot(circular)).toThrow('state.children[0].parent, which is a circular');
+  it('restores an object that occurs twice as one, and as copies in a JSON parser', () => {
+    const user = { name: 'anna', tags: ['a'] };
+    const state = { list: [user], byName: { anna: user }, tags: user.tags };
+    const { list, byName, tags } = restored(snapshot(state)) as typeof state;
+    expect(byName.anna).toBe(list[0]);
+    expect(tags).toBe(byName.anna.tags);
+    expect(restoredByRelease(snapshot(state))).toEqual(state);
+  });
+});
+
+describe('shared objects', () => {
+  type Container = unknown[] | Set<unknown> | Map<unknown, unknown> | Record<string, unknown>;
+  const KINDS = [() => [], () => ({}), () => new Set(), () => new Map(), () => Object.create(null)];
+
+  function link(from: Container, to: unknown, at: number): void {
+    if (Array.isArray(from)) from.push(to);
+    else if (from instanceof Set) from.add(to);
+    else if (from instanceof Map) from.set(at % 2 === 0 ? to : at, to);
+    else from[`k${at}`] = to;
+  }
+
+  /** Like `exactly`, with the number of each object that has occurred before. */
+  function graphOf(node: unknown, seen = new Map<unknown, number>()): unknown {
+    if (typeof node !== 'object' || node === null) return node;
+    if (seen.has(node)) return `#${seen.get(node)}`;
+    seen.set(node, seen.size);
+    if (node instanceof Date || node instanceof Uint8Array) return exactly(node);
+    const parts = node instanceof Map ? [...node].flat() : node instanceof Set ? [...node] : node;
+    return [
+      Object.getPrototypeOf(node)?.constructor.name,
+      Object.entries(parts).map(([key, it]) => [key, graphOf(it, seen)]),
+    ];
+  }
+
+  it('keep any graph, wherever its chunks are cut', async () => {
+    const kinds = fc.array(fc.nat(KINDS.length - 1), { minLength: 1, maxLength: 6 });
+    const links = fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: 14 });
+    const property = fc.property(kinds, links, size, (chosen, edges, cutBytes) => {
+      const nodes = chosen.map((kind) => KINDS[kind]!() as Container);
+      const targets = [...nodes, new Date(1), Buffer.of(2), '\r\t'];
+      for (const [at, [from, to]] of edges.entries())
+        link(nodes[from % nodes.length]!, targets[to % targets.length], at);
+      const bytes = Buffer.concat([...valueSnapshot(nodes[0])]);
+      expect(graphOf(restored(cut(bytes, cutBytes)))).toEqual(graphOf(nodes[0]));
+    });
+    await fc.assert(property, RUNS);
+  });
+
+  it('keep format 2 as it is on disk', () => {
+    const [leaf, root] = [{ a: 1 }, [] as unknown[]];
+    root.push(leaf, leaf, root, leaf);
+    const [zero, one] = ['\r\t\r', '\r\n\r'];
+    const stored = `\r\r\t\n\r\r\n\t${zero}[${one}{"a":1},${one}{"a":1},${zero}Reference,${one}Reference]`;
+    expect(textOf(valueSnapshot(root))).toBe(stored);
+    expect(graphOf(restored([bytesOf(stored)]))).toEqual(graphOf(root));
+    expect(() => restored([bytesOf('[Reference]')])).toThrow('unexpected');
+  });
+
+  it('are not copied without limit', () => {
+    let state: unknown[] = ['x'.repeat(100_000)];
+    for (let depth = 0; depth < 50; depth++) state = [state, state];
+    const [first, second] = restored(valueSnapshot(state)) as unknown[];
+    expect(first === second).toBe(true);
+  });
+
+  it('do not make equal states differ in a comparison', () => {
+    const item = { a: 1 };
+    expect(textOf(withoutMarks(valueSnapshot([item, item])))).toBe('[{"a":1},{"a":1}]');
+  });
+
+  it('must not form a cycle in JSON or in a command', () => {
+    const message = '.children[0].parent, which is a circular';
+    expect(() => jsonSnapshot(circular)).toThrow(`state${message}`);
+    expect(() => valueCodec().encode(circular)).toThrow(`command${message}`);
   });
 });
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Divergence } from '@bellwether/cluster';
 import { Accounts, bank, deposit } from './accounts.ts';
 
@@ -27,6 +27,8 @@ class Wrong extends Accounts {
 
 describe('diverging state machines', () => {
   it('are detected by their results: without self-repair the minority stops and names the command', async () => {
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
     const found: Divergence[] = [];
     const { startAll, signal } = await bank(3, {
       createAccounts: (id) => (id === 2 ? new Wrong() : new Accounts()),

@@ -120,7 +120,9 @@ describe('start', () => {
     });
   });
 
-  it('runs the check on a new log only, and not in production', async () => {
+  it('runs the check on a new log only, also in production', async () => {
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
     const broken = (): Accounts => {
       const accounts = new Accounts();
       return Object.assign(accounts, {
@@ -135,9 +137,9 @@ describe('start', () => {
     await first.cluster.stop();
     expect(await (await start(1)).cluster.propose(deposit('a'))).toBe(2);
 
-    vi.stubEnv('NODE_ENV', 'production');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const { cluster } = await (await bank(1, { createAccounts: broken })).start(1);
+    const { cluster } = await (
+      await bank(1, { createAccounts: broken })
+    ).start(1, { checkSnapshots: false });
     await cluster.propose(deposit('a'));
     expect(await cluster.propose(deposit('a'))).toBe(2);
   });

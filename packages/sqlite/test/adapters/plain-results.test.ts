@@ -106,7 +106,7 @@ describe('random statements', () => {
 
   it.each(Object.keys(CALLERS))('have the results of node:sqlite through %s', async (name) => {
     const db = await open({ dataDir: newDataDir(), migrations: [SCHEMA], transactions: { all } });
-    const call = CALLERS[name]!(db as never);
+    const call = CALLERS[name]!(db);
     const plain = new DatabaseSync(':memory:');
     onTestFinished(() => plain.close());
     plain.exec(SCHEMA);

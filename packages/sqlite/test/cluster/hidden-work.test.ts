@@ -28,7 +28,7 @@ const FRAME =
 const TIMED_OUT = { code: 'SQL_TIMED_OUT' };
 const quiet = { migrations: [SCHEMA], onEvent: () => undefined };
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 
 it('a write is stopped before the log, and the cluster goes on', async () => {
   const dbs = await newDatabase().startAll(quiet);

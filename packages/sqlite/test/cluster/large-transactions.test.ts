@@ -4,7 +4,7 @@ import type { Transaction } from '../../src/index.ts';
 import { TRANSACTION_LIMITS } from '../../src/limits.ts';
 import { countOf, NOTES, useHosts } from '../node/support.ts';
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 const migrations = [NOTES];
 const ADD = 'INSERT INTO notes (body) VALUES (?)';
 const MIB = 1024 * 1024;

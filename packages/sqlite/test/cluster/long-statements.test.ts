@@ -12,7 +12,7 @@ import {
   useHosts,
 } from '../node/support.ts';
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 const SALES = `CREATE TABLE sale (id INTEGER PRIMARY KEY, amount); CREATE TABLE total (sum);
   WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30000)
   INSERT INTO sale SELECT i, i % 100 FROM n`;

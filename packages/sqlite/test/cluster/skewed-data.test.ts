@@ -54,7 +54,7 @@ const CALLS: Record<string, Call> = {
   batch: async (db, sql, params) => (await db.batch(['SELECT 1', { sql, params }]))[1]!,
 };
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 
 it(`stops what a large tenant makes long, and goes on (seed ${SEED})`, async () => {
   const plain = openConnection(':memory:');

@@ -5,7 +5,7 @@ import { TRANSACTION_LIMITS } from '../../src/limits.ts';
 import { TimeLimit } from '../../src/transactions/time-limit.ts';
 import { countOf, NOTES, useHosts } from '../node/support.ts';
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 const migrations = [NOTES];
 const ADD = "INSERT INTO notes (body) VALUES ('a')";
 

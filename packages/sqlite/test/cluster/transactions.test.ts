@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Database, InteractiveTransaction, Transaction } from '../../src/index.ts';
 import { countOf, layOutThree, NOTES, useHosts } from '../node/support.ts';
 
-const newDatabase = useHosts(3, { compareReplicas: 'results' });
+const newDatabase = useHosts(3);
 const migrations = [NOTES, 'CREATE TABLE counter (n); INSERT INTO counter VALUES (0)'];
 const ADD = 'INSERT INTO notes (body) VALUES (?)';
 const code = (value: string) => ({ code: value });

@@ -81,7 +81,7 @@ export class ProgramData {
   /** Resolves when this replica has the cluster's copy, or is closed. */
   async open(onChange: () => void): Promise<void> {
     const { signal } = this.#closed;
-    const options = { signal, compareReplicas: 'results' } as const;
+    const options = { signal };
     const request = { name: FOLDER_GROUP, kind: 'folder', options } as const;
     keepYoungSize();
     this.#onChange = onChange;

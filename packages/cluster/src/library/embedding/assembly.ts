@@ -17,6 +17,7 @@ import { machineFailure, SNAPSHOT_CHECK } from './machine-failure.ts';
 import { declaredVersion } from './machine.ts';
 import { MemberChanges } from './member-changes.ts';
 import { type Divergence, ReplicaComparison } from './replica-comparison.ts';
+import { ResultSample } from './result-sample.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import { LoggedOnce } from '../../shared/transport/logged-once.ts';
 import { consensusOptionsFor } from '../../service/node-consensus.ts';
@@ -186,12 +187,10 @@ export function holdMsOf({ timing }: Pick<ClusterOptions, 'timing'>): number {
   return Math.min(silenceMsMin, (electionTicksMin - 1) * tickMs);
 }
 
-const isProduction = (): boolean => process.env['NODE_ENV'] === 'production';
-
 function snapshotCheckFor<Command, Result, Query, Answer>(
   options: ClusterOptions<Command, Result, Query, Answer>,
 ): SnapshotCheck<Query> | undefined {
-  const { id, stateMachine, checkSnapshots = !isProduction() } = options;
+  const { id, stateMachine, checkSnapshots = true } = options;
   if (!checkSnapshots || isDurable(stateMachine)) return undefined;
   try {
     return new SnapshotCheck(stateMachine, (text) => warn(`node ${id}: ${text}`));
@@ -204,9 +203,12 @@ function comparisonFor(
   options: Pick<ClusterOptions, 'id' | 'compareReplicas'> & { readonly stateMachine: object },
   voters: () => readonly number[],
 ): ReplicaComparison | undefined {
-  const what = options.compareReplicas ?? (isProduction() ? 'off' : 'results');
+  const what = options.compareReplicas ?? 'results';
   if (what === 'off') return undefined;
   const stateEvery = EMBEDDING_LIMITS.stateComparedEvery;
   const database = databaseFactsOf(options.stateMachine);
-  return new ReplicaComparison({ nodeId: options.id, what, stateEvery, voters, database });
+  // A state machine that selects its own results also limits their cost, and needs all of them.
+  const isSampled = what === 'results' && !('shouldCompare' in options.stateMachine);
+  const sample = isSampled ? new ResultSample() : undefined;
+  return new ReplicaComparison({ nodeId: options.id, what, stateEvery, voters, database, sample });
 }

@@ -3,6 +3,7 @@ import { kindOf } from '@bellwether/basics';
 import type { NodeId } from '@bellwether/raft';
 import { databaseFactsOf } from '../database-facts.ts';
 import { assert } from '../../shared/assert.ts';
+import { withoutMarks } from '../../shared/codecs/format.ts';
 import { isClusterError } from '../../shared/errors.ts';
 import { FIRST_VERSION } from '../../shared/membership/self-report.ts';
 import { isDurable } from '../../shared/state-machine.ts';
@@ -156,7 +157,7 @@ export class Machine<Command, Result, Query, Answer> {
   /** Hashes `digest()` if there is one, else a full snapshot. */
   hashState(): number {
     if (this.#machine.digest !== undefined) return hashOfText(this.#machine.digest());
-    return hashOfChunks(chunksOf(this.#inMemory));
+    return hashOfChunks(withoutMarks(chunksOf(this.#inMemory)));
   }
 
   get #inMemory(): StateMachine<Command, Result, Query, Answer> {

@@ -2,6 +2,7 @@ import type { LogIndex, NodeId } from '@bellwether/raft';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { decodeReport, encodeReport, type Finding } from './comparison-report.ts';
 import type { Applied } from './machine.ts';
+import type { ResultSample } from './result-sample.ts';
 import { hashOf } from './structural-hash.ts';
 import type { CheckedPart, DatabaseFacts } from '../database-facts.ts';
 
@@ -30,6 +31,8 @@ export interface ComparisonOptions {
   /** The current voters, including this node if it is one. */
   readonly voters: () => readonly NodeId[];
   readonly database?: Pick<DatabaseFacts, 'describeCheck'> | undefined;
+  /** Without one, all results are compared. */
+  readonly sample?: ResultSample | undefined;
 }
 
 export interface OwnFinding extends Finding {
@@ -48,8 +51,8 @@ const keyOf = ({ index, kind }: Pick<Finding, 'index' | 'kind'>): number =>
   index * 2 + (kind === 'state' ? 1 : 0);
 
 /**
- * Compares this node's state machine with its peers'. Meant for development, because it hashes
- * every result. Every node compares itself with all others and decides only for itself.
+ * Compares this node's state machine with its peers'. Every node compares itself with all others and
+ * decides only for itself.
  */
 export class ReplicaComparison {
   readonly #options: ComparisonOptions;
@@ -86,6 +89,16 @@ export class ReplicaComparison {
   }
 
   onOutcome(index: LogIndex, applied: Applied<unknown>): void {
+    if (this.#options.sample?.has(index) === false) return;
+    this.#spend(() => this.#addOutcome(index, applied));
+  }
+
+  #spend<T>(work: () => T): T {
+    const { sample } = this.#options;
+    return sample === undefined ? work() : sample.spend(work);
+  }
+
+  #addOutcome(index: LogIndex, applied: Applied<unknown>): void {
     const hash = hashOf(applied.outcome === 'done' ? applied.result : applied.error);
     const { database } = this.#options;
     const part = applied.outcome === 'done' ? database?.describeCheck(applied.result) : undefined;
@@ -138,14 +151,17 @@ export class ReplicaComparison {
 
   /** Encodes the findings since the last call; undefined if there are none. */
   report(): Uint8Array | undefined {
-    if (this.#unreported.length === 0) return undefined;
-    const report = encodeReport(this.#unreported);
+    const findings = this.#unreported;
     this.#unreported = [];
-    return report;
+    return this.#spend(() => (findings.length === 0 ? undefined : encodeReport(findings)));
   }
 
   onReport(from: NodeId, bytes: Uint8Array): void {
     this.#observer?.onMessage(from, bytes);
+    this.#spend(() => this.#addReport(from, bytes));
+  }
+
+  #addReport(from: NodeId, bytes: Uint8Array): void {
     const theirs = this.#others.get(from) ?? new Map<number, number>();
     this.#others.set(from, theirs);
     for (const finding of decodeReport(bytes)) {

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util';
+import { withoutMarks } from '../../shared/codecs/format.ts';
 import type { StateMachine } from '../../shared/state-machine.ts';
 import { EMBEDDING_LIMITS } from '../../shared/embedding/limits.ts';
 import { chunksOf, isThenable } from './machine.ts';
@@ -153,7 +154,8 @@ function checkSynchronous(call: string, result: unknown): void {
 /** Ignores the order of the bytes, because a restored collection may be in another order. */
 function fingerprint(chunks: Chunks): string {
   const counts = new Uint32Array(256);
-  for (const chunk of chunks) for (const byte of chunk) counts[byte] = (counts[byte] ?? 0) + 1;
+  for (const chunk of withoutMarks(chunks))
+    for (const byte of chunk) counts[byte] = (counts[byte] ?? 0) + 1;
   return counts.join();
 }
 

@@ -3,6 +3,8 @@ import { type ListTag, NULL_PROTOTYPE_TAG } from './format.ts';
 /** A container that is being read. */
 export interface Builder {
   readonly closer: ']' | '}';
+  /** The result, if that exists before it is complete. */
+  readonly container?: object;
   /** An object or a Map gets its keys and values in turn. */
   add(child: unknown): void;
   finish(): unknown;
@@ -14,7 +16,7 @@ export function builderOf(tag: string, opener: '[' | '{'): Builder | undefined {
     if (tag === '') return objectBuilder({});
     return tag === NULL_PROTOTYPE_TAG ? objectBuilder(Object.create(null)) : undefined;
   }
-  if (tag === '') return listBuilder((items) => items);
+  if (tag === '') return collectionBuilder<unknown[]>([], (items, item) => items.push(item));
   return Object.hasOwn(TAGGED, tag) ? TAGGED[tag as ListTag]() : undefined;
 }
 
@@ -23,12 +25,19 @@ const TAGGED: Readonly<Record<ListTag, () => Builder>> = {
     const map = new Map<unknown, unknown>();
     return pairBuilder(']', map, (key, value) => map.set(key, value));
   },
-  Set: () => listBuilder((items) => new Set(items)),
+  Set: () => collectionBuilder(new Set(), (items, item) => items.add(item)),
   Date: () => listBuilder(([timeMs]) => new Date(timeMs as number)),
   BigInt: () => listBuilder(([digits]) => BigInt(digits as string)),
   Uint8Array: () => bytesBuilder((bytes) => bytes),
   Buffer: () => bytesBuilder((bytes) => Buffer.from(bytes.buffer)),
 };
+
+function collectionBuilder<T extends object>(
+  container: T,
+  add: (container: T, item: unknown) => void,
+): Builder {
+  return { closer: ']', container, add: (item) => add(container, item), finish: () => container };
+}
 
 function listBuilder(convert: (items: unknown[]) => unknown): Builder {
   const items: unknown[] = [];
@@ -54,6 +63,7 @@ function pairBuilder(
   let key: unknown;
   return {
     closer,
+    container,
     add(child) {
       if (hasKey) set(key, child);
       else key = child;

@@ -1,5 +1,6 @@
 import { type Builder, builderOf } from './builder.ts';
-import { CHUNK_CHARS } from './format.ts';
+import { CHUNK_CHARS, MARKED_FORMAT, numberOfMark, REFERENCE } from './format.ts';
+import { MarkedObjects } from './references.ts';
 
 const WORDS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['null', null],
@@ -14,6 +15,8 @@ const WORD = /[\w.+-]*/y;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 /** Text up to the next bracket, as long as it is JSON: only its strings have other letters. */
 const JSON_RUN = /(?:[\d\s,:.eE+-]+|"[^"\\]*(?:\\.[^"\\]*)*"|true|false|null)*/y;
+/** The same up to any mark. */
+const UNMARKED_RUN = new RegExp(JSON_RUN.source.replace('\\s', ''), 'y');
 /** Limits the search for a container's end, which each of its ancestors has already attempted. */
 const LOOKAHEAD_DEPTH_MAX = 8;
 const ESCAPE_CHARS_MAX = 6;
@@ -37,6 +40,8 @@ export class Reader {
   #charsBefore = 0;
   /** The beginning of a string whose end has not arrived. */
   #openString: string | undefined;
+  /** Set in format 2. */
+  #marked: MarkedObjects | undefined;
 
   /** @throws SyntaxError */
   write(chunk: Uint8Array): void {
@@ -83,15 +88,36 @@ export class Reader {
       case ':':
         this.#readSeparator(char);
         return true;
+      case '\r':
+        return this.#marked === undefined ? this.#readFormat() : this.#readMark(this.#marked);
       case ' ':
       case '\n':
-      case '\r':
       case '\t':
         this.#at += 1;
         return true;
       default:
         return this.#readWord();
     }
+  }
+
+  /** Anywhere else, a CR is white space. */
+  #readFormat(): boolean {
+    const isStart = this.#charsBefore + this.#at === 0;
+    if (isStart && this.#text.startsWith(MARKED_FORMAT)) this.#marked = new MarkedObjects();
+    else if (isStart && MARKED_FORMAT.startsWith(this.#text)) return false;
+    this.#at += this.#marked === undefined ? 1 : MARKED_FORMAT.length;
+    return true;
+  }
+
+  #readMark(marked: MarkedObjects): boolean {
+    this.#checkValueAllowed();
+    const end = this.#text.indexOf('\r', this.#at + 1);
+    if (end < 0) return false;
+    const number = numberOfMark(this.#text.slice(this.#at + 1, end));
+    if (Number.isNaN(number) || !marked.onMark(number)) throw this.#unexpected();
+    this.#expected = 'value';
+    this.#at = end + 1;
+    return true;
   }
 
   #readStringRest(beginning: string): boolean {
@@ -125,8 +151,9 @@ export class Reader {
   /** Leaves a container to the faster `JSON.parse` if it is JSON and ends in this chunk. */
   #readJsonContainer(): boolean {
     const text = this.#text;
+    const run = this.#marked === undefined ? JSON_RUN : UNMARKED_RUN;
     let depth = 0;
-    for (let at = this.#at; depth <= LOOKAHEAD_DEPTH_MAX; at = JSON_RUN.lastIndex) {
+    for (let at = this.#at; depth <= LOOKAHEAD_DEPTH_MAX; at = run.lastIndex) {
       const char = text[at];
       if (char === '[' || char === '{') depth += 1;
       else if (char === ']' || char === '}') depth -= 1;
@@ -136,8 +163,8 @@ export class Reader {
         this.#at = at + 1;
         return true;
       }
-      JSON_RUN.lastIndex = at + 1;
-      JSON_RUN.test(text);
+      run.lastIndex = at + 1;
+      run.test(text);
     }
     return false;
   }
@@ -157,6 +184,7 @@ export class Reader {
     }
     if (NUMBER.test(word)) this.#add(Number(word));
     else if (WORDS.has(word)) this.#add(WORDS.get(word));
+    else if (word === REFERENCE && this.#marked?.expectsCopy === true) this.#add(undefined);
     else throw this.#unexpected();
     this.#at = end;
     return true;
@@ -171,7 +199,7 @@ export class Reader {
   #open(tag: string, opener: '[' | '{'): void {
     const builder = builderOf(tag, opener);
     if (builder === undefined) throw this.#unexpected();
-    this.#stack.push(builder);
+    this.#stack.push(this.#marked?.follow(builder) ?? builder);
     this.#expected = opener === '{' ? 'firstKey' : 'firstValue';
     this.#at += tag.length + 1;
   }
@@ -185,7 +213,8 @@ export class Reader {
     this.#at += 1;
   }
 
-  #add(value: unknown): void {
+  #add(read: unknown): void {
+    const value = this.#marked === undefined ? read : this.#marked.resolve(read);
     const parent = this.#stack.at(-1);
     if (parent === undefined) {
       this.#result = value;

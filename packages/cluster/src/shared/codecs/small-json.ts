@@ -11,13 +11,18 @@ const SCALAR_CHARS = 26;
  */
 export class SmallJson {
   readonly #charsMax: number;
+  readonly #shared: ReadonlySet<unknown> | undefined;
   #charsLeft = 0;
   /** The last object with too many keys. Each of its ancestors would list them again. */
   #wideObject: object | undefined;
 
-  /** @param charsMax the length of a small value, not counting escape sequences */
-  constructor(charsMax: number) {
+  /**
+   * @param charsMax the length of a small value, not counting escape sequences
+   * @param shared objects that a small value must not contain, because they need a mark
+   */
+  constructor(charsMax: number, shared?: ReadonlySet<unknown>) {
     this.#charsMax = charsMax;
+    this.#shared = shared;
   }
 
   accepts(value: unknown): boolean {
@@ -31,6 +36,7 @@ export class SmallJson {
     if (typeof value === 'string' || typeof value === 'boolean' || value === null) return true;
     if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
     if (typeof value !== 'object' || depth === DEPTH_MAX || 'toJSON' in value) return false;
+    if (depth > 0 && this.#shared?.has(value) === true) return false;
     if (isPlainArray(value)) return this.#arrayFits(value, depth + 1);
     return isPlainObject(value) && this.#objectFits(value as Record<string, unknown>, depth + 1);
   }

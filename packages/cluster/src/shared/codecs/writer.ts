@@ -1,4 +1,5 @@
 import type { Dialect, Refusal, Shape } from './dialects.ts';
+import { COPIED_CHARS_MAX, MARKED_FORMAT, markOf, REFERENCE } from './format.ts';
 import { SmallJson } from './small-json.ts';
 
 const encoder = new TextEncoder();
@@ -25,6 +26,10 @@ export interface WriterOptions {
   readonly helper: string;
   readonly root: string;
   readonly chunkChars: number;
+  /** The objects to mark, which makes it format 2. */
+  readonly shared?: ReadonlySet<unknown> | undefined;
+  /** Whether it may write `REFERENCE`, which is not JSON. */
+  readonly mayRefer?: boolean;
 }
 
 export interface Encoded {
@@ -51,16 +56,23 @@ class Writer {
   readonly #stack: Frame[] = [];
   readonly #ancestors = new Set<unknown>();
   readonly #chunks: Uint8Array[] = [];
+  /** Of the shared objects that have been written. */
+  readonly #numbers = new Map<unknown, number>();
   #text = '';
   #isJson = true;
+  /** The depth of the stack at which the outermost open copy began. */
+  #copyDepth = Infinity;
+  /** For further copies. After a reference there are none, because no reader needs them. */
+  #copyCharsLeft = COPIED_CHARS_MAX;
 
   constructor(options: WriterOptions) {
     this.#options = options;
     this.#pieceChars = Math.ceil(options.chunkChars / 2);
-    this.#smallJson = new SmallJson(this.#pieceChars);
+    this.#smallJson = new SmallJson(this.#pieceChars, options.shared);
   }
 
   write(value: unknown): Encoded {
+    if (this.#options.shared !== undefined) this.#append(MARKED_FORMAT);
     this.#writeValue(value, '', undefined);
     for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
       this.#advance(frame);
@@ -73,6 +85,7 @@ class Writer {
   #advance(frame: Frame): void {
     const { shape } = frame;
     const child = frame.children.next();
+    if (this.#stack.length <= this.#copyDepth) this.#copyDepth = Infinity;
     frame.index += 1;
     if (child.done === true) {
       this.#append(shape.kind === 'object' ? '}' : ']');
@@ -89,6 +102,7 @@ class Writer {
   }
 
   #writeValue(value: unknown, key: string | number, parent: Frame | undefined): void {
+    if (this.#mustRefer(value)) return this.#refer(value, key, parent!);
     const owner = parent?.shape.kind === 'object' ? parent.shape.value : undefined;
     const shape: Shape = this.#smallJson.accepts(value)
       ? { kind: 'literal', text: JSON.stringify(value) }
@@ -96,11 +110,31 @@ class Writer {
     if (shape.kind === 'omitted') return;
     if (shape.kind === 'refused') throw this.#errorOf(shape);
     if (parent !== undefined) this.#beginChild(parent, key);
+    if (this.#options.shared?.has(value) === true) this.#mark(value);
     if (shape.kind === 'extension' || ('tag' in shape && shape.tag !== '')) this.#isJson = false;
     if ('text' in shape) this.#append(shape.text);
     else if (shape.kind === 'string') this.#writeString(shape.value);
     else if (shape.kind === 'bytes') this.#writeBytes(shape.tag, shape.value);
     else this.#open(value, shape);
+  }
+
+  #mustRefer(value: unknown): boolean {
+    if (this.#numbers.size === 0 || this.#options.mayRefer !== true) return false;
+    return this.#numbers.has(value) && (this.#copyCharsLeft < 0 || this.#ancestors.has(value));
+  }
+
+  #refer(value: unknown, key: string | number, parent: Frame): void {
+    this.#beginChild(parent, key);
+    this.#append(markOf(this.#numbers.get(value)!) + REFERENCE);
+    this.#copyCharsLeft = -Infinity;
+    this.#isJson = false;
+  }
+
+  #mark(value: unknown): void {
+    const numbers = this.#numbers;
+    if (numbers.has(value)) this.#copyDepth = Math.min(this.#copyDepth, this.#stack.length);
+    else numbers.set(value, numbers.size);
+    this.#append(markOf(numbers.get(value)!));
   }
 
   #beginChild(parent: Frame, key: string | number): void {
@@ -152,6 +186,7 @@ class Writer {
       this.#text = '';
     }
     this.#text += piece;
+    this.#copyCharsLeft += this.#copyDepth === Infinity ? piece.length : -piece.length;
   }
 
   #errorOf({ what, remedy }: Refusal): TypeError {

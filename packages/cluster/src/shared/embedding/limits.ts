@@ -17,6 +17,9 @@ export const EMBEDDING_LIMITS = {
   /** Hashes kept for replica comparison, and the interval at which they are exchanged. */
   findingsKept: 4_096,
   comparisonMs: 250,
+  /** The share of the time that comparing results may take, and the excess that halves the sample. */
+  comparisonShareMax: 0.05,
+  comparisonDebtMs: 50,
   /** While replicas differ, one counts as running for this long after its last notice. */
   noticeMs: 3_000,
   /** Replicas have run one engine for this long before they copy. A stopped one is missed first. */
