@@ -1,7 +1,5 @@
 /* Runs three replicas on this machine behind one port, and restarts any that ends. */
 import cluster from 'node:cluster';
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 const REPLICAS = 3;
@@ -9,16 +7,10 @@ const REPLICAS = 3;
 const RESTART_MS = 3_000;
 
 const directory = resolve(process.env['BELLWETHER_DATA_DIR'] ?? '.bellwether');
-const secretFile = join(directory, 'secret');
-mkdirSync(directory, { recursive: true });
-if (!existsSync(secretFile)) {
-  writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
-}
 const environment = {
   BELLWETHER_DISCOVERY: 'local',
   BELLWETHER_EXPECTED_REPLICAS: REPLICAS,
   BELLWETHER_DATA_DIR: directory,
-  BELLWETHER_SECRET: readFileSync(secretFile, 'utf8'),
   HOST: '127.0.0.1',
   LOG_LEVEL: 'warn',
   OPEN_DASHBOARD: true,

@@ -91,3 +91,4 @@ export { ApiServer, leasePath, whyNoApiServer, type PodAccount } from './api-ser
 export { PostgresServer, whyNoPostgres, type PostgresLogin } from './postgres-server.ts';
 export { stopUnderTraffic } from './http-traffic.ts';
 export { installFromNpm, installOnce, runIn, type NpmProject } from './third-party.ts';
+export { unprivileged, UNPRIVILEGED_ID } from './users.ts';

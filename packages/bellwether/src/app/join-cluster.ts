@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { NO_OPTIONS, onceAborted } from '@bellwether/basics';
 import type { Client } from '@bellwether/client';
+import { forLocalReplica } from '@bellwether/cluster/internal';
 import type { Logger } from '../common/log/logger.ts';
 import { openApp, type App } from './app.ts';
 import type { Backend } from './backend.ts';
@@ -65,7 +66,7 @@ type OpenBackend = (signal: AbortSignal) => Promise<Backend>;
 export async function joinCluster<Metadata = unknown>(
   options: JoinOptions<Metadata> = NO_OPTIONS,
 ): Promise<App<Metadata>> {
-  const given = settingsOf(options);
+  const given = forLocalReplica(settingsOf(options), options.name);
   const log = loggerFor(given.log);
   const conflict = pm2EarlyStartWarning(given);
   if (conflict !== undefined) log.warn(conflict);
@@ -77,7 +78,7 @@ export async function joinCluster<Metadata = unknown>(
 /**
  * Connects a script or a worker to the replicas of an application, with the options and variables
  * of `joinCluster`. It has the same objects, but no port, no vote and no files, and may exit at any
- * moment. It needs the replicas' `secret` or `tls`, unless it uses `servers`.
+ * moment. It needs the replicas' `secret` or `tls`, unless it uses `servers`, or `'local'` as their user.
  *
  * @throws ClusterError BAD_OPTIONS, WRONG_SECRET, UNREACHABLE, VERSION_NOT_SUPPORTED or ABORTED
  * @throws ClientError `cannotConnect`, with `servers`

@@ -15,6 +15,7 @@ import {
   replicaTlsOf,
   type DiscoveryOptions,
 } from '../service/formation/discovery-options.ts';
+import { forLocalReplica } from '../service/formation/local-application.ts';
 import { withVariables } from '../service/node-options.ts';
 
 /** The options that discovery decides itself. */
@@ -160,6 +161,7 @@ function splitOptions(given: DiscoveryOptions): readonly [DiscoveryOptions, obje
     ...problemsInLoneNode(options),
   ];
   if (problems.length > 0) throw new ClusterError('BAD_OPTIONS', problems.join('; '));
-  const { witness, secret, allowPlaintext, tls } = options;
-  return [options, { ...rest, witness, secret, allowPlaintext, tls: replicaTlsOf(tls) }];
+  const complete = forLocalReplica(options, rest['clusterId'] as string | undefined);
+  const { witness, secret, allowPlaintext, tls } = complete;
+  return [complete, { ...rest, witness, secret, allowPlaintext, tls: replicaTlsOf(tls) }];
 }

@@ -1,95 +1,77 @@
-import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { whyNoSymlinks } from '@bellwether/testbed';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parseAnnouncement, type Announcement } from '../../src/service/formation/announcement.ts';
-import { applicationFolders } from '../../src/service/formation/application-folder.ts';
 import { LocalApplication } from '../../src/service/formation/local-application.ts';
-import { temporaryDirectory } from '../support.ts';
 
-/**
- * Each launch is `SCRIPT [CWD]`.
- *
- * @param layout the folders with a package.json, and symbolic links as `LINK>TARGET`
- */
-function areOne(one: string, other: string, layout: string): boolean {
-  const root = realpathSync(temporaryDirectory(onTestFinished));
-  const create = (path: string): string => {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    return join(root, path);
-  };
-  for (const [path, target] of layout.split(' ').map((item) => item.split('>'))) {
-    if (target !== undefined) symlinkSync(create(target), create(path!));
-    else if (path) writeFileSync(create(`${path}/package.json`), '{}');
-  }
-  const [first, second] = [one, other].map((launch) => {
-    const [script, cwd = '.'] = launch.split(' ');
-    writeFileSync(create(script!), '');
-    return applicationFolders({ script: join(root, script!), cwd: join(root, cwd) });
+const flags = { isRunning: true, isLeaving: false, isClosing: false };
+const NEW: Announcement = {
+  ...flags,
+  name: 'app',
+  id: 1,
+  host: '127.0.0.1',
+  port: 7400,
+  appliedIndex: 0,
+  peers: [],
+};
+const memberOf = (id: string): Announcement => ({ ...NEW, cluster: { id, replaces: [] } });
+
+function application(confinedTo: string | undefined, stored?: string) {
+  const reports: string[] = [];
+  const local = new LocalApplication({
+    name: 'app',
+    confinedTo,
+    storedCluster: () => stored,
+    onWarning: (text) => reports.push(`warning: ${text}`),
+    onAmbiguity: ({ message }) => reports.push(`error: ${message}`),
   });
-  return first!.some((folder) => second!.includes(folder));
+  const judge = (own: Announcement, peer: Announcement) => [
+    local.excludes(peer, () => own),
+    ...reports,
+  ];
+  return { local, judge, reports };
 }
 
-describe('the folders of', () => {
-  const noLinks = whyNoSymlinks();
+describe('a local replica with the default name', () => {
+  const elsewhere = { ...memberOf('theirs'), confinedTo: '/blog' };
 
-  it.for([
-    ['a/web/main.js', 'a/worker/main.js a', 'a'],
-    ['a/src/main.js a/src', 'a/src/main.js b', 'a b'],
-    ['a/node_modules/.bin/next a', 'a/jobs/worker.js', 'a'],
-    ['a/.next/standalone/server.js a', 'a/worker.js', 'a a/.next a/.next/standalone'],
-    ['a/releases/9/main.js', 'a/current/main.js', 'a/releases/10 a/current>a/releases/10'],
-    ['a/source/main.js', 'a/current/main.js', 'a/source a/current>a/source'],
-    ['a-1.2.3/main.js', 'a-1.3.0/main.js', ''],
-    ['a/20250101120000/main.js', 'a/2025-02-03T04-05/main.js', ''],
-  ] as const)('%s and %s are one application', ([one, other, layout], { skip }) => {
-    skip(noLinks !== undefined && layout.includes('>'), noLinks);
-    expect(areOne(one, other, layout)).toBe(true);
+  it('joins those in its directory, and those that have been given that name', () => {
+    expect(application('/blog').judge(NEW, elsewhere)).toEqual([false]);
+    expect(application('/shop').judge(NEW, memberOf('theirs'))).toEqual([false]);
+    expect(application(undefined).judge(NEW, elsewhere)).toEqual([false]);
   });
 
-  it.for([
-    ['a/main.js', 'b/main.js', ''],
-    ['a/main.js', 'b/main.js', '. a b'],
-    ['a/main.js a', 'b/main.js b', '.'],
-    ['a/releases/1/main.js', 'b/releases/1/main.js', ''],
-    ['releases/1/shop/main.js', 'releases/1/blog/main.js', ''],
-    ['releases/staging/main.js', 'releases/production/main.js', ''],
-    ['tenants/1/main.js', 'tenants/2/main.js', ''],
-    ['lib/node_modules/next/cli.js a', 'lib/node_modules/next/cli.js b', 'a b'],
-    ['node_modules/.bin/next a', 'node_modules/.bin/next b', '. a b'],
-    ['bin/a', 'bin/b', 'bin/a>a/main.js bin/b>b/main.js'],
-  ] as const)('%s and %s are two applications', ([one, other, layout], { skip }) => {
-    skip(noLinks !== undefined && layout.includes('>'), noLinks);
-    expect(areOne(one, other, layout)).toBe(false);
+  it('does not start beside one in another directory', () => {
+    const error = expect.stringMatching(/^error: .* runs in \/blog, and this one in \/shop/);
+    expect(application('/shop').judge(NEW, elsewhere)).toEqual([true, error]);
+  });
+
+  it('keeps hearing the members of the cluster that it is in, or has on disk', () => {
+    expect(application('/shop').judge(memberOf('theirs'), elsewhere)).toEqual([false]);
+    expect(application('/shop', 'theirs').judge(NEW, elsewhere)).toEqual([false]);
+  });
+
+  it('stays apart from another cluster, and says so', () => {
+    const warning = expect.stringMatching(/^warning: .*share no state/);
+    expect(application('/shop').judge(memberOf('ours'), elsewhere)).toEqual([true, warning]);
   });
 });
 
-describe('a local application', () => {
-  const flags = { isRunning: true, isLeaving: false, isClosing: false };
-  const base = { ...flags, name: 'app', id: 1, host: '127.0.0.1', port: 7400, appliedIndex: 0 };
-  const own: Announcement = { ...base, peers: [], cluster: { id: 'ours', replaces: [] } };
+it('another secret is a mistake only under the same name and user', () => {
+  const { local, reports } = application(undefined);
+  const { user } = local.publicFields;
+  const isForeign = (peer: Partial<Announcement>) => local.excludesDenying({ ...NEW, ...peer });
+  expect([isForeign({ user }), isForeign({}), isForeign({ name: 'blog', user })]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect(reports).toEqual([]);
+  expect(isForeign({ user: 54_321 })).toBe(true);
+  expect(reports).toEqual([expect.stringContaining('belongs to user 54321')]);
+});
 
-  function judge(peer: Partial<Announcement>) {
-    const warnings: string[] = [];
-    const onWarning = (text: string): void => void warnings.push(text);
-    const options = { name: 'app', dataDir: undefined, isSecured: false, onWarning };
-    const isExcluded = new LocalApplication(options).excludes({ ...own, ...peer }, () => own);
-    return { isExcluded, warnings };
-  }
-
-  it('accepts a release that announces no folder', () => {
-    expect(judge({ cluster: undefined })).toEqual({ isExcluded: false, warnings: [] });
-  });
-
-  it('keeps hearing a member from another folder, and reports it', () => {
-    expect(judge({ application: ['elsewhere'] })).toEqual({
-      isExcluded: false,
-      warnings: [expect.stringContaining('is in the same cluster')],
-    });
-  });
-
-  it('is a list in an announcement', () => {
-    expect(parseAnnouncement(JSON.stringify({ ...own, application: ['a'] }))).toBeDefined();
-    expect(parseAnnouncement(JSON.stringify({ ...own, application: 7 }))).toBeUndefined();
-  });
+it('an announcement may have the field `application` of release 0.5.0, but no malformed one', () => {
+  const parses = (fields: object) =>
+    parseAnnouncement(JSON.stringify({ ...NEW, ...fields })) !== undefined;
+  expect(parses({ application: ['a'], confinedTo: '/shop', user: 0 })).toBe(true);
+  expect([parses({ confinedTo: 7 }), parses({ user: 'root' })]).toEqual([false, false]);
 });

@@ -1,5 +1,6 @@
 import { createPrivateKey } from 'node:crypto';
 import { type DiscoveryOptions, isClusterError } from '@bellwether/cluster';
+import { needsLocalSecret } from '@bellwether/cluster/internal';
 import { settingsOf } from '../../app/options.ts';
 import type { AdminRequest } from '../../app/scripts/protocol.ts';
 import { ReplicaLink } from '../../app/scripts/script/replica-link.ts';
@@ -35,7 +36,7 @@ export async function replicasOf(options: TimedAppOptions): Promise<Replicas> {
       // A slow query may silence its replica, and must not be repeated on the next.
       silenceMsMax: timeout + CONNECT_MS,
     };
-    if (chosen.secret === undefined && chosen.tls === undefined) {
+    if ((chosen.secret ?? chosen.tls) === undefined && !needsLocalSecret(chosen)) {
       throw new Error(
         "an application accepts commands only with its replicas' secret or a certificate: set " +
           'BELLWETHER_SECRET, or give --ca and --cert',

@@ -3,7 +3,7 @@ import { BlockList } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { optionsFromEnvironment } from '@bellwether/cluster';
-import { expectedReplicasOf, parseDiscovery } from '@bellwether/cluster/internal';
+import { needsLocalSecret, expectedReplicasOf, parseDiscovery } from '@bellwether/cluster/internal';
 import type { ListenConfig } from '../../common/addresses.ts';
 import { EXIT_USAGE } from '../../common/exit-codes.ts';
 import type { LogFormat, LogLevel } from '../../common/log/logger.ts';
@@ -129,7 +129,7 @@ function clusterOf(flags: RunFlags, environment: NodeJS.ProcessEnv): RunSettings
         'it. To run alone, unset it, BELLWETHER_SECRET, BELLWETHER_WITNESS and --cert',
     );
   }
-  if (!cert && given.secret === undefined) {
+  if (!cert && given.secret === undefined && !needsLocalSecret({ discovery })) {
     throw refusal(
       'replicas forward requests only over encrypted connections: give all of them the same ' +
         'BELLWETHER_SECRET, which "openssl rand -hex 32" generates, or use --cert and --ca',

@@ -40,8 +40,10 @@ export interface Contest {
 export interface Announcement extends Located {
   /** Replicas with different names ignore each other. */
   readonly name: string;
-  /** Under discovery 'local', hashes of the replica's folders. Only `DiscoveryPort` uses them. */
-  readonly application?: readonly string[] | undefined;
+  /** See `ReplicaOptions.confinedTo`. Only `DiscoveryPort` uses it. */
+  readonly confinedTo?: string | undefined;
+  /** The Unix user of a 'local' replica, in its answer to a caller without the secret. */
+  readonly user?: number | undefined;
   /** Absent until the replica has bootstrapped or chosen a cluster. */
   readonly cluster?: ClusterName | undefined;
   /** Absent while the replica knows no leader. */
@@ -163,8 +165,8 @@ function isAnnouncement(value: unknown): value is Announcement {
   } = value;
   return (
     isText(name) &&
-    (value['application'] === undefined ||
-      isList(value['application'], FORMATION_LIMITS.addressesMax, isText)) &&
+    typeof (value['confinedTo'] ?? '') === 'string' &&
+    isCount(value['user'] ?? 0) &&
     (cluster === undefined || isClusterName(cluster)) &&
     (value['contest'] === undefined || isContest(value['contest'])) &&
     (leader === undefined || isLocated(leader)) &&

@@ -87,8 +87,9 @@ export function deniedText({ address }: Sighting): string {
   return (
     `the replica at ${addressText(address)} and this one have no secret in common, or one has a ` +
     "certificate that is expired or not trusted, or not yet valid by the other's clock. To rotate a " +
-    'secret, first deploy both the old and the new one. If the address belongs to another ' +
-    'application, set `expectedReplicas`'
+    'secret, first deploy both the old and the new one. If that replica has none, first deploy with ' +
+    'BELLWETHER_ALLOW_PLAINTEXT=migrating. If the address belongs to another application, choose ' +
+    'another `port`, or set `expectedReplicas`'
   );
 }
 

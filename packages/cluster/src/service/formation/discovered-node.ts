@@ -10,7 +10,7 @@ import { checkedLookUp } from './address-warnings.ts';
 import { type Address, addressText, isSameAddress } from './announcement.ts';
 import type { DataOwner } from './data-ownership.ts';
 import { DirectoryWatch } from './directory-watch.ts';
-import { replicaTlsOf, secretOptionsOf, type DiscoveryOptions } from './discovery-options.ts';
+import { replicaTlsOf, secretOptionsOf } from './discovery-options.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { parseDiscovery, sharesHost, type Discovery } from './discovery.ts';
 import type {
@@ -23,7 +23,7 @@ import { formationSettingsOf } from './formation-settings.ts';
 import { Formation } from './formation.ts';
 import { FORMATION_LIMITS } from './limits.ts';
 import { isAnyListening } from './listening.ts';
-import { LocalApplication } from './local-application.ts';
+import { LocalApplication, type ReplicaOptions } from './local-application.ts';
 import { listenOnOwnAddress } from './own-address.ts';
 import { ReplicaDirectories, type ReplicaDirectory } from './replica-directories.ts';
 import { dataDirFailure, writeReplicaFile } from './replica-file.ts';
@@ -60,7 +60,7 @@ export interface DiscoveredNodeOptions extends Pick<
   /** Replicas with different names ignore each other. */
   readonly name: string;
   /** Must have passed `problemsInDiscovery`. Without `discovery`, the replica runs alone. */
-  readonly options: DiscoveryOptions;
+  readonly options: ReplicaOptions;
   readonly dataDir: string | undefined;
   readonly product: DataOwner['product'];
   /** See `FormationEnvironment.startNode`. The caller stops the last node that it has started. */
@@ -121,7 +121,7 @@ export class DiscoveredNode {
 
   /** @throws ClusterError BAD_OPTIONS if the certificates are unusable */
   constructor(options: DiscoveredNodeOptions) {
-    const { discovery, port, secret, tls, witness } = options.options;
+    const { discovery, port, tls, witness, confinedTo } = options.options;
     if ((discovery ?? options.dataDir) !== undefined)
       requireNodeJs('a replica with `discovery` or `dataDir`');
     const parsed = discovery === undefined ? undefined : parseDiscovery(discovery, port);
@@ -130,7 +130,6 @@ export class DiscoveredNode {
     this.#discovery = parsed;
     // A replica without discovery is the whole cluster, as in development.
     this.#witness = parsed && witness && witnessOf(witness, { name: options.name, discovery });
-    const isSecured = secret !== undefined || tls !== undefined;
     const onWarning = (text: string): void => options.onEvent(text, 'warn');
     this.security = new SecureSockets({
       ...secretOptionsOf(options.options),
@@ -139,7 +138,13 @@ export class DiscoveredNode {
     this.#port = new DiscoveryPort(
       this.security,
       parsed?.kind === 'local'
-        ? new LocalApplication({ ...options, isSecured, onWarning })
+        ? new LocalApplication({
+            name: options.name,
+            confinedTo,
+            storedCluster: () => this.#directories?.storedCluster?.id,
+            onWarning,
+            onAmbiguity: (error) => (this.#isStarted ? options.onError(error) : this.fail(error)),
+          })
         : undefined,
       options.scripts,
       // A secret has only one way to fail, which the formation reports.

@@ -15,7 +15,8 @@ export interface DiscoveryOptions {
    *
    * - A DNS name with an address for each replica, such as a headless Service or a Compose service.
    * - A list of `host` or `host:port`, as an array or separated by commas.
-   * - `'local'`: processes on this machine, as with pm2 or `node:cluster`.
+   * - `'local'`: processes on this machine, as with pm2 or `node:cluster`. Without `secret` or
+   *   `tls`, they use a secret in a private file of their user.
    */
   readonly discovery?: string | readonly string[] | undefined;
   /** The port for discovery. The consensus uses the next one. Default: 7400. */

@@ -116,7 +116,7 @@ export class DiscoveryPort {
   }
 
   #lineOf(announcement: Line): string {
-    return `${JSON.stringify({ ...announcement, application: this.#application?.hashes })}\n`;
+    return lineOf({ ...announcement, confinedTo: this.#application?.confinedTo });
   }
 
   /** Another application on this machine may well have another secret. */
@@ -140,7 +140,8 @@ export class DiscoveryPort {
     raw.on('error', () => undefined).once('close', () => realTime.clearTimeout(timer));
     readBytes(raw, 1, (first) => {
       if (first[0] === WHICH_APPLICATION) {
-        return void raw.end(this.#lineOf(blankAnnouncement(address, application.name))).resume();
+        const answer = { ...blankAnnouncement(address, NO_NAME), ...application.publicFields };
+        return void raw.end(lineOf(answer)).resume();
       }
       realTime.clearTimeout(timer);
       raw.unshift(first);
@@ -192,9 +193,11 @@ export class DiscoveryPort {
 /** Exchanges the first lines with a replica, and leaves the socket paused. */
 export function greetAsScript(socket: Socket, script: object): Promise<Line | undefined> {
   const line: Line = { ...blankAnnouncement({ host: NO_NAME, port: 0 }, NO_NAME), script };
-  socket.write(`${JSON.stringify(line)}\n`);
+  socket.write(lineOf(line));
   return readAnnouncement(socket);
 }
+
+const lineOf = (line: Line): string => `${JSON.stringify(line)}\n`;
 
 const nameless = (announcement: Announcement): Announcement => ({ ...announcement, name: NO_NAME });
 

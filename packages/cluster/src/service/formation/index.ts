@@ -19,6 +19,8 @@ export { APPLICATION_FILE } from './stored-replicas.ts';
 export { addressText, discoveryAddress } from './announcement.ts';
 export { greetAsScript } from './discovery-port.ts';
 export { type Discovery, parseDiscovery } from './discovery.ts';
+export { forLocalReplica } from './local-application.ts';
+export { needsLocalSecret, withLocalSecret } from './local-secret.ts';
 export { lookUpDiscovery } from './listing.ts';
 export type * from './scripts.ts';
 export { checkRenewal } from '../../shared/transport/key-material.ts';

@@ -12,6 +12,7 @@ import {
   parseDiscovery,
   replicaTlsOf,
   secretsOf,
+  withLocalSecret,
   type SecureSocketError,
   SecureSockets,
 } from '@bellwether/cluster/internal';
@@ -74,12 +75,13 @@ export class Replicas {
    */
   constructor(options: ReplicasOptions, security?: SecureSockets) {
     // Under pm2 and node:cluster, the replicas have this default too.
-    const { discovery = 'local', port, secret, tls } = options;
+    const { discovery = 'local', port, tls } = options;
+    const { secret } = withLocalSecret({ ...options, discovery });
     if (secret === undefined && tls === undefined) {
       throw new ClusterError(
         'BAD_OPTIONS',
         'a script needs the secret or a certificate: set BELLWETHER_SECRET (or `secret` or `tls`) ' +
-          "and BELLWETHER_DISCOVERY ('local' on one machine), for the replicas and the script",
+          "for the replicas and the script, or use discovery 'local' on one machine",
       );
     }
     const parsed = parseDiscovery(discovery, port);
@@ -158,6 +160,6 @@ function refusalOf({ failure, message }: SecureSocketError): Omit<Refused, 'addr
     return { code: 'UNREACHABLE', message: 'nothing listens there', isVacant: true };
   }
   const remedy =
-    'the replicas and the script need the same BELLWETHER_SECRET, or node certificates';
+    'the replicas and the script need the same BELLWETHER_SECRET, or node certificates. Under "local" with neither, they need the same user and home directory';
   return { code: 'WRONG_SECRET', message: `${message} (${remedy})` };
 }
