@@ -56,7 +56,7 @@ const INTEGRATION = [
      embedding/engines
      embedding/failures embedding/frozen embedding/leading embedding/outcomes embedding/restart
      embedding/snapshot-check embedding/tls embedding/versions formation/discovery
-     groups/cluster-host groups/lost-disks groups/member-changes groups/single-host groups/warm-up
+     groups/cluster-host groups/copy-gate groups/lost-disks groups/member-changes groups/single-host groups/warm-up
      groups/slow-link groups/wrong-address
      membership-change
      peer-tls repair/damaged-files repair/full-disk repair/new-cluster repair/lost-files

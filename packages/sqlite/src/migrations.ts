@@ -119,7 +119,7 @@ function targetOn(
     read: (sql) => readCurrent(replica, ({ reader }) => reader.execute(sql), call),
     async write(command) {
       const outcome = await replica.writes
-        .write(command, call)
+        .write(command, { ...call, isMigration: true })
         .catch((error: unknown) => ({ ok: false as const, error }));
       if (!outcome.ok) throw failureOf(migration, outcome.error);
       if (command.kind !== 'migrate' || outcome.value !== true) return;

@@ -35,6 +35,7 @@ const QUERY_OPTIONS: KnownOptions<QueryOptions> = {
   ...CALL_OPTIONS,
   consistency: ['linearizable', 'lease', 'stale'],
   failFast: 'flag',
+  isMigration: 'flag',
   statementTimeoutMs: 'positive',
   transactionTimeoutMs: 'positive',
 };
@@ -98,7 +99,12 @@ export function createQueries(
 ): Queries {
   const { failFast, ...others } = settings;
   const options = failFast === undefined ? settings : others;
-  const { statementTimeoutMs: _statement, transactionTimeoutMs: _transaction, ...rest } = options;
+  const {
+    statementTimeoutMs: _statement,
+    transactionTimeoutMs: _transaction,
+    isMigration: _isMigration,
+    ...rest
+  } = options;
   const waiting = (options === NO_OPTIONS ? options : rest) as ReadOptions;
   const outages = placement.app?.context?.outages;
   const source = `database "${placement.name}"`;

@@ -118,6 +118,8 @@ export interface QueryOptions extends CallOptions, TimeLimits {
    * outage. Stale reads continue. Default: the option `failFast` of `joinCluster`.
    */
   readonly failFast?: boolean | undefined;
+  /** Its writes do not wait for more replicas to open the database. @internal */
+  readonly isMigration?: boolean | undefined;
 }
 
 /**

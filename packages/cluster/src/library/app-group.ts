@@ -69,7 +69,8 @@ export interface AttachedGroup {
 /** The value of an application's property `groupHost`. */
 export interface AppGroupHost {
   /**
-   * Creates the group if needed, and resolves when this replica has its data and its role.
+   * Creates the group if needed, and resolves when this replica has its data and its role. Proposals
+   * wait until enough replicas have opened it, except in a database, which asks `cluster.copies`.
    *
    * @throws ClusterError BAD_OPTIONS, ABORTED, STOPPED; NO_MAJORITY if the replica moves to another
    *   directory meanwhile, so that the caller should try again; as `Cluster.start`

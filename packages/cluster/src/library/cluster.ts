@@ -38,6 +38,7 @@ import {
   type ReportedMembers,
 } from './embedding/server-names.ts';
 import { transferTo } from './embedding/transfer.ts';
+import type { CopyGate } from './embedding/copy-gate.ts';
 import { lowestVersion } from './embedding/version-gate.ts';
 import { ClusterError } from '../shared/errors.ts';
 import type { FailoverReport } from '../shared/failover/failover-history.ts';
@@ -246,6 +247,11 @@ export class Cluster<
   /** The error that stopped this node; undefined while it runs. */
   get failure(): ClusterError | undefined {
     return this.#parts.service.failure;
+  }
+
+  /** @internal */
+  get copies(): CopyGate {
+    return this.#parts.service.copies;
   }
 
   /** @internal */

@@ -3,6 +3,7 @@ import { assert } from '../shared/assert.ts';
 import { DurableReplica, type DurableOptions } from './durable/durable-replica.ts';
 import { type Forget, forgotten, PendingRequests, type Waiter } from '../service/waiter.ts';
 import { frameCommand } from './embedding/command-frame.ts';
+import { CopyGate } from './embedding/copy-gate.ts';
 import { Machine, type Applied } from './embedding/machine.ts';
 import { Proposals, unknownOutcome } from './embedding/proposals.ts';
 import { Reads } from './embedding/reads.ts';
@@ -70,6 +71,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
   /** Receives all peer messages, including those that compare replicas. */
   onOtherMessage: (from: NodeId, bytes: Uint8Array) => unknown = () => undefined;
   readonly durable: DurableReplica<Command, Result, Query, Answer> | undefined;
+  readonly copies: CopyGate;
   readonly #options: StateMachineServiceOptions<Command, Result, Query, Answer>;
   readonly #machine: Machine<Command, Result, Query, Answer>;
   readonly #proposals: Proposals<Result>;
@@ -98,6 +100,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     };
     this.#replica = new Replica(this.#machine, node, options);
     this.#versions = new VersionGate(this.#machine, options.consensus, this.#proposals);
+    this.copies = new CopyGate(options.consensus, () => this.#versions.hold());
     this.#reads = new Reads(options.limits.readsMax, options.consensus);
     const { stateMachine, durable } = options;
     if (!isDurable(stateMachine)) return;
@@ -166,6 +169,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
       const message = `cannot encode the command: ${String(cause)}`;
       return rejected(waiter, new ClusterError('BAD_COMMAND', message, { cause }));
     }
+    if (this.copies.isHolding) this.copies.onWrite();
     return this.#versions.propose(bytes, version, waiter);
   }
 
@@ -224,6 +228,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     const { code, message, entry } = failure;
     const unknown = new ClusterError(code, message, { indeterminate: true, cause: failure, entry });
     this.#versions.end(failure);
+    this.copies.end(failure);
     this.#restart.rejectAll(failure);
     this.#proposals.rejectAll(unknown, failure);
     this.#reads.rejectAll(failure);
@@ -242,6 +247,7 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
 
   onStatus(): void {
     const { repair } = this.#consensus.status;
+    this.copies.onStatus();
     this.#versions.onStatus();
     this.#rebuild.onStatus(repair);
     this.#options.onRepair?.(repair);
@@ -344,8 +350,14 @@ export class StateMachineService<Command, Result, Query, Answer> implements Serv
     if (!entry.isOwn) return;
     const waiter = this.#proposals.take(entry.sequence);
     if (applied === undefined || this.#rebuild.isActive) waiter?.reject(unknownOutcome('rebuild'));
-    else if (applied.outcome === 'done') waiter?.resolve(applied.result);
-    else waiter?.reject(applied.error);
+    else if (applied.outcome !== 'done') waiter?.reject(applied.error);
+    else if (waiter === undefined || !this.copies.isHolding) waiter?.resolve(applied.result);
+    else {
+      this.copies.wait({
+        resolve: () => waiter.resolve(applied.result),
+        reject: (error) => waiter.reject(error),
+      });
+    }
   }
 
   #onProgress(appliedIndex: LogIndex): void {

@@ -56,6 +56,11 @@ export class FolderMachine implements DurableStateMachine<Uint8Array, Outcome> {
     return store.execute(command, index);
   }
 
+  /** Each outcome has the digest, and a verification relies on one particular command. */
+  shouldCompare(): boolean {
+    return true;
+  }
+
   /** A full disk is waited for here, because reopening would go back to the last checkpoint. */
   async commit(index: number, context?: CommitContext): Promise<void> {
     const store = this.#store!;

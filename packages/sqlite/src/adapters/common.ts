@@ -37,6 +37,7 @@ export function forMigrations(executor: Executor): Executor {
       timeoutMs: Infinity,
       statementTimeoutMs: TIME_LIMITS.longMs,
       consistency: 'linearizable',
+      isMigration: true,
     }) ?? executor
   );
 }

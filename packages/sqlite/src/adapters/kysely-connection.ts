@@ -1,7 +1,7 @@
 import { CompiledQuery, type DatabaseConnection, type QueryResult } from 'kysely';
 import { isSqlError, SqlError } from '../errors.ts';
 import type { ResultSet, Statement } from '../types.ts';
-import { type Executor, objectsOf, refusal, statementOf } from './common.ts';
+import { type Executor, forMigrations, objectsOf, refusal, statementOf } from './common.ts';
 import { OrmConnection } from './orm-connection.ts';
 
 /** A query whose result comes from the batch that it belongs to. */
@@ -13,6 +13,8 @@ const MAY_INSERT: ReadonlySet<string> = new Set(['InsertQueryNode', 'RawNode']);
 
 /** The savepoint after the last complete migration. */
 const COMPLETE = 'bellwether_migrated';
+/** The Migrator's only change of a row before it takes its lock. */
+const ADDS_LOCK_ROW = /^insert into \S+ \("id", "is_locked"\) values \(\?, \?\)$/;
 const READS_HISTORY = /^select .+? from ((?:"[^"]*"\.?)+)/;
 
 /**
@@ -70,6 +72,8 @@ export class KyselyConnection extends OrmConnection implements DatabaseConnectio
   #resultOf(query: CompiledQuery | BatchedQuery): Promise<ResultSet> {
     if ('resultFromBatch' in query) return query.resultFromBatch(this.executor);
     const statement = statementOf(query.sql, query.parameters);
+    if (query.parameters[0] === 'migration_lock' && ADDS_LOCK_ROW.test(query.sql))
+      return forMigrations(this.executor).execute(statement);
     if ('isControl' in query) return this.executeOrControl(statement);
     return this.#migrator === undefined ? this.execute(statement) : this.#migrate(statement);
   }

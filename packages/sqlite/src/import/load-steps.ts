@@ -36,7 +36,7 @@ const isRunning = ({ machine }: Replica): boolean => isLoading(machine.state?.co
 /** A write in the log is rejected during a load. The lock makes the writes wait outside of it. */
 async function underLock(replica: Replica, begin: () => Promise<unknown>): Promise<unknown> {
   const { cluster, machine, writes } = replica;
-  const turn = writes.newTurn();
+  const turn = writes.newTurn({});
   const release = async (): Promise<void> => {
     while (isRunning(replica) && cluster.failure === undefined)
       await awaitControl(replica, machine.state?.control, TRANSACTION_LIMITS.leaseMs, undefined);

@@ -59,7 +59,7 @@ export class LocalSession implements Session {
     beginner: Beginner,
   ): Promise<LocalSession> {
     const call = { options, beganMs: realTime.nowMs() };
-    const attempt = await Attempt.begin(replica, replica.writes.newTurn(), call);
+    const attempt = await Attempt.begin(replica, replica.writes.newTurn(options), call);
     const chosenMs = replica.machine.timing.transactionLimitMs(options);
     return new LocalSession(attempt, options, chosenMs, beginner);
   }

@@ -52,7 +52,7 @@ export async function runNamed(
     args: argumentsCodec.decode(command.args),
   });
   const call = { options, beganMs: realTime.nowMs() };
-  const turn = replica.writes.newTurn();
+  const turn = replica.writes.newTurn(options);
   for (;;) {
     let tookMs = 0;
     let attempt: Attempt | undefined;

@@ -11,6 +11,7 @@ import { misused } from '../sql/transaction.ts';
 import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
+import { CopyWait } from './copy-wait.ts';
 import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
 import { proposeToAll } from './older-members.ts';
@@ -20,6 +21,8 @@ import { type Tried, Vetter } from './vetter.ts';
 export interface WriteOptions extends CallOptions, TimeLimits {
   /** In place of `signal`: it ends a plain write only while that waits or is tried. */
   readonly withdrawn?: AbortSignal;
+  /** See `CopyWait`. */
+  readonly isMigration?: boolean | undefined;
 }
 
 const beforeProposal = ({ options, beganMs }: Call): Call => ({
@@ -36,6 +39,7 @@ export interface Call {
 /** A transaction's place in the order. It keeps its number if it has to take the lock again. */
 export interface Turn {
   readonly number: number;
+  readonly isMigration: boolean;
   leaseMs: number;
   /** Its caller, while that waits for the lock. */
   waiter?: Waiter | undefined;
@@ -44,6 +48,7 @@ export interface Turn {
 interface Write {
   readonly number: number;
   readonly command: Command;
+  readonly isMigration: boolean;
   readonly bytes: number;
   readonly call: Call;
   /** Set once it may enter the log. */
@@ -72,6 +77,7 @@ export class WriteQueue {
   readonly #clock: DatabaseClock;
   readonly #lock: LockClient;
   readonly #vetter: Vetter;
+  readonly #copies: CopyWait;
   readonly #timeoutMs: number | undefined;
   readonly #line = new Line<Turn | Write>();
   #numbers = 0;
@@ -91,6 +97,7 @@ export class WriteQueue {
     this.#node = node;
     this.#clock = clock;
     this.#vetter = new Vetter(node);
+    this.#copies = new CopyWait(node.cluster, () => this.#advance());
     this.#timeoutMs = node.cluster.inspection.options.requestTimeoutMs ?? undefined;
     this.#lock = new LockClient(node, {
       onChange: () => this.#advance(),
@@ -131,18 +138,20 @@ export class WriteQueue {
     const write: Write = {
       number: this.#nextNumber(),
       command,
+      isMigration: options.isMigration === true,
       bytes: encodedBytes(command),
       call,
     };
-    if (this.length > 0 || !this.#lock.isUnused || this.#isSaturated) return this.#sendLater(write);
+    const isFree = this.length === 0 && this.#lock.isUnused && !this.#isSaturated;
+    if (!isFree || this.#copies.holdsUp(write)) return this.#sendLater(write);
     const review = this.#vetter.review(command);
     if (review.needs !== 'nothing' || !this.#hasRoomFor(review)) return this.#sendLater(write);
     write.load = review.load;
     return this.#send(write);
   }
 
-  newTurn(): Turn {
-    return { number: this.#nextNumber(), leaseMs: TRANSACTION_LIMITS.leaseMs };
+  newTurn({ isMigration = false }: WriteOptions): Turn {
+    return { number: this.#nextNumber(), isMigration, leaseMs: TRANSACTION_LIMITS.leaseMs };
   }
 
   /**
@@ -182,7 +191,10 @@ export class WriteQueue {
     };
     const answered = proposed.then(onAnswer, () => onAnswer(undefined));
     if (draft !== undefined) this.pending.set(draft, answered);
-    return proposed.catch((error: unknown) => this.#rethrow(error, call));
+    return proposed.then(
+      (outcome) => this.#answer(turn, outcome, call),
+      (error: unknown) => this.#rethrow(error, call),
+    );
   }
 
   /** The options for the call's next step. */
@@ -220,7 +232,9 @@ export class WriteQueue {
     this.#bytesInFlight += write.bytes;
     return proposeToAll(this.#node.cluster, timed, this.optionsOf(call)).then(
       (outcome) => {
-        const result = isBlocked(outcome) ? this.#sendLater(write) : outcome;
+        const result = isBlocked(outcome)
+          ? this.#sendLater(write)
+          : this.#answer(write, outcome, call);
         this.#onApplied(load);
         this.#onWritten(write);
         return result;
@@ -233,6 +247,15 @@ export class WriteQueue {
         this.#onWritten(write);
         return this.#rethrow(error, call);
       },
+    );
+  }
+
+  /** The database may have lost voters while the write was on its way. */
+  #answer(item: Turn | Write, outcome: Outcome, call: Call): Outcome | Promise<Outcome> {
+    if (!outcome.ok || !this.#copies.holdsUp(item)) return outcome;
+    return this.#copies.untilCopied(this.optionsOf(call)).then(
+      () => outcome,
+      (error: unknown) => this.#rethrow(error, call),
     );
   }
 
@@ -311,6 +334,7 @@ export class WriteQueue {
       const isLingering = this.#commitsInFlight > 0 || this.#linger !== undefined;
       if (next === undefined && isLingering && !lock.isWantedByOthers) return;
       if (next === undefined || this.#trying === 'whole' || lock.isTurnOver) return lock.leave();
+      if (this.#copies.holdsUp(next)) return lock.leave();
       if (!this.#mayStart(next)) return;
       lock.onUsed();
       this.#line.delete(next);

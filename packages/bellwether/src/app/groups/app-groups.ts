@@ -185,7 +185,12 @@ export class AppGroups implements GroupHost {
       const warn = (text: string): void => this.#write(group, text, 'warn');
       const cluster = await node.start(group, options, warn, signal);
       group.cluster = cluster;
-      group.standing = new GroupStanding(node, group.name, cluster);
+      const standing = (group.standing = new GroupStanding(node, group.name, cluster));
+      cluster.copies.require({
+        votersMin: () => standing.votersMin,
+        holdsProposals: group.kind !== 'sqlite',
+        onLongWait: () => warn(waitingText(standing.votersMin)),
+      });
       await this.#awaitCopy(group as Required<AppGroup>, node, signal);
       return { cluster, node };
     } catch (error) {
@@ -221,8 +226,6 @@ export class AppGroups implements GroupHost {
       return false;
     }, signal);
     await cluster.readBarrier({ signal, timeoutMs: Infinity });
-    if (!standing.lacksCopies) return;
-    this.#log.warn(`${title} has fewer copies than the application, until more replicas open it`);
   }
 
   #fail(group: AppGroup, cause: Error): void {
@@ -247,6 +250,10 @@ export function problemOf(group: Readonly<AppGroup>): string | undefined {
   const problem = standing?.problem;
   return problem && `${title} ${problem}`;
 }
+
+const waitingText = (votersMin: number): string =>
+  `writes wait until ${votersMin} replicas have opened it, so that they have enough copies. ` +
+  'Continue the deploy; if this replica writes before it is ready, start the next one beside it';
 
 const removedError = (title: string): ClusterError =>
   new ClusterError('NO_GROUP', `${title} was removed with app.removeGroup`);

@@ -32,28 +32,23 @@ export class GroupStanding {
     });
   }
 
-  /** True if fewer replicas hold its writes than those of the application. */
-  get lacksCopies(): boolean {
-    return this.#cluster.status.raft.membership.voters.length < this.#node.voters.wanted;
+  /** The voters that writes need: those for `minCopies`, unless a new cluster has fewer itself. */
+  get votersMin(): number {
+    const { keeper, voters } = this.#node;
+    const ofCluster = keeper.node.consensus.status.raft.membership.voters.length;
+    return Math.min(voters.forCopies, Math.max(voters.wanted, ofCluster));
   }
 
   /** Why the group cannot be opened yet. It completes a sentence about the group. */
   get obstacle(): string | undefined {
     const { status, leadership } = this.#cluster;
     const { voters, votersOutgoing } = status.raft.membership;
-    const { required } = this.#node.voters;
     if (leadership.leaderId === NO_NODE) return this.#leaderlessText(status);
     if (!leadership.isServing || status.lacksCopy === true || votersOutgoing.length > 0) {
       return 'is being copied to this replica';
     }
-    if (voters.length < required) {
-      return (
-        `must be opened by ${required} replicas, because \`minCopies\` is set. Start that many ` +
-        'with this release, or leave the option out for this deploy'
-      );
-    }
     const isEarly = realTime.nowMs() - this.#startedMs < FELLOWS_MS;
-    return this.lacksCopies && isEarly ? 'is waiting for other replicas' : undefined;
+    return voters.length < this.votersMin && isEarly ? 'is waiting for other replicas' : undefined;
   }
 
   /** Why the open group cannot serve. A failover is too short to count. */

@@ -7,6 +7,9 @@ import { join } from 'node:path';
 import { findFreePortBlock, ServerProcess } from '@bellwether/testbed';
 import { type App, joinCluster, type JoinOptions, jsonRestore, jsonSnapshot } from 'bellwether';
 import { type Database, openDatabase } from 'bellwether/sqlite';
+import { dialect } from 'bellwether/sqlite/kysely';
+import { Kysely, sql } from 'kysely';
+import { Migrator } from 'kysely/migration';
 import { describe, expect, it, type TestContext, vi } from 'vitest';
 
 const SLOW = { timeout: 60_000, interval: 50 };
@@ -41,7 +44,7 @@ function setUp({ onTestFinished }: TestContext) {
 
 const open = (app: App, options: object = {}): Promise<Database> =>
   openDatabase({ app, name: 'shop', migrations: ['CREATE TABLE rows (n)'], ...options });
-const addRow = async (db: Database): Promise<unknown> =>
+const addRow = async (db: Pick<Database, 'run'>): Promise<unknown> =>
   (await db.run('INSERT INTO rows VALUES (1)')).lastInsertRowid;
 const votersOf = (db: Database): number => db.cluster.status.raft.membership.voters.length;
 
@@ -85,12 +88,9 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
   });
 
   it('names a creator that was rolled back, and starts afresh once it is removed', async (test) => {
-    const { three, warnings } = setUp(test);
-    const startAt = await three();
+    const startAt = await setUp(test).three();
     const [one, two, canary] = await Promise.all([startAt(0), startAt(1), startAt(2)]);
     const first = await open(canary);
-    await addRow(first);
-    expect(warnings.filter((line) => line.includes('fewer copies'))).toHaveLength(1);
     await expect(one.removeGroup('shop')).rejects.toThrow('is in use');
     await first.cluster.stop();
 
@@ -98,18 +98,57 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
     const named = /has no leader \(127.0.0.1:\d+ created it\)/;
     await vi.waitFor(async () => expect(await probe(one, '/ready')).toMatch(named), SLOW);
     await two.removeGroup('shop');
+    await open(two);
     expect(await addRow(await waiting)).toBe(1);
   });
 
-  it('waits for the copies that minCopies demands', async (test) => {
-    const startAt = await setUp(test).three({ minCopies: 2 });
-    const [one, two] = await Promise.all([startAt(0), startAt(1), startAt(2)]);
-    const first = open(one);
-    const waits = 'must be opened by 2 replicas';
-    await vi.waitFor(async () => expect(await probe(one, '/ready')).toContain(waits), SLOW);
-    await open(two);
-    expect(votersOf(await first)).toBe(2);
-  });
+  it.for([{}, { minCopies: 2 }])(
+    'is ready and migrated on its first replica, whose writes wait for the second: %o',
+    async (options, test) => {
+      const { three, warnings } = setUp(test);
+      const startAt = await three(options);
+      const [one, two] = await Promise.all([startAt(0), startAt(1), startAt(2)]);
+      const [db, group] = await Promise.all([
+        open(one),
+        one.group(
+          'own',
+          machineOf(() => {}),
+        ),
+      ]);
+      const migrations = {
+        notes: {
+          up: (it: Kysely<unknown>) => sql`CREATE TABLE notes (n)`.execute(it).then(() => {}),
+        },
+      };
+      const provider = { getMigrations: async () => migrations };
+      const migrator = new Migrator({ db: new Kysely({ dialect: dialect(db) }), provider });
+      expect((await migrator.migrateToLatest()).error).toBeUndefined();
+      await db.exec('PRAGMA synchronous = FULL; CREATE INDEX IF NOT EXISTS by_n ON notes (n)');
+      expect(await probe(one, '/ready')).toMatch(/^200/);
+
+      await expect(addRow(db.with({ timeoutMs: 100 }))).rejects.toMatchObject({
+        code: 'TIMED_OUT',
+        indeterminate: false,
+      });
+      const writes = [
+        addRow(db).then(() => votersOf(db)),
+        db.transaction(addRow).then(() => votersOf(db)),
+        group.propose(Uint8Array.of(1)).then(() => group.status.raft.membership.voters.length),
+      ];
+      const waits = () => warnings.filter((line) => line.includes('writes wait until 2 replicas'));
+      await vi.waitFor(() => expect(waits()).toHaveLength(2), SLOW);
+      expect(await db.all('SELECT * FROM rows')).toEqual([]);
+      const [second] = await Promise.all([
+        open(two),
+        two.group(
+          'own',
+          machineOf(() => {}),
+        ),
+      ]);
+      expect(await Promise.all(writes)).toEqual([2, 2, 2]);
+      expect(await second.all('SELECT * FROM rows')).toHaveLength(2);
+    },
+  );
 
   it('follows a reload, and the last voter of a shared directory', async (test) => {
     const { start } = setUp(test);

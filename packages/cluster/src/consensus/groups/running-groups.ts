@@ -1,3 +1,4 @@
+import type { Membership } from '@bellwether/raft';
 import {
   type DamagedFiles,
   type GroupId,
@@ -27,6 +28,7 @@ import {
 } from '../../shared/groups/control-messages.ts';
 import { GroupHost, type GroupHostOptions } from './group-host.ts';
 import { GroupReports, groupStatus } from './group-reports.ts';
+import type { HostedGroup } from './hosted-group.ts';
 
 interface RunningGroupsOptions extends Omit<GroupHostOptions, 'openLog' | 'onTurnEnd'> {
   readonly defaultGroup: ConnectingDriver;
@@ -158,8 +160,9 @@ export class RunningGroups {
   #open(id: GroupId, settings: GroupSettings): void {
     const { members, start, incarnation, retention, stateMachineVersion, age } = settings;
     if (this.#closing.has(id)) return void this.#deferred.set(id, settings);
+    let reported: Membership | undefined;
     try {
-      const group = this.host.open({
+      const group: HostedGroup = this.host.open({
         group: id,
         config: raftConfig({ id: this.host.id, timing: this.#timing, members, start }),
         incarnation,
@@ -172,7 +175,13 @@ export class RunningGroups {
         promotionChecks: settings.promotionChecks,
         age: this.#emptyVoter === 'starts' ? 'created' : age,
         service: {
-          deliver: (entries) => this.#outgoing.add(id, writeCommitted, entries),
+          deliver: (entries) => {
+            // The service must know how many voters have committed them, before it answers.
+            const { membership } = group.driver.core;
+            if (membership !== reported) this.#post(id, groupStatus(group));
+            reported = membership;
+            this.#outgoing.add(id, writeCommitted, entries);
+          },
           post: (message) =>
             message.type === 'failover' ? this.#reports.add(id, message) : this.#post(id, message),
         },
@@ -182,6 +191,7 @@ export class RunningGroups {
           age === 'founded' ? undefined : () => this.#report({ type: 'founded', group: id }),
         onPlaced: (version) => this.#report({ type: 'placed', group: id, version }),
       });
+      reported = group.driver.core.membership;
       this.#post(id, groupStatus(group));
       this.#post(id, { type: 'started', recovered: group.start() });
     } catch (error) {

@@ -46,7 +46,7 @@ export class VersionGate<Result> {
   readonly #queue = new Set<Queued<Result>>();
   #phase: 'leaderless' | 'reporting' | 'reported';
   #timer: Timer;
-  #isHeld = false;
+  readonly #holds = new Set<object>();
 
   constructor(
     machine: Versions,
@@ -71,9 +71,10 @@ export class VersionGate<Result> {
 
   /** Queues all commands until the returned function is called. */
   hold(): () => void {
-    this.#isHeld = true;
+    const hold = {};
+    this.#holds.add(hold);
     return () => {
-      this.#isHeld = false;
+      this.#holds.delete(hold);
       this.onStatus();
     };
   }
@@ -107,7 +108,7 @@ export class VersionGate<Result> {
   }
 
   #isDecided(version: number): boolean {
-    return !this.#isHeld && (this.#phase === 'reported' || this.#isSupported(version));
+    return this.#holds.size === 0 && (this.#phase === 'reported' || this.#isSupported(version));
   }
 
   #isSupported(version: number): boolean {

@@ -30,19 +30,19 @@ export function votersKept(sizes: Sizes): number {
 /** The numbers of voters that give a named group the cluster's minimum of copies. */
 export interface GroupVoters {
   readonly kept: number;
+  /** With fewer, writes wait. */
   readonly wanted: number;
-  /** A new group starts on one replica, and waits for others only if `minCopies` is set. */
-  readonly required: number;
+  /** Writes also wait for this many, if the cluster has them. */
+  readonly forCopies: number;
   /** The cluster has less redundancy than its declared size promises while it has fewer. */
   readonly declared: number;
 }
 
 export function groupVotersOf(sizes: Sizes): GroupVoters {
-  const required = sizes.minCopies === undefined ? 1 : votersForCopies(sizes);
   const kept = votersKept(sizes);
   const declared =
     Math.min(sizes.expectedReplicas, sizes.maxVoters) >= 3 ? Math.max(3, kept) : kept;
-  return { kept, wanted: votersToServe(sizes), required, declared };
+  return { kept, wanted: votersToServe(sizes), forCopies: votersForCopies(sizes), declared };
 }
 
 /** The voters that a replica waits for. By default, a majority of the declared size can start. */

@@ -32,6 +32,8 @@ export const EMBEDDING_LIMITS = {
   eventLoopBlockMsMax: 5_000,
   /** After a node first has a leader, the members have this long to report their versions. */
   versionReportMsMax: 2_000,
+  /** Writes that wait for the voters of their group are reported after this time. */
+  copyWaitReportMs: 5_000,
   stateMachineVersionMax: 2 ** 32 - 1,
   /** `checkSnapshots` ends after this many commands, or at a snapshot of this size. */
   checkedCommandsMax: 1_024,
