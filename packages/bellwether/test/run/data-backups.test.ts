@@ -208,15 +208,14 @@ describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout
     expect(await copy()).toEqual(first);
   });
 
-  it('keeps a restored replica out of a cluster that the empty ones have formed', async () => {
+  it('forms no cluster of the empty replicas while the restored one is down', async () => {
     const file = fresh();
     await succeeds('backup', file);
     const { restored, empty } = await loseAll((to) => succeeds('restore', file, '--to', to));
     for (const it of empty) it.start();
-    await expect.poll(health, WAIT).toContain('2 of 2 voters up');
+    for (const it of empty) await it.said(/a new cluster needs 3/);
     restored.start();
-    await restored.process!.waitForEnd();
-    expect(restored.process!.exitCode).toBe(1);
-    expect(restored.process!.output).toMatch(/holds restored data, .* start this replica first\n$/);
+    await Promise.all(group.all.map((it) => it.instance()));
+    expect(await send('GET', 'data/notes.txt')).toBe('one');
   });
 });

@@ -107,14 +107,16 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
       test.onTestFinished(() => cluster.stop());
       return cluster;
     };
-    const old = await start('old', { discovery: undefined });
+    const old = await start('old', { discovery: undefined, secret: undefined });
     await old.propose(deposit('ann', 5));
     await old.stop();
     const recover = (to: string[], clusterId?: string) =>
       recoverCluster({ from: [join(root, 'old')], to, clusterId, stateMachine: new Accounts() });
     await recover([join(root, 'fixed')], 'shop');
-    await expect(start('fixed', { discovery: undefined })).rejects.toThrow('"bellwether.restored"');
-    const local = { discovery: 'local', port: await findFreePortBlock(2) };
+    await expect(start('fixed', { discovery: undefined, secret: undefined })).rejects.toThrow(
+      '"bellwether.restored"',
+    );
+    const local = { discovery: 'local', port: await findFreePortBlock(64) };
     await expect(start('fixed', local)).rejects.toThrow('"bellwether.restored"');
 
     await recover(['a', 'b', 'c'].slice(0, count).map((name) => join(root, name)));
@@ -199,7 +201,11 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
     const discovery = await hosts(4);
     await start('x', { discovery, expectedReplicas: 1, secret: `not ${SECRET}` });
     const options = { discovery, expectedReplicas: 3, secret: SECRET };
-    const [a, b] = await Promise.all([start('a', options), start('b', options)]);
+    const [a, b] = await Promise.all([
+      start('a', options),
+      start('b', options),
+      start('c', options),
+    ]);
     await a.propose(deposit('ann', 5));
     expect(await b.read({ account: 'ann' })).toBe(5);
   });
@@ -226,7 +232,11 @@ describe.concurrent('with discovery', { timeout: 120_000 }, () => {
   it('a directory that is a copy is refused, and a deleted record is written back', async (test) => {
     const root = temporaryDirectory(test.onTestFinished);
     const events: string[] = [];
-    const options = { discovery: await hosts(3), onEvent: (text: string) => events.push(text) };
+    const options = {
+      discovery: await hosts(3),
+      expectedReplicas: 2,
+      onEvent: (text: string) => events.push(text),
+    };
     const start = async (name: string): Promise<Bank> => {
       const dataDir = join(root, name);
       const cluster = await Cluster.start({ ...options, dataDir, stateMachine: new Accounts() });

@@ -162,6 +162,21 @@ describe('a replica without a cluster', () => {
     expect(expected === 'bootstrap' ? step === expected : step.includes(expected), step).toBe(true);
   });
 
+  it.for<[string, Partial<FormationSettings>]>([
+    ['2 of 3 expected replicas found; a new cluster needs 3', {}],
+    ['^bootstrap$', { isRestored: true }],
+    ['^bootstrap$', { hasWitness: true }],
+  ])('decides "%s" with empty disks, while one of three is down', ([expected, own]) => {
+    const situation = { waitedMs: 3_600_000, expectedReplicas: 3 };
+    for (const third of ['silent', 'refused', 'vacant'] as const) {
+      const step = stepWith({ 6: announcement(6), 7: third }, situation, {
+        isDurable: true,
+        ...own,
+      });
+      expect(step).toMatch(new RegExp(expected));
+    }
+  });
+
   it.for<[string, number, Partial<FormationSettings>]>([
     ['To start without any data', 3_600_000, { isDurable: true }],
     ['may be restarting', 9_000, { isDurable: true, isRestored: true }],

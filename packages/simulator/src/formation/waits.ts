@@ -1,3 +1,4 @@
+import { presentAtBootstrap } from '@bellwether/cluster/internal';
 import type { Script } from '../event-loops.ts';
 import { type InvariantName, Violation } from '../invariants/violation.ts';
 import type { Deployment } from './deployment.ts';
@@ -68,8 +69,7 @@ function needsOperator(deployment: Deployment): boolean {
 
 /** True after a scale-down to fewer replicas than a new cluster needs. */
 const areTooFew = ({ pods, settings }: Deployment): boolean =>
-  2 * pods.length <= settings.expectedReplicas &&
-  !(settings.hasWitness === true && settings.expectedReplicas === 2);
+  pods.length < presentAtBootstrap(settings);
 
 function restartAll(deployment: Deployment): void {
   const { world, pods, site } = deployment;

@@ -110,6 +110,16 @@ function obstacleAt(sighting: Sighting, { id, settings, nowMs }: Situation): str
   return announcement.id <= id ? `${address} is next to bootstrap the cluster` : undefined;
 }
 
+/**
+ * With disks, a replica that is missing may be the last that has the data. Only restored data or a
+ * witness can show that an empty majority hides nothing.
+ */
+export function presentAtBootstrap(settings: Omit<FormationSettings, 'address'>): number {
+  const { isDurable, isRestored, hasWitness, expectedReplicas } = settings;
+  const needsAll = isDurable && isRestored !== true && hasWitness !== true;
+  return needsAll ? expectedReplicas : foundersOf(settings);
+}
+
 function missingCondition({ settings, table, nowMs }: Situation): string | undefined {
   const { expectedReplicas, isDynamic, isDurable, address, countsHosts, siblings = [] } = settings;
   if (table.lookupProblem !== undefined) return table.lookupProblem;
@@ -119,7 +129,7 @@ function missingCondition({ settings, table, nowMs }: Situation): string | undef
   const answered = table.sightings.filter(({ outcome }) => outcome === 'answered');
   const hosts = new Set([address.host, ...answered.map((it) => it.address.host)]);
   const present = countsHosts ? hosts.size : 1 + answered.length;
-  const needed = foundersOf(settings);
+  const needed = presentAtBootstrap(settings);
   if (present < needed) {
     const what = countsHosts ? 'hosts' : 'replicas';
     const advice = isDynamic ? '. If fewer are meant to run, set `expectedReplicas`' : '';

@@ -9,7 +9,7 @@ type Sizes = Pick<
 
 export const majorityOf = (count: number): number => Math.floor(count / 2) + 1;
 
-/** The replicas that a new cluster needs. A witness breaks the tie between two. */
+/** The fewest replicas that a new cluster needs. A witness breaks the tie between two. */
 export const foundersOf = ({ expectedReplicas, hasWitness }: Sizes): number =>
   hasWitness === true && expectedReplicas === 2 ? 1 : majorityOf(expectedReplicas);
 

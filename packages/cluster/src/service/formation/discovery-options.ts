@@ -41,8 +41,8 @@ export interface DiscoveryOptions {
   readonly allowPlaintext?: boolean | 'migrating' | undefined;
   /**
    * The number of replicas at the first start. A new cluster needs a majority of them, so that a
-   * network partition cannot produce two. Default: the length of a host list, 3 for a DNS name
-   * without a witness, and otherwise 1.
+   * network partition cannot produce two, and all of them if they have disks and no witness.
+   * Default: the length of a host list, 3 for a DNS name without a witness, and otherwise 1.
    */
   readonly expectedReplicas?: number | undefined;
   /** Five replicas vote if this is 5, the default, and that many run. Otherwise up to three do. */

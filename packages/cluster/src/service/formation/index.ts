@@ -1,5 +1,6 @@
 /** Discovery and automatic membership, for the other packages. */
 export type { Address, Announcement, ProbeResult } from './announcement.ts';
+export { presentAtBootstrap } from './bootstrap.ts';
 export {
   DiscoveredNode,
   type DiscoveredNodeOptions,
