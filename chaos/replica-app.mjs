@@ -94,7 +94,12 @@ const db = existsSync(shop) ? await (await import(shop)).addShop(server, app) : 
 const SEATS = 1e9;
 if (db && !(await db.stale.get('SELECT 1 FROM shows WHERE id = 3'))) {
   await db.run('CREATE TABLE IF NOT EXISTS uploads (slot INTEGER PRIMARY KEY, text)');
-  await db.run("INSERT OR IGNORE INTO shows VALUES (3, 'Proof', ?)", SEATS);
+  // In a deploy that adds the database, this write waits for the next replica.
+  const seeded = db.run("INSERT OR IGNORE INTO shows VALUES (3, 'Proof', ?)", SEATS);
+  seeded.catch(() => undefined);
+  server.addHook('onRequest', async ({ url }) => {
+    if (url === '/bookings' || url === '/state') await seeded;
+  });
 }
 
 async function readBookings() {

@@ -99,13 +99,7 @@ export function createQueries(
 ): Queries {
   const { failFast, ...others } = settings;
   const options = failFast === undefined ? settings : others;
-  const {
-    statementTimeoutMs: _statement,
-    transactionTimeoutMs: _transaction,
-    isMigration: _isMigration,
-    ...rest
-  } = options;
-  const waiting = (options === NO_OPTIONS ? options : rest) as ReadOptions;
+  const waiting = waitingOf(options);
   const outages = placement.app?.context?.outages;
   const source = `database "${placement.name}"`;
   const outside = (): Callers => {
@@ -165,6 +159,12 @@ export function createQueries(
       createQueries(callers, merged(settings, more, outages !== undefined), placement, scope),
   };
   return calls satisfies Record<keyof Queries, unknown> as Queries;
+}
+
+/** The options that concern the wait for the cluster. */
+function waitingOf(options: QueryOptions): ReadOptions {
+  const { consistency, signal, timeoutMs } = options;
+  return options === NO_OPTIONS ? NO_OPTIONS : { consistency, signal, timeoutMs };
 }
 
 /** Parameters that exceed a log entry need a transaction, which may have many entries. */

@@ -117,7 +117,7 @@ describe.concurrent('a database of an application', { timeout: 180_000 }, () => 
       ]);
       const migrations = {
         notes: {
-          up: (it: Kysely<unknown>) => sql`CREATE TABLE notes (n)`.execute(it).then(() => {}),
+          up: async (it: Kysely<unknown>) => void (await sql`CREATE TABLE notes (n)`.execute(it)),
         },
       };
       const provider = { getMigrations: async () => migrations };
