@@ -163,7 +163,7 @@ export function createQueries(
 
 /** The options that concern the wait for the cluster. */
 function waitingOf(options: QueryOptions): ReadOptions {
-  const { consistency, signal, timeoutMs } = options;
+  const { consistency = 'linearizable', signal, timeoutMs } = options;
   return options === NO_OPTIONS ? NO_OPTIONS : { consistency, signal, timeoutMs };
 }
 
