@@ -38,7 +38,7 @@ describe('an interactive transaction', () => {
     const plain: Promise<unknown>[] = [];
     const caller = async (db: Database): Promise<void> => {
       for (let round = 0; round < 10; round++) {
-        plain.push(dbs[2].run(ADD, plain.length));
+        plain.push(dbs[2].run(ADD, String(plain.length)));
         await db.transaction(async (tx) => seen.push(await increment(tx)));
       }
     };
