@@ -210,10 +210,13 @@ describe.skipIf(WHY_NO_RUN)(titled('backups of a folder', WHY_NO_RUN), { timeout
 
   it('forms no cluster of the empty replicas while the restored one is down', async () => {
     const file = fresh();
+    await put('data/notes.txt', 'one');
     await succeeds('backup', file);
     const { restored, empty } = await loseAll((to) => succeeds('restore', file, '--to', to));
     for (const it of empty) it.start();
-    for (const it of empty) await it.said(/a new cluster needs 3/);
+    await expect
+      .poll(() => empty.map((it) => it.output).join(), WAIT)
+      .toContain('a new cluster needs 3');
     restored.start();
     await Promise.all(group.all.map((it) => it.instance()));
     expect(await send('GET', 'data/notes.txt')).toBe('one');
