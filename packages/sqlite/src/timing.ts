@@ -100,7 +100,7 @@ export function shownCommand(command: Command): string {
 }
 
 /** One line, without the text literals, which may be secret. */
-export function shownSql(sql: string): string {
+function shownSql(sql: string): string {
   let shown = '';
   let end = 0;
   for (const { type, text, start } of tokensOf(sql)) {
