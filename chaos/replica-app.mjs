@@ -33,6 +33,9 @@ function sample(hold) {
   else if (hold.hasReturned) holds.delete(hold);
 }
 
+/** In 0.5.0, that of a job is a function. */
+const isHeldOf = (hold) => () => (typeof hold.isHeld === 'function' ? hold.isHeld() : hold.isHeld);
+
 async function sampleDuring(work, resource, token, isHeld) {
   const hold = { resource, token, isHeld, hasReturned: false };
   holds.add(hold);
@@ -72,18 +75,24 @@ record({ kind: 'joined' });
 setInterval(() => app.hasNoMajority && record({ kind: 'noMajority' }), SAMPLE_MS).unref();
 
 const startSingleton = (name) =>
-  app.singleton(name, ({ signal, fencingToken, isHeld }) =>
-    sampleDuring(untilAborted(signal), `singleton ${name}`, fencingToken, isHeld),
+  app.singleton(name, (hold) =>
+    sampleDuring(untilAborted(hold.signal), `singleton ${name}`, hold.fencingToken, isHeldOf(hold)),
   );
 for (const name of ['mailer', release]) startSingleton(name);
-app.singleton('indexer', async ({ signal, fencingToken, isHeld }) => {
+app.singleton('indexer', async (hold) => {
   const timer = setInterval(crashIfBad, SAMPLE_MS, 'singleton');
-  await sampleDuring(untilAborted(signal), 'singleton indexer', fencingToken, isHeld);
+  await sampleDuring(
+    untilAborted(hold.signal),
+    'singleton indexer',
+    hold.fencingToken,
+    isHeldOf(hold),
+  );
   clearInterval(timer);
 });
-app.cron('report', '* * * * * *', ({ scheduledAt, attempt, fencingToken, isHeld }) => {
+app.cron('report', '* * * * * *', (run) => {
+  const { scheduledAt, attempt, fencingToken } = run;
   record({ kind: 'tick', scheduledMs: scheduledAt.getTime(), attempt });
-  sample({ resource: 'cron', token: fencingToken, isHeld });
+  sample({ resource: 'cron', token: fencingToken, isHeld: isHeldOf(run) });
   crashIfBad('cron');
 });
 
@@ -154,7 +163,7 @@ async function runItem({ value: item, attempt, signal, fencingToken }, isHeld) {
   const work = async () => {
     await sleep(Math.random() * 150);
     if (behaviour === 'crashes') crash('item');
-    // Longer than the session timeout.
+    // Longer than a silent replica stays a member.
     else if (behaviour === 'blocks') block(7_000);
     // Longer than the worker's timeout and the time to stop.
     else if (behaviour === 'hangs') await sleep(5_500);
@@ -169,7 +178,7 @@ async function runItem({ value: item, attempt, signal, fencingToken }, isHeld) {
 async function consume() {
   if (hasWorkers) {
     const options = { concurrency: 2, backoffMs: 100, timeoutMs: 3_000 };
-    const run = (job) => runItem(job, job.isHeld);
+    const run = (job) => runItem(job, isHeldOf(job));
     queues.mixed.work(run, options);
     queues.limited.work(run, { ...options, clusterConcurrency: 2 });
   }

@@ -36,7 +36,7 @@ const INTEGRATION = [
   ...tests(
     'bellwether',
     `app/clocks app/cron app/data-directory app/handler app/join-cluster app/map app/node/*
-     app/queues/failures app/queues/memory-quota app/queues/putting app/queues/work
+     app/queues/failures app/queues/keys app/queues/memory-quota app/queues/putting app/queues/work
      app/busy-locks app/deadlocks app/lost-replies app/many-objects
      app/quota app/shutdown app/singleton cli/user-paths dashboard/queues deploy/*
      dev/dev-cluster discovery/waiting docs/availability docs/durable-state docs/embedding
@@ -114,7 +114,7 @@ const LONG = [
 export const APP_OBJECTS = tests(
   'bellwether',
   `app/app app/counting app/cron app/map app/singleton app/stores
-   app/many-objects app/queues/failures app/queues/putting app/queues/work`,
+   app/many-objects app/queues/failures app/queues/keys app/queues/putting app/queues/work`,
 );
 
 /** These have bounds on the time of a failover, which a third party's test suite would disturb. */

@@ -25,11 +25,15 @@ const started = new Promise<number>((resolve) => (onStart = resolve));
 const events: string[] = [];
 
 /** Appends `time token` to the file each millisecond in which the singleton is seen as held. */
-function witness(file: string, { fencingToken, isHeld }: Library.SingletonContext): void {
+function witness(file: string, hold: Library.SingletonContext): void {
   const descriptor = openSync(file, 'a');
   const look = (): void => {
     const atMs = machineMs();
-    if (isHeld()) writeSync(descriptor, `${atMs} ${fencingToken}\n`);
+    // It is a function in 0.5.0, which `--against` may name.
+    const isHeld: unknown = hold.isHeld;
+    if (typeof isHeld === 'function' ? isHeld() : isHeld) {
+      writeSync(descriptor, `${atMs} ${hold.fencingToken}\n`);
+    }
   };
   look();
   setInterval(look, 1);

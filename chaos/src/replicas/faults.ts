@@ -16,8 +16,6 @@ import {
 
 /** Shorter than the time for which a bootstrap waits for an address that does not answer. */
 const FAULT_MS_MAX = 7_000;
-/** An event loop may be blocked for 40 % of the session timeout. */
-const HARMLESS_BLOCK_MS = 2_000;
 /** libfaketime reads its offset once a second. */
 const CLOCK_LAG_MS = 1_000;
 
@@ -82,7 +80,7 @@ const freeze: Fault = {
 
 const blockedLoop: Fault = {
   name: 'blocked-loop',
-  affected: ({ victim, durationMs }) => (durationMs > HARMLESS_BLOCK_MS ? [victim] : []),
+  affected: () => [],
   async run({ deployment, victim, durationMs }) {
     await until(
       deployment,

@@ -138,8 +138,8 @@ export function crashesTooSoon(series: CrashSeries): string[] {
 }
 
 const INTERRUPTION_REPORT = /^queue "tickets".*was interrupted.*its replica "([^"]+)" died/;
-/** A killed replica keeps its items for `patienceMs`, which a new leader counts from the start. */
-const ITEMS_KEPT_MS = 60_000;
+/** A killed replica keeps its items for `sessionTimeoutMs`, which a new leader counts from the start. */
+const ITEMS_KEPT_MS = 70_000;
 
 /**
  * No step waits for the shop's tickets, so their reports may follow the step of the kill.

@@ -27,6 +27,7 @@ export {
 export { closest, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';
 export type { Given, KnownOptions, OptionRule } from './options.ts';
+export { checkHolder } from './held.ts';
 export { describeJsonLoss } from './json-loss.ts';
 export { LoopDelay } from './loop-delay.ts';
 export { realTime, sleep, type RealTime } from './real-time.ts';

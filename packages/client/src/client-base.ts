@@ -250,7 +250,7 @@ export abstract class ClientBase extends EventEmitter<ClientEvents> {
     this.session.follow(other.session);
   }
 
-  /** @internal The session timeout, or that of the client which this one follows. */
+  /** @internal The session timeout, or the shorter one at whose pace this client keeps in touch. */
   get paceMs(): number {
     return this.session.paceMs;
   }

@@ -81,6 +81,8 @@ export interface Runtime {
   readonly hasOneServer?: boolean;
   /** Set if the servers end a session early when its lease expires. A hold lasts for one period. */
   readonly lease?: Lease;
+  /** @internal The shortest session timeout that the servers serve, if that is known. */
+  readonly paceMs?: number;
   /** True while the session exists, and only a server on this very thread could end it. */
   isSessionAssured?(): boolean;
   /**

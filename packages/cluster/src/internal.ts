@@ -138,3 +138,4 @@ export { WITNESS_LIMITS } from './shared/witness/limits.ts';
 export * from './library/app-outbox.ts';
 export { requireNodeJs } from './service/node-runtime.ts';
 export { databaseFactsOf } from './library/database-facts.ts';
+export type { Fence } from './shared/fence.ts';

@@ -79,10 +79,10 @@ function cluster(
     }
   };
   const request = { key: 7, durationMs: leaseMs, memory: hold.memory };
-  node(HOLDER).leases.own.onRequest({ ...request, expiresOnSilence: isStrict });
+  node(HOLDER).leases.own.onRequest({ ...request, silenceMs: isStrict ? 0 : Infinity });
   for (const id of isStrict ? [LEADER, THIRD] : []) {
     const { memory } = new SharedHold(undefined, () => nowMs);
-    node(id).leases.own.onRequest({ key: id, durationMs: leaseMs, memory, expiresOnSilence: true });
+    node(id).leases.own.onRequest({ key: id, durationMs: leaseMs, memory, silenceMs: 0 });
   }
   run(2_000);
   const heal = (): void => cut.clear();

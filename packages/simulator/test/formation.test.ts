@@ -38,7 +38,7 @@ it.for([
   'a strict lease among $nodes replicas outlasts a short outage, and ends in a long one',
   { timeout: 120_000 },
   async ({ nodes, seed, settings }) => {
-    const lease = { strictLease: true, leaseMs: 6_000, sessionTimeoutMs: 15_000 };
+    const lease = { leaseMs: 6_000, sessionTimeoutMs: 15_000 };
     const application = replicasApplication({
       settings: { hasWitness: false, ...lease, ...settings },
       start: 'calm',

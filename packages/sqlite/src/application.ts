@@ -1,4 +1,4 @@
-import type { AppGroupHost, QueueInlet } from '@bellwether/cluster/internal';
+import type { AppGroupHost, Fence, QueueInlet } from '@bellwether/cluster/internal';
 
 /** The puts of a callback join its transaction, through `calls`, for as long as it takes them. */
 export interface Enclosing {
@@ -23,6 +23,7 @@ export interface Application {
         call: Promise<T>,
       ): Promise<T>;
     };
+    readonly holds: { readonly fence: Fence | undefined };
     readonly startup?: { run(source: string, step: Promise<unknown>): Promise<void> };
     readonly crashGate: { readonly currentWork: object | undefined };
     readonly transactions: { run<T>(transaction: Enclosing, work: () => T): T };

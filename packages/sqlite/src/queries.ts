@@ -29,6 +29,7 @@ import type {
   SqlParameters,
   Statement,
 } from './types.ts';
+import { withFence } from './writes/fenced.ts';
 import { counterUseOn, writeWithCounters } from './writes/own-counters.ts';
 
 const QUERY_OPTIONS: KnownOptions<QueryOptions> = {
@@ -115,9 +116,10 @@ export function createQueries(
     options.consistency === 'stale'
       ? callers.read(method, sql, params, options, waiting)
       : guarded('read', outside().read(method, sql, params, options, waiting));
-  const write = (command: Command) => guarded('write', outside().write(command, options));
+  const fenced = () => withFence(options, placement.app?.context?.holds.fence);
+  const write = (command: Command) => guarded('write', outside().write(command, fenced()));
   const begin = () => {
-    const beginning = outside().begin(options);
+    const beginning = outside().begin(fenced());
     const result = guarded('read', beginning);
     // A transaction that begins after its caller has given up would hold the write lock.
     result.catch(async () => (await beginning).finish('rollback')).catch(() => undefined);
@@ -149,7 +151,7 @@ export function createQueries(
     exec: rejecting((script: string) => write(scriptCommand(script)).then(valueOf)),
     transaction: rejecting((what: string | Callback, ...args: unknown[]) => {
       if (typeof what !== 'function')
-        return guarded('write', outside().transaction(what, args, options)).then(valueOf);
+        return guarded('write', outside().transaction(what, args, fenced())).then(valueOf);
       if (args.length > 0)
         throw badArgument('a callback takes no arguments: for options, use db.with()');
       return begin().then((handle) => handle.runCallback(what));
@@ -197,7 +199,8 @@ function rejecting<Args extends readonly unknown[]>(call: (...args: Args) => Pro
     } catch (error) {
       // A caller that retries after a refusal must not block the event loop.
       const rejected = Promise.reject(error);
-      return isClusterError(error, 'STOPPED', 'NO_MAJORITY', 'OVERLOADED')
+      const isLost = (error as { code?: unknown } | undefined)?.code === 'lost';
+      return isLost || isClusterError(error, 'STOPPED', 'NO_MAJORITY', 'OVERLOADED')
         ? rejected.catch(rethrowLater)
         : rejected;
     }

@@ -52,23 +52,17 @@ import { beginJointDrain } from '../objects/joint-drain.ts';
 import { messageOf } from '../objects/json.ts';
 import { Activity } from '../objects/locks/activity.ts';
 import { Deadlocks } from '../objects/locks/deadlocks.ts';
-import {
-  lockContextOf,
-  openLock,
-  openSemaphore,
-  type AppLock,
-  type AppLockOptions,
-} from '../objects/locks/lock.ts';
+import { lockContextOf, openLock, openSemaphore, type AppLock } from '../objects/locks/lock.ts';
 import { AppMembers } from '../objects/members.ts';
 import { DRAIN_MS, LATE_RUNS_MS, OVERTIME_MS, RESTART_TIMEOUT_MS } from '../objects/limits.ts';
 import { checkFunction } from '../objects/arguments.ts';
 import { checkName } from '../objects/object-path.ts';
-import { Patience, patienceMsOf, type PatienceOptions } from '../objects/patience.ts';
+import { holdTimesOf, type HoldOptions } from '../objects/hold-times.ts';
+import { Patience } from '../objects/patience.ts';
 import { EnclosingTransactions } from '../objects/queues/enclosing-transactions.ts';
 import type { AppQueueOptions } from '../objects/queues/options.ts';
 import type { AppQueue } from '../objects/queues/queue.ts';
 import { Queues } from '../objects/queues/queues.ts';
-import { keepSessionMargin } from '../objects/session-margin.ts';
 import { Startup } from '../objects/startup.ts';
 import { openRoot, watchFormat } from '../objects/stored-format.ts';
 import { WindDown } from '../objects/wind-down.ts';
@@ -84,7 +78,8 @@ export interface AppEvents {
   close: [];
 }
 
-export interface OpenAppOptions extends PatienceOptions {
+export interface OpenAppOptions extends HoldOptions {
+  readonly restartTimeoutMs?: number | undefined;
   readonly name: string;
   readonly metadata?: unknown;
   readonly dashboard?: DashboardOptions | undefined;
@@ -208,11 +203,6 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
       context.reportError(refusal, 'cluster');
       this.close().catch((cause: unknown) => context.reportError(cause, 'close'));
     });
-    keepSessionMargin(
-      context,
-      () => this.#singletons.isAnyHeld || !this.#activity.isIdle,
-      () => this.#crons.isAnyHeld || this.#queues.isAnyConsuming,
-    );
     if (!this.#hasDisk) return;
     context.windDown.watch(context, {
       members,
@@ -327,14 +317,16 @@ export class App<Metadata = unknown> extends EventEmitter<AppEvents> {
   }
 
   /** Returns the lock with this name. Names are cheap: use one per invoice or per user. */
-  lock(name: string, options: AppLockOptions = NO_OPTIONS): AppLock {
-    return openLock(lockContextOf(this.#context, options, 'lock()'), this.#activity, name);
+  lock(name: string): AppLock;
+  lock(name: string, removed?: unknown): AppLock {
+    return openLock(lockContextOf(this.#context, removed, 'lock()'), this.#activity, name);
   }
 
   /** Returns a lock that admits `leases` holders at once. Use the same number on every replica. */
-  semaphore(name: string, leases: number, options: AppLockOptions = NO_OPTIONS): AppLock {
+  semaphore(name: string, leases: number): AppLock;
+  semaphore(name: string, leases: number, removed?: unknown): AppLock {
     return openSemaphore(
-      lockContextOf(this.#context, options, 'semaphore()'),
+      lockContextOf(this.#context, removed, 'semaphore()'),
       this.#activity,
       name,
       leases,
@@ -588,9 +580,9 @@ export async function openApp<Metadata = unknown>(
   const stopListening = signal && onceAborted(signal, () => void client.close());
   try {
     signal?.throwIfAborted();
-    const patienceMs = patienceMsOf(options, client.sessionTimeoutMs);
+    const { sessionTimeoutMs } = holdTimesOf(options);
     const patience = new Patience(local, () =>
-      patienceMs > 0 ? backend.connectPatiently?.(patienceMs) : undefined,
+      sessionTimeoutMs > client.paceMs ? backend.connectPatiently?.(sessionTimeoutMs) : undefined,
     );
     const members = new AppMembers<Metadata>(local, metadata);
     const timed = { ...local, patience, wallMs: () => (clock ?? local).wallMs() };

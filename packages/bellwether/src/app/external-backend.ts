@@ -2,6 +2,7 @@ import { Client, isClientError, type Servers } from '@bellwether/client';
 import type { Logger } from '../common/log/logger.ts';
 import type { Backend } from './backend.ts';
 import type { ReplicaIdentity } from '../objects/context.ts';
+import { holdTimesOf } from '../objects/hold-times.ts';
 import { HOST_PROCESS } from './process/host-process.ts';
 import type { AppSettings } from './options.ts';
 
@@ -11,10 +12,12 @@ const REPORT_MS = 10_000;
 /** Connects to Bellwether or ZooKeeper servers. @throws ClientError as `Client.connect` */
 export async function connectToServers(
   servers: Servers,
-  { client: options, sessionTimeoutMs, signal, startWaitMs = Infinity }: AppSettings,
+  settings: AppSettings,
   replica: ReplicaIdentity,
   log: Logger,
 ): Promise<Backend> {
+  const { client: options, signal, startWaitMs = Infinity } = settings;
+  const sessionTimeoutMs = holdTimesOf(settings).paceMs;
   const waits = startWaitMs === Infinity;
   const client = waits
     ? await Client.connect(servers, { ...options, sessionTimeoutMs, signal })

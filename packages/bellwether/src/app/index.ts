@@ -5,7 +5,7 @@ export type { AppLogger } from './log.ts';
 export type { JoinOptions } from './options.ts';
 export type { App, AppEvents } from './app.ts';
 export type { ReplicaIdentity } from '../objects/context.ts';
-export type { AppLock, AppLockOptions } from '../objects/locks/lock.ts';
+export type { AppLock } from '../objects/locks/lock.ts';
 export type { AppQueue, FailedItemsOptions } from '../objects/queues/queue.ts';
 export type { QueueTransactionOptions } from '../objects/queues/joined-put.ts';
 export type { AppQueueItem } from '../objects/queues/taken-item.ts';

@@ -19,6 +19,7 @@ import {
   type Variables,
 } from '@bellwether/cluster/internal';
 import { SESSION_DEFAULT } from '../config/defaults.ts';
+import { holdTimesOf } from '../objects/hold-times.ts';
 import { problemsInDashboard, type DashboardOptions } from './handler/options.ts';
 import type { ProgramReport } from './handler/program-report.ts';
 import { problemInLog, type LogOption } from './log.ts';
@@ -60,28 +61,17 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
   /** Options of the client, such as `tls` and `auth` for `servers`. */
   readonly client?: Omit<ClientOptions, 'sessionTimeoutMs' | 'runtime'> | undefined;
   /**
-   * The singletons and locks of a replica that is frozen or cut off move after this long. An event
-   * loop may be blocked for 40 % of it. Default: 5,000.
+   * A process keeps its work while its event loop is blocked for 5 s less than this. Cron runs and
+   * queue items also outlast a network outage, and move this long after a kill. With `servers` and in
+   * scripts, so do locks and singletons. Up to 60,000. Default: 35,000.
    */
   readonly sessionTimeoutMs?: number | undefined;
   /**
-   * Those of a crashed replica move after this long. In return, a replica gives them up when its
-   * whole process is paused or cut off for this long. From 1,000 to 60,000. Default: 1,100.
+   * The singletons and locks of a replica that has crashed, is frozen or is cut off move after this
+   * long. In return, it gives them up when its whole process is paused or cut off for this long. From
+   * 1,000 to 60,000. Default: 1,100, but they move only after 5,000 if no connection has closed.
    */
   readonly leaseMs?: number | undefined;
-  /**
-   * The locks and singletons of a replica that is frozen or cut off also move after `leaseMs`. A
-   * long lease and a longer `sessionTimeoutMs` then tolerate an outage of nearly the time that a move
-   * takes. The leader's setting applies, so set it on all replicas. Default: false.
-   */
-  readonly strictLease?: boolean | undefined;
-  /**
-   * Cron runs, queue items and holds with `patient: true` move this long after their process went
-   * silent, unless it is known to have ended. They outlast a blocked event loop or a network outage
-   * of two thirds of it. With no more than `sessionTimeoutMs`, they move as singletons do. Up to
-   * 60,000. Default: 30,000 or twice `sessionTimeoutMs`, but at most `restartTimeoutMs`.
-   */
-  readonly patienceMs?: number | undefined;
   /**
    * The time that queue items, cron runs and held locks get to finish when the application closes.
    * Keep it below the time after which your platform kills the process. Default: 10,000; with `dataDir`
@@ -132,7 +122,6 @@ export interface JoinOptions<Metadata = unknown> extends DiscoveryOptions, Recov
 /** The options with the environment and the defaults applied. */
 export type AppSettings<Metadata = unknown> = JoinOptions<Metadata> & {
   readonly name: string;
-  readonly sessionTimeoutMs: number;
   /** True for `dataDir: ':memory:'`, which leaves `dataDir` undefined. */
   readonly isMemoryChosen?: boolean;
 };
@@ -152,8 +141,6 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   client: true,
   sessionTimeoutMs: 'positive',
   leaseMs: 'positive',
-  strictLease: 'flag',
-  patienceMs: 'positive',
   drainTimeoutMs: 'positive',
   restartTimeoutMs: 'positive',
   failFast: 'flag',
@@ -166,9 +153,12 @@ const JOIN_OPTIONS: KnownOptions<JoinOptions> = {
   closeOnSignals: 'flag',
 };
 
-const REMOVED = { allowMemoryOnly: `set dataDir: '${IN_MEMORY}'` };
+const REMOVED = {
+  allowMemoryOnly: `set dataDir: '${IN_MEMORY}'`,
+  patienceMs: 'set sessionTimeoutMs',
+  strictLease: 'a leaseMs that you set applies to frozen and cut-off replicas too',
+};
 
-const SESSION_TIMEOUT_MS = 5_000;
 const REPLICA_NAME_CHARACTERS_MAX = 255;
 
 const refusal = (message: string): ClusterError => new ClusterError('BAD_OPTIONS', message);
@@ -191,7 +181,6 @@ const EMBEDDED_ONLY = Object.keys({
   ...DISCOVERY_OPTIONS,
   ...EMBEDDED_VARIABLES,
   clientPort: true,
-  strictLease: true,
   backups: true,
   history: true,
 }).filter((option) => option !== 'signal') as (keyof JoinOptions)[];
@@ -214,7 +203,6 @@ export function settingsOf<Metadata>(
   };
   const settings = {
     name: 'app',
-    sessionTimeoutMs: SESSION_TIMEOUT_MS,
     // Each of several processes would otherwise run every singleton.
     ...(merged.servers === undefined && isOneOfSeveral(environment) && { discovery: 'local' }),
     ...(Number.isFinite(merged.startWaitMs) && { failFast: true }),
@@ -244,7 +232,8 @@ function fromEnvironment(given: JoinOptions, environment: Environment): object {
 }
 
 function problemsIn(settings: AppSettings): readonly string[] {
-  const { name, replicaName = '', sessionTimeoutMs, servers, client, startWaitMs = 0 } = settings;
+  const { name, replicaName = '', servers, client, startWaitMs = 0 } = settings;
+  const { sessionTimeoutMs } = holdTimesOf(settings);
   const problems = [...problemsInDashboard(settings.dashboard)];
   if (!/^[a-z\d][\w.-]{0,99}$/i.test(name)) {
     problems.push("name: must be 1 to 100 letters, digits, '.', '_' and '-'");
@@ -255,9 +244,6 @@ function problemsIn(settings: AppSettings): readonly string[] {
   const { timeoutMsMin, timeoutMsMax } = SESSION_DEFAULT;
   if (sessionTimeoutMs < timeoutMsMin || sessionTimeoutMs > timeoutMsMax) {
     problems.push(`sessionTimeoutMs: must be from ${timeoutMsMin} to ${timeoutMsMax}`);
-  }
-  if ((settings.patienceMs ?? 0) > timeoutMsMax) {
-    problems.push(`patienceMs: must be at most ${timeoutMsMax}`);
   }
   if (client !== undefined && (typeof client !== 'object' || client === null)) {
     problems.push('client: must be an object');

@@ -1,4 +1,4 @@
-import { kindOf, problemInOptions, type OptionRule } from '@bellwether/basics';
+import { checkHolder, kindOf, problemInOptions, type OptionRule } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 
 /**
@@ -22,3 +22,13 @@ export function checkFunction(work: unknown, source: string): void {
   if (typeof work === 'function') return;
   throw new ClusterError('BAD_OPTIONS', `${source}: expected a function, but got ${kindOf(work)}`);
 }
+
+/** Checks the function of a lock or a job. @throws BAD_OPTIONS; TypeError as `checkHolder` */
+export function checkWork(work: unknown, source: string): void {
+  checkFunction(work, source);
+  checkHolder(work);
+}
+
+export const REMOVED_PATIENT = {
+  patient: 'every hold outlasts a blocked event loop. To outlast network outages, raise leaseMs',
+};

@@ -2,6 +2,7 @@ import type { Client } from '@bellwether/client';
 import type { Coordinator } from '@bellwether/coordination';
 import type { CrashGate } from './crashes/crash-gate.ts';
 import { Receipts } from './data/receipts.ts';
+import { Holds } from './holds.ts';
 import { type OutageOptions, Outages } from './outages.ts';
 import type { Patience } from './patience.ts';
 import type { EnclosingTransactions } from './queues/enclosing-transactions.ts';
@@ -39,6 +40,7 @@ export interface AppContext {
   /** The znode that holds all of this application's data, such as `/apps/shop`. It exists. */
   readonly root: string;
   readonly replica: ReplicaIdentity;
+  readonly holds: Holds;
   readonly outages: Outages;
   readonly receipts: Receipts;
   readonly startup: Startup;
@@ -69,7 +71,7 @@ export interface JobContext extends AppContext {
 
 export type ContextOptions = Omit<
   AppContext,
-  'onClose' | 'wallMs' | 'outages' | 'receipts' | 'startup'
+  'onClose' | 'wallMs' | 'holds' | 'outages' | 'receipts' | 'startup'
 > &
   OutageOptions & { readonly startup?: Startup };
 
@@ -93,6 +95,7 @@ export function openContext(options: ContextOptions): OpenContext {
   return {
     ...options,
     receipts,
+    holds: new Holds(),
     outages: new Outages(options),
     startup: options.startup ?? new Startup(),
     wallMs: () => options.client.runtime.wallMs(),

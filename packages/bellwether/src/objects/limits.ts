@@ -18,6 +18,12 @@ export const RELEASE_MS_MAX = 1_000;
 export const HAND_OVER_MS_MAX = 250;
 /** The default of `leaseMs`, with which a singleton moves within 1.5 s of a crash. */
 export const LEASE_MS = 1_100;
+/** The default of `sessionTimeoutMs`. Less the margins of a hold, it leaves more than 30 s. */
+export const SESSION_TIMEOUT_MS = 35_000;
+/** By default, a silent process stops being a member after this long. */
+export const PACE_MS = 5_000;
+/** A short session outlasts an outage of about half its timeout, which must cover the lease. */
+export const PACE_LEASES = 2.5;
 /** Size of a member's metadata as JSON. Every replica keeps that of all members. */
 export const METADATA_BYTES_MAX = 64 * 1024;
 /** Singletons per replica, and cron jobs per replica. */

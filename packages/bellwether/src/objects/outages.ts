@@ -20,7 +20,7 @@ export interface AppCallOptions extends CallOptions {
    *
    * A replica knows that about half a second after its connections have closed, or after 2 s
    * without a leader. With `servers` or in a script, it takes 2 s without a connection, which a
-   * server without a leader first keeps for up to `sessionTimeoutMs`. A write that was already
+   * server without a leader first keeps for up to 5 s. A write that was already
    * waiting is `indeterminate`.
    */
   readonly failFast?: boolean | undefined;

@@ -2,25 +2,9 @@ import type { Client } from '@bellwether/client';
 import { retry } from '@bellwether/client/internal';
 import type { AppContext } from './context.ts';
 
-const PATIENCE_MS = 30_000;
-const PATIENCE_MS_MAX = 60_000;
-
-export interface PatienceOptions {
-  readonly patienceMs?: number | undefined;
-  readonly restartTimeoutMs?: number | undefined;
-}
-
-/** The timeout of the second session, or 0 if there is none. */
-export function patienceMsOf(options: PatienceOptions, sessionTimeoutMs: number): number {
-  const { restartTimeoutMs = Infinity } = options;
-  const wantedMs = Math.max(PATIENCE_MS, 2 * sessionTimeoutMs);
-  const { patienceMs = Math.min(wantedMs, PATIENCE_MS_MAX, restartTimeoutMs) } = options;
-  return patienceMs > sessionTimeoutMs ? Math.ceil(patienceMs) : 0;
-}
-
 /**
- * A process's second session, which has a long timeout. Cron jobs, queue items and patient holds
- * belong to it, and so outlast a blocked event loop or a network outage that ends the first.
+ * A process's second session, which has a long timeout and no lease. Cron jobs and queue items
+ * belong to it, and so outlast a network outage that ends the first.
  */
 export class Patience {
   readonly #context: Pick<AppContext, 'client' | 'reportError'>;
@@ -37,9 +21,15 @@ export class Patience {
     context.client.on('state', (state) => void (state === 'closed' && this.close()));
   }
 
-  /** The first use opens the session, so that a program without jobs has none. */
+  /** The first use opens the session, so that a program that holds nothing has none. */
   get client(): Client {
     return (this.#opened ??= this.#open()) ?? this.#context.client;
+  }
+
+  /** For locks and singletons. Only a replica's first session is long, because a lease guards it. */
+  get forLocks(): Client {
+    const { client } = this.#context;
+    return client.runtime.hasOneServer === true ? client : this.client;
   }
 
   get opened(): Client | undefined {
@@ -69,7 +59,7 @@ export class Patience {
     client?.connected().catch((error: unknown) => {
       // A server's limit of connections may admit only the first.
       const isAlone = first.state === 'connected' && this.#connect !== undefined;
-      if (isAlone) this.#context.reportError(error, 'the session for jobs');
+      if (isAlone) this.#context.reportError(error, 'the session for jobs and locks');
     });
     return client;
   }

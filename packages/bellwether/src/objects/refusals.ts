@@ -25,7 +25,7 @@ export function isRefusal(error: unknown): boolean {
 
 /** Rethrows an error, in a later turn of the event loop if the next call would fail at once too. */
 export async function rethrowPaced(error: unknown): Promise<never> {
-  if (hasCode(error, 'ABORTED', 'aborted')) return rethrowLater(error);
+  if (hasCode(error, 'ABORTED', 'aborted', 'lost')) return rethrowLater(error);
   if (!isRefusal(error)) throw error;
   // Calls that are refused together count once.
   const turn = realTime.nowMs() - lastTurnMs > PAUSE_MS ? 1 : turns + 1;

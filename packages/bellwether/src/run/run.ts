@@ -114,7 +114,6 @@ export class Run {
       ...cluster,
       dataDir: cluster.dataDir ?? (process.env['BELLWETHER_DATA_DIR']?.trim() || ':memory:'),
       leaseMs,
-      strictLease: true,
       sessionTimeoutMs: sessionMsOf({ leaseMs }),
       dashboard: admin && dashboardAccess(password),
       report: () => this.#report(),

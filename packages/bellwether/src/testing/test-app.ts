@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { inspect } from 'node:util';
 import type { App } from '../app/app.ts';
 import type { JoinOptions } from '../app/options.ts';
+import { PACE_MS } from '../objects/limits.ts';
 import { AppNode, type AppNodeOptions } from './app-node.ts';
 import { Ensemble } from './ensemble.ts';
 import { findFreePortPairs } from './ports.ts';
@@ -10,9 +11,6 @@ import { isPairReady, mayContinueAlone } from './witness-link.ts';
 
 /** All of them vote. */
 const REPLICAS_MAX = 5;
-
-/** Jobs move as fast as singletons, so that a test of a crash does not take half a minute. */
-const PATIENCE_MS = 1;
 
 const CHOSEN_OPTIONS = [
   'discovery',
@@ -54,8 +52,8 @@ export type TestReplica<Parts = unknown> = (Parts extends object ? Parts : unkno
  * For a deploy, call a replica's `app.close()`, and then `restart`. Operations wait for the
  * databases' leaders, but not for locks and singletons to move. A killed replica's signals abort
  * and its calls reject; end the servers and timers of `setup` in `app.once('close')`. Background
- * errors go to `app.on('error')`, and do not fail the test. Unless `patienceMs` is set, cron runs
- * and queue items move as fast as singletons.
+ * errors go to `app.on('error')`, and do not fail the test. `sessionTimeoutMs` defaults to 5,000, with
+ * which cron runs and queue items move as fast as singletons.
  */
 export interface TestApp<Parts = unknown> extends TestNodes<TestReplica<Parts>> {
   /** The options with which a script connects to these replicas. */
@@ -86,7 +84,8 @@ export async function startTestApp<Parts = unknown>(
   checkOptions(options);
   const { replicas = 3, setup, ...given } = options;
   const secret = given.secret ?? (given.tls ? undefined : randomBytes(16).toString('hex'));
-  const join = { ...given, secret, patienceMs: given.patienceMs ?? PATIENCE_MS };
+  // Jobs then move as fast as singletons, so that a test of a crash does not take half a minute.
+  const join = { ...given, secret, sessionTimeoutMs: given.sessionTimeoutMs ?? PACE_MS };
   const app = new RunningTestApp<Parts>(replicas, { join, setup });
   await app.start();
   return app;

@@ -12,7 +12,7 @@ import {
 import { causeFor, type ExitNote } from '../../src/objects/crashes/exit-notes.ts';
 import { cronFigures } from '../../src/objects/jobs/job-figures.ts';
 import { decodeRoleRecord } from '../../src/objects/jobs/role-record.ts';
-import { patienceMsOf } from '../../src/objects/patience.ts';
+import { holdTimesOf } from '../../src/objects/hold-times.ts';
 
 const RECORD_FORMAT_1 =
   '{"format":1,"starts":3,"failures":0,"crashes":1,' +
@@ -153,13 +153,14 @@ describe('blamed work', () => {
 });
 
 it.each([
-  [{}, 5_000, 30_000],
-  [{}, 40_000, 60_000],
-  [{ restartTimeoutMs: 8_000 }, 5_000, 8_000],
-  [{ restartTimeoutMs: 8_000, patienceMs: 20_000 }, 5_000, 20_000],
-  [{ patienceMs: 5_000 }, 5_000, 0],
-])('with %o and a session timeout of %i, the patience is %i', (options, timeoutMs, patienceMs) => {
-  expect(patienceMsOf(options, timeoutMs)).toBe(patienceMs);
+  [{}, { leaseMs: 1_100, silenceMs: 5_000, sessionTimeoutMs: 35_000, paceMs: 5_000 }],
+  [{ leaseMs: 6_000 }, { leaseMs: 6_000, silenceMs: 0, sessionTimeoutMs: 35_000, paceMs: 15_000 }],
+  [
+    { sessionTimeoutMs: 2_000 },
+    { leaseMs: 1_100, silenceMs: 2_000, sessionTimeoutMs: 2_000, paceMs: 2_000 },
+  ],
+])('the options %o give the times %o', (options, times) => {
+  expect(holdTimesOf(options)).toEqual(times);
 });
 
 it.each(['x', '[]', '{"format":1,"holder":7,"suspicion":{},"starts":"1"}'])(

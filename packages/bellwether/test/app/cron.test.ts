@@ -157,18 +157,18 @@ describe('a cron job', () => {
     });
     await expect.poll(() => runs.length).toBe(32);
     await close();
-    expect(runs.filter(({ signal, isHeld }) => signal.aborted && !isHeld())).toHaveLength(32);
+    expect(runs.filter((run) => run.signal.aborted && !run.isHeld)).toHaveLength(32);
     expect(errors).toMatchObject([{ code: 'TIMED_OUT' }]);
   });
 
   it('reports a run that hangs, lets it clean up, and reports the interruption', async () => {
     const app = await joinWithHistory('a');
     let wasHeld = false;
-    const work = async ({ signal, isHeld }: CronContext): Promise<void> => {
+    const work = async (run: CronContext): Promise<void> => {
       first.setTime(3 * HOUR);
-      await untilAborted(signal);
+      await untilAborted(run.signal);
       await app.client.sync(app.root);
-      wasHeld = isHeld();
+      wasHeld = run.isHeld;
     };
     const first = declareAt(app, HOUR, work, { stopTimeoutMs: 20 });
     await expect.poll(() => first.errors.join()).toContain('02:00:00.000Z is held up');
@@ -219,7 +219,7 @@ describe('a cron job', () => {
         lastSuccessAt: new Date(2 * HOUR),
         lastFailure: { replica: 'a', message: expect.stringContaining('within 20 ms') as string },
       });
-    expect(runs.map(({ isHeld }) => isHeld())).toEqual([false, true]);
+    expect(runs.map((run) => run.isHeld)).toEqual([false, true]);
     expect(errors).toEqual([runs[0]!.signal.reason]);
     await close();
   });

@@ -200,7 +200,6 @@ describe('the options of joinCluster', () => {
     };
     expect(settingsOf({ port: 8000, secret: undefined }, environment)).toEqual({
       name: 'app',
-      sessionTimeoutMs: 5_000,
       discovery: 'shop',
       secret: [SECRET, `new ${SECRET}`],
       port: 8000,

@@ -20,10 +20,10 @@ function recorder(): { readonly starts: Start[]; declare(app: App, name: string)
   const declare = (app: App, name: string): void => {
     app.singleton(name, (context) => {
       for (const earlier of starts.filter((start) => start.name === name)) {
-        expect.soft(earlier.isHeld()).toBe(false);
+        expect.soft(earlier.isHeld).toBe(false);
         expect.soft(earlier.fencingToken).toBeLessThan(context.fencingToken);
       }
-      starts.push({ ...context, name, replica: app.replica.name });
+      starts.push(Object.assign(context, { name, replica: app.replica.name }));
       return untilAborted(context.signal);
     });
   };
@@ -76,7 +76,7 @@ describe('a singleton', () => {
     const names = ['1', '2', '3', '4', '5', '6'];
     const holders = (): string =>
       starts
-        .flatMap((start) => (start.isHeld() ? [start.replica] : []))
+        .flatMap((start) => (start.isHeld ? [start.replica] : []))
         .sort()
         .join('');
     for (const name of names) declare(a, name);
@@ -105,7 +105,7 @@ describe('a singleton', () => {
     await expect.poll(() => first.state).toBe('running');
     const second = b.singleton('x', () => started.push('b'));
     await expect.poll(() => second.runsOn).toEqual(a.replica);
-    expect([second.state, first.isHeld(), second.isHeld()]).toEqual(['standby', true, false]);
+    expect([second.state, first.isHeld, second.isHeld]).toEqual(['standby', true, false]);
     await first.stop();
     await expect.poll(() => started).toEqual(['a', 'b']);
     expect(first.state).toBe('stopped');
@@ -153,7 +153,7 @@ describe('a singleton', () => {
     declare(app, 'x');
     await expect.poll(() => starts.length).toBe(1);
     await replicas.server.expireSession(app.client);
-    await expect.poll(() => starts.map((start) => start.isHeld())).toEqual([false, true]);
+    await expect.poll(() => starts.map((start) => start.isHeld)).toEqual([false, true]);
   });
 
   it('that ignores its signal delays close only for a time, and never runs twice here', async () => {
@@ -187,7 +187,7 @@ describe('a singleton', () => {
     await expect.poll(() => errors.join()).toMatch(/has not returned 1 ms after/);
     const contenders = () => b.client.getAllChildrenNumber(`${b.root}/singletons/x`);
     await expect.poll(contenders).toBe(2);
-    expect([first.isHeld(), second.state]).toEqual([true, 'standby']);
+    expect([first.isHeld, second.state]).toEqual([true, 'standby']);
     done.open();
     await stopped;
     await expect.poll(() => second.state).toBe('running');
@@ -215,7 +215,7 @@ describe('a singleton', () => {
     const { runtime } = app.client;
     const nowMs = runtime.nowMs.bind(runtime);
     runtime.nowMs = () => nowMs() + 5_000;
-    const seen = [starts[0]!.signal.aborted, starts[0]!.isHeld()];
+    const seen = [starts[0]!.signal.aborted, starts[0]!.isHeld];
     runtime.nowMs = nowMs;
     expect(seen).toEqual([false, false]);
   });

@@ -1,4 +1,4 @@
-import { NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
+import { checkHolder, NO_OPTIONS, type KnownOptions } from '@bellwether/basics';
 import { whenAborted } from '../abort-listeners.ts';
 import type { Client } from '../client.ts';
 import { ClientError, isClientError } from '../errors.ts';
@@ -202,6 +202,7 @@ export class PriorityQueue {
 
 function workOn<T>(taken: QueueItem, work: (item: QueueItem) => Promise<T> | T): Promise<T> {
   return workWith(taken, async (item) => {
+    checkHolder(work);
     const result = await work(item);
     const isDecided = !item.isHeld && item.loss === undefined;
     if (isDecided) return result;

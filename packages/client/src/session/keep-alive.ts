@@ -7,6 +7,8 @@ import { Timer } from './timer.ts';
 
 /** A ping is sent after this share of the session timeout without a request. */
 const PING_AFTER = 1 / 3;
+/** With a lease, a hold begins only if a recent request proves that its session will last. */
+const PING_AFTER_WITH_LEASE = 1 / 12;
 /** The connection is dead after this share without data; the rest is left for reconnecting. */
 const DEAD_AFTER = 2 / 3;
 /** Time allowed for reading data that arrived while this process was stalled. */
@@ -38,7 +40,7 @@ export class KeepAlive {
     this.#connection = connection;
     this.#timeoutMs = timeoutMs;
     this.#pingSentMs = undefined;
-    this.#schedule(timeoutMs * PING_AFTER);
+    this.#schedule(this.#pingMs);
   }
 
   stop(): void {
@@ -74,10 +76,14 @@ export class KeepAlive {
       return connection.close(new Error(`no answer for ${Math.round(silenceMs)} ms`));
     }
     const idleMs = nowMs - connection.lastSentMs;
-    const pingMs = this.#timeoutMs * PING_AFTER;
+    const pingMs = this.#pingMs;
     if (idleMs >= pingMs) this.#ping(connection, nowMs);
     this.#schedule(Math.min(idleMs >= pingMs ? pingMs : pingMs - idleMs, deadMs - silenceMs));
   };
+
+  get #pingMs(): number {
+    return this.#timeoutMs * (this.#runtime.lease ? PING_AFTER_WITH_LEASE : PING_AFTER);
+  }
 
   #ping(connection: Connection, nowMs: number): void {
     this.#pingSentMs ??= nowMs;

@@ -84,7 +84,7 @@ export class Session {
   readonly #zxids = new SeenZxids();
   #connection: Connection | undefined;
   #isExiting = false;
-  #paceMsMax = Infinity;
+  #paceMsMax: number;
 
   constructor(options: SessionOptions, watches: WatchRegistry, handlers: SessionHandlers) {
     const { runtime, hosts } = options;
@@ -93,6 +93,7 @@ export class Session {
     this.#handlers = handlers;
     this.#watches = watches;
     this.timeoutMs = options.sessionTimeoutMs;
+    this.#paceMsMax = runtime.paceMs ?? Infinity;
     this.#safety = new SessionSafety(new MissedTime(runtime), () =>
       reportsInTicks(this.key, this.#zxids.newest) ? options.tickMs / 2 : 0,
     );
@@ -155,7 +156,7 @@ export class Session {
 
   /** Takes the pace and the added credentials of another session with the same servers. */
   follow(other: Session): void {
-    this.#paceMsMax = other.timeoutMs;
+    this.#paceMsMax = other.paceMs;
     const added = other.#identities.all.slice(this.#identities.all.length);
     for (const info of added) this.addAuth(info).catch(() => undefined);
   }

@@ -45,8 +45,12 @@ function failureOf(promise: Promise<unknown>): Promise<readonly unknown[]> {
 describe.each(Object.entries(uses))('use() on a %s', (_name, makeUse) => {
   const use: Use = (work, options) => makeUse()(work, options);
 
+  it('refuses a function that destructures isHeld, which would stay true', async () => {
+    await expect(use(({ isHeld }) => isHeld)).rejects.toThrow('read hold.isHeld each time');
+  });
+
   it('resolves with the result of the work, and releases', async () => {
-    const result = await use(({ isHeld }) => ({ isHeld }));
+    const result = await use((hold) => ({ isHeld: hold.isHeld }));
     expect(result).toEqual({ isHeld: true });
     await settle();
     expect(client.watchCount).toBe(0);

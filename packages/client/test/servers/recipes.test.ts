@@ -116,7 +116,7 @@ describe.each(TESTED.map((system) => [titleOf(system), system] as const))(
       const client = await Client.connect(`${ensemble.connectString}/round${round}${chroot}`);
       clients.push(client);
       await client.ensurePath(`${path}/some/path`);
-      expect(await new Lock(client, `${path}/lock`).use(({ isHeld }) => isHeld)).toBe(true);
+      expect(await new Lock(client, `${path}/lock`).use((hold) => hold.isHeld)).toBe(true);
       await (await new GroupMembership(client, `${path}/group`).join('ann')).close();
       await new Queue(client, `${path}/queue`).put('item');
       expect(await new Counter(client, `${path}/counter`).add()).toBe(1);

@@ -249,6 +249,11 @@ export class Cluster<
     return this.#parts.service.failure;
   }
 
+  /** @internal A command that is proposed from now on gets at least this `timeMs`. */
+  get logTimeMsMin(): number {
+    return this.#parts.consensus.logTimeMsMin;
+  }
+
   /** @internal */
   get copies(): CopyGate {
     return this.#parts.service.copies;

@@ -20,8 +20,8 @@ export interface LeaseRequest {
   /** Identifies the lease in the cluster. */
   readonly key: number;
   readonly durationMs: number;
-  /** As the leader, this node lets the others' leases expire even if no connection has closed. */
-  readonly expiresOnSilence?: boolean | undefined;
+  /** As the leader, this node asks about another's lease after watching this much silence. */
+  readonly silenceMs: number;
 }
 
 /** Asks the consensus to renew a SharedHold while this node is the leader. */

@@ -132,10 +132,10 @@ it('one retention option can be set alone, and durations may be infinite', async
   let runs = 0;
   // With an infinite hold, leadership does not expire by the clock.
   await cluster.lead(
-    async ({ isHeld, propose }) => {
+    async (term) => {
       runs += 1;
-      expect(isHeld).toBe(true);
-      await propose(deposit('a'));
+      expect(term.isHeld).toBe(true);
+      await term.propose(deposit('a'));
       controller.abort();
     },
     { signal: controller.signal },

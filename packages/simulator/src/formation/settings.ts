@@ -19,13 +19,9 @@ export interface DeploymentSettings extends Omit<FormationSettings, 'address'> {
   readonly probationMs: number;
   /** Whether `joinCluster` runs queues, which take most of a run's time. Default: true. */
   readonly hasQueues?: boolean;
-  /** Of `joinCluster`. Default: 5 s. */
-  readonly sessionTimeoutMs?: number;
-  /** Of `joinCluster`. Default: 30 s. */
-  readonly patienceMs?: number;
   /** Both of `joinCluster`, with its defaults. */
+  readonly sessionTimeoutMs?: number;
   readonly leaseMs?: number | undefined;
-  readonly strictLease?: boolean;
 }
 
 export function drawSettings(random: RandomSource, replicas: number): DeploymentSettings {
@@ -54,7 +50,7 @@ export function drawSettings(random: RandomSource, replicas: number): Deployment
 /** A long lease is still running when its holder loses its vote. */
 function drawLease(random: RandomSource): Partial<DeploymentSettings> {
   if (!random.chance(0.35)) return {};
-  return { strictLease: true, leaseMs: random.pick([undefined, undefined, 3_000]) };
+  return { leaseMs: random.pick([1_100, 1_100, 3_000]) };
 }
 
 /** With a witness, no replica needs `recoverAfterMs`. */
@@ -62,14 +58,14 @@ export function drawWitnessSettings(random: RandomSource, replicas: number): Dep
   const settings = drawSettings(random, replicas);
   const minCopies = replicas > 1 && random.chance(0.12) ? 2 : undefined;
   const hasQueues = random.chance(0.15);
-  const patienceMs = random.pick([5_000, 30_000]);
+  const sessionTimeoutMs = random.pick([5_000, 35_000]);
   return {
     ...settings,
     hasWitness: true,
     recoverAfterMs: undefined,
     minCopies,
     hasQueues,
-    patienceMs,
+    sessionTimeoutMs,
   };
 }
 
@@ -84,7 +80,6 @@ export const PLAIN_PODS: Partial<DeploymentSettings> = {
   dnsLagMsMax: 500,
   hasWrongClocks: true,
   hasQueues: false,
-  patienceMs: 5_000,
+  sessionTimeoutMs: 5_000,
   leaseMs: undefined,
-  strictLease: false,
 };

@@ -252,7 +252,7 @@ const splitStart: Step = {
 /** Only a test names it, because it needs a lease and a session of several seconds. */
 export const strictOutage: Step = {
   name: 'strict-outage',
-  isPossible: (it) => it.settings.strictLease === true && it.workload.outlastLease !== undefined,
+  isPossible: (it) => it.settings.leaseMs !== undefined && it.workload.outlastLease !== undefined,
   run: ({ workload }) => workload.outlastLease!(),
 };
 

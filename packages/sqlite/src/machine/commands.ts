@@ -32,7 +32,7 @@ export const isSql = (command: DatabaseCommand): command is Command =>
 
 /**
  * The state machine's version. 2 has the write lock, rehearsed transactions and timed commands,
- * 3 the mode 'kept' of `countersPragma`, and 4 whole numbers that are bound as REAL.
+ * 3 the mode 'kept' of `countersPragma`, and 4 deadlines and whole numbers that are bound as REAL.
  */
 export const VERSION = 4;
 export const TIMED_VERSION = 2;

@@ -15,6 +15,11 @@ export interface ReadRequest extends BoundStatement {
   readonly limits?: TimeLimits;
 }
 
+interface Fenced {
+  /** For a write within a lock or a job: the time for which that is certain to last. */
+  readonly validForMs?: number;
+}
+
 export type SessionRequest =
   | {
       readonly type: 'begin';
@@ -25,7 +30,7 @@ export type SessionRequest =
   | { readonly type: 'steps'; readonly id: string; readonly steps: readonly Step[] }
   | { readonly type: 'extend'; readonly id: string; readonly timeoutMs: number }
   /** Only 'abandon' and 'alive' may overlap with steps. */
-  | { readonly type: 'commit' | 'rollback' | 'abandon' | 'alive'; readonly id: string };
+  | ({ readonly type: 'commit' | 'rollback' | 'abandon' | 'alive'; readonly id: string } & Fenced);
 
 /** The answer to 'begin'. */
 export interface Begun {
@@ -40,12 +45,12 @@ export type Request =
   | ReadRequest
   | SessionRequest
   /** The bytes are those of `callCodec`. */
-  | {
+  | (Fenced & {
       readonly type: 'write';
       readonly command: Uint8Array;
       readonly limits?: TimeLimits;
       readonly counters?: Counters;
-    }
+    })
   /** Answered with a `Change` once there is one after this index. */
   | { readonly type: 'change'; readonly after: number }
   | { readonly type: 'load'; readonly step: ImportStep }

@@ -15,6 +15,7 @@ import type { Outcome } from '../sql/writer.ts';
 import { restoreThrown } from '../thrown.ts';
 import type { Beginner, Session } from '../transactions/session.ts';
 import type { QueryOptions, ResultSet, SqlParameters, TimeLimits } from '../types.ts';
+import type { WriteOptions } from '../writes/write-queue.ts';
 import type { Begun, Reply, Request } from './messages.ts';
 import { remoteOutbox } from './remote-outbox.ts';
 import { RemoteSession } from './remote-session.ts';
@@ -143,9 +144,10 @@ export class RemoteRunner implements Runner {
   async #exchange(
     kind: CallKind,
     request: Request,
-    { signal, timeoutMs = this.#timeoutMs }: CallOptions,
+    { signal, timeoutMs = this.#timeoutMs, fence }: WriteOptions,
   ): Promise<Reply> {
-    const reply = (await this.#link.call(kind, request, { signal, timeoutMs })) as Reply;
+    const options = { signal, timeoutMs, fence: kind === 'write' ? fence : undefined };
+    const reply = (await this.#link.call(kind, request, options)) as Reply;
     this.#seen = Math.max(this.#seen, reply.index);
     if (reply.thrown !== undefined) throw restoreThrown(reply.thrown);
     return reply;

@@ -8,6 +8,7 @@ import type { Step } from '../sql/rehearsal.ts';
 import type { Session } from '../transactions/session.ts';
 import { TimeLimit } from '../transactions/time-limit.ts';
 import type { ResultSet } from '../types.ts';
+import type { WriteOptions } from '../writes/write-queue.ts';
 import type { Begun, SessionRequest } from './messages.ts';
 
 type Call = (
@@ -28,7 +29,7 @@ export class RemoteSession implements Session {
   readonly timeMs: number;
   readonly #id: string;
   readonly #call: Call;
-  readonly #options: CallOptions;
+  readonly #options: WriteOptions;
   readonly #onEnded: () => void;
   readonly #aborted = new AbortController();
   readonly #stopListening: (() => void) | undefined;
@@ -36,7 +37,7 @@ export class RemoteSession implements Session {
   readonly #limit: TimeLimit;
   #isOver = false;
 
-  constructor(begun: Begun, options: CallOptions, { call, hasWaiters, onEnded }: Script) {
+  constructor(begun: Begun, options: WriteOptions, { call, hasWaiters, onEnded }: Script) {
     const { signal } = options;
     this.timeMs = begun.timeMs;
     this.#id = begun.id;
@@ -76,6 +77,9 @@ export class RemoteSession implements Session {
   }
 
   async finish(how: 'commit' | 'rollback'): Promise<Partial<Counters> | undefined> {
+    // The replica keeps the write lock until it hears of the end.
+    const refusal = how === 'commit' ? this.#options.fence?.refusal : undefined;
+    if (refusal !== undefined) this.#abort(refusal);
     if (how === 'commit') this.signal.throwIfAborted();
     else if (this.signal.aborted) return undefined;
     return (await this.#finish(how)) as Partial<Counters> | undefined;

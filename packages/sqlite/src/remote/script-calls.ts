@@ -21,6 +21,7 @@ import { unbound } from '../sql/reader.ts';
 import type { Outcome } from '../sql/writer.ts';
 import { describeThrown } from '../thrown.ts';
 import { runNamed } from '../transactions/named.ts';
+import { ScriptFence } from '../writes/fenced.ts';
 import { writeWithCounters } from '../writes/own-counters.ts';
 import type { WriteOptions } from '../writes/write-queue.ts';
 import { ChangeLog } from './change-log.ts';
@@ -67,10 +68,9 @@ export class ScriptCalls {
         return this.#read(request, call);
       case 'write': {
         const command = callCodec.decode(request.command);
-        return this.#replyToWrite(
-          call,
-          await this.#write(command, { ...request.limits, withdrawn: signal }, request.counters),
-        );
+        const fence = new ScriptFence().limit(request.validForMs);
+        const options = { ...request.limits, withdrawn: signal, fence };
+        return this.#replyToWrite(call, await this.#write(command, options, request.counters));
       }
       case 'begin':
       case 'steps':

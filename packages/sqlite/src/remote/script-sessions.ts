@@ -9,11 +9,13 @@ import type { Step } from '../sql/rehearsal.ts';
 import { isSavepoint } from '../sql/steps.ts';
 import { LocalSession } from '../transactions/local-session.ts';
 import { stepOf } from '../transactions/session.ts';
+import { ScriptFence } from '../writes/fenced.ts';
 import type { Begun, SessionRequest } from './messages.ts';
 
 interface Open {
   readonly id: string;
   readonly session: LocalSession;
+  readonly fence: ScriptFence;
   readonly release: () => void;
   /** A script that is frozen or cut off must not hold the lock until a long time limit. */
   readonly silence: NodeJS.Timeout;
@@ -31,7 +33,13 @@ export class ScriptSessions {
   async serve(request: SessionRequest, call: IncomingCall): Promise<unknown> {
     const connection = call.signal;
     if (request.type === 'begin') {
-      const options = { ...request.limits, timeoutMs: request.timeoutMs, signal: connection };
+      const fence = new ScriptFence();
+      const options = {
+        ...request.limits,
+        timeoutMs: request.timeoutMs,
+        signal: connection,
+        fence,
+      };
       const { counters } = request;
       // The script measures the waits of its own writes.
       const beginner = { caller: counters && { counters }, hasWaitingWrites: () => false };
@@ -42,7 +50,7 @@ export class ScriptSessions {
         () => session.abort(lost()),
         TRANSACTION_LIMITS.scriptSilenceMsMax,
       );
-      this.#open.set(connection, { id, session, release, silence: silence.unref() });
+      this.#open.set(connection, { id, session, fence, release, silence: silence.unref() });
       const chosenMs = this.#replica.machine.timing.transactionLimitMs(options);
       return {
         id,
@@ -60,6 +68,7 @@ export class ScriptSessions {
     if (request.type === 'extend') return session.extend(request.timeoutMs);
     this.#open.delete(connection);
     open.release();
+    open.fence.limit(request.validForMs);
     realTime.clearTimeout(silence);
     if (request.type !== 'abandon') return session.finish(request.type);
     return session.abort(new ClusterError('ABORTED', 'the transaction: aborted'));

@@ -3,6 +3,7 @@
  *
  *     format u8 (1) | kind u8 | fields
  *     format u8 (2) | kind u8 | time f64 | fields
+ *     format u8 (3) | deadline f64 | a command of format 1 or 2
  *
  *     1 statements    seed | count u32 | count x (sql | count u32 | count x value)
  *     2 script        seed | sql
@@ -14,7 +15,7 @@
  *     8 lock          action u8 | value f64
  *
  * A step is: has failed u8 | text number u32 | sql, if that number is new | count u32 | count x value.
- * Format 2 and the kinds from 6 need version 2 of the state machine.
+ * Format 2 and the kinds from 6 need version 2 of the state machine, and format 3 version 4.
  *
  * A seed has 16 bytes. Bytes are a length u32 and the contents; text is its bytes in UTF-8. A value
  * is a tag u8 and then nothing (0, NULL), an f64 (1 and 5), an i64 (2), text (3) or bytes (4).
@@ -53,9 +54,11 @@ const ACTIONS = ['joinExclusive', 'joinShared', 'renew', 'leave', 'evict'] as co
 
 /**
  * The seed is the proposer's randomness for `random()` and `randomblob()`. Without a time, that of
- * the log entry counts.
+ * the log entry counts. A write whose entry is later than its deadline is blocked.
  */
-type Write<Kind, Fields> = Readonly<{ kind: Kind; seed: Uint8Array; timeMs?: number } & Fields>;
+type Write<Kind, Fields> = Readonly<
+  { kind: Kind; seed: Uint8Array; timeMs?: number; deadlineMs?: number } & Fields
+>;
 
 export type WriteCommand =
   | Write<'statements', { statements: readonly BoundStatement[] }>
@@ -75,7 +78,7 @@ export type CommandOf<Kind> = Extract<Command, { kind: Kind }>;
 
 export const SEED_BYTES = 16;
 
-const FORMAT = { plain: 1, timed: 2 } as const;
+const FORMAT = { plain: 1, timed: 2, deadline: 3 } as const;
 const KIND = {
   statements: 1,
   script: 2,
@@ -114,7 +117,8 @@ export function encodedBytes(command: Command): number {
 }
 
 function writeCommand(output: Output, command: Command): Output {
-  const { timeMs } = command as Partial<WriteCommand>;
+  const { timeMs, deadlineMs } = command as Partial<WriteCommand>;
+  if (deadlineMs !== undefined) output.u8(FORMAT.deadline).f64(deadlineMs);
   output.u8(timeMs === undefined ? FORMAT.plain : FORMAT.timed).u8(KIND[command.kind]);
   if (timeMs !== undefined) output.f64(timeMs);
   if (command.kind === 'lock') return output.u8(ACTIONS.indexOf(command.action)).f64(command.value);
@@ -180,6 +184,10 @@ function writeValue(output: Output, value: SqlValue): Output {
 function readCommand(input: Input): Command {
   const format = input.u8();
   if (format === FORMAT.plain) return readFields(input, input.u8(), 0);
+  if (format === FORMAT.deadline) {
+    const deadlineMs = input.f64();
+    return Object.assign(readCommand(input), { deadlineMs });
+  }
   if (format !== FORMAT.timed) throw unknown('format', format);
   const kind = input.u8();
   const timeMs = input.f64();

@@ -76,10 +76,13 @@ export function transactionCommand(
 
 /** The first version of the state machine whose log can hold a whole number as a REAL. */
 export const REAL_VERSION = 4;
+/** And a write with a deadline. */
+export const DEADLINE_VERSION = 4;
 
 /** The first version of the state machine that accepts the command's SQL and its values. */
 export function sqlVersionOf(command: Command): number {
   if ('statements' in command && command.statements.some(hasWholeReal)) return REAL_VERSION;
+  if ('deadlineMs' in command) return DEADLINE_VERSION;
   // A transaction's steps may be savepoints, and only its pragmas can need more than version 2.
   const statements =
     command.kind === 'replay' || command.kind === 'part'

@@ -55,7 +55,9 @@ export function afterRequest(
 }
 
 /** Whether a write may be executed. */
-export function admits(state: LockState, command: Command, { origin }: CommandContext): boolean {
+export function admits(state: LockState, command: Command, context: CommandContext): boolean {
+  const { origin, timeMs } = context;
+  if ('deadlineMs' in command && timeMs > command.deadlineMs) return false;
   if ('after' in command) return isHeldBy(state, origin) && command.after === state.lastWrite;
   if (state === UNLOCKED) return true;
   const [holder] = state.queue;

@@ -1,6 +1,6 @@
 import { NO_OPTIONS, realTime, sleep } from '@bellwether/basics';
 import { type CallOptions, ClusterError, isClusterError } from '@bellwether/cluster';
-import { withTimeout } from '@bellwether/cluster/internal';
+import { type Fence, withTimeout } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from '../clock.ts';
 import { MEMORY_LIMITS, TRANSACTION_LIMITS } from '../limits.ts';
 import { memoryBytesMax } from '../memory.ts';
@@ -12,9 +12,9 @@ import { isBlocked, type Outcome } from '../sql/writer.ts';
 import type { Draft } from '../transactions/draft.ts';
 import type { TimeLimits } from '../types.ts';
 import { CopyWait } from './copy-wait.ts';
+import { proposeFenced } from './fenced.ts';
 import { Line } from './line.ts';
 import { LockClient } from './lock-client.ts';
-import { proposeToAll } from './older-members.ts';
 import { FULL_LOAD, type Review } from './review.ts';
 import { type Tried, Vetter } from './vetter.ts';
 
@@ -23,6 +23,7 @@ export interface WriteOptions extends CallOptions, TimeLimits {
   readonly withdrawn?: AbortSignal;
   /** See `CopyWait`. */
   readonly isMigration?: boolean | undefined;
+  readonly fence?: Fence | undefined;
 }
 
 const beforeProposal = ({ options, beganMs }: Call): Call => ({
@@ -181,7 +182,7 @@ export class WriteQueue {
    */
   commit(turn: Turn, command: Command, call: Call, draft: Draft | undefined): Promise<Outcome> {
     this.#commitsInFlight += 1;
-    const proposed = proposeToAll(this.#node.cluster, command, this.optionsOf(call));
+    const proposed = this.#propose(command, call);
     const onAnswer = (outcome: Outcome | undefined): void => {
       this.#commitsInFlight -= 1;
       if (draft !== undefined) this.pending.delete(draft);
@@ -215,6 +216,10 @@ export class WriteQueue {
     }
   }
 
+  #propose(command: Command, call: Call): Promise<Outcome> {
+    return proposeFenced(this.#node.cluster, command, this.optionsOf(call), call.options.fence);
+  }
+
   #nextNumber(): number {
     if (this.#isRefusing) throw misused('the database was used inside its own transaction: use tx');
     return ++this.#numbers;
@@ -230,7 +235,7 @@ export class WriteQueue {
     this.#load += load;
     this.#writesInFlight += 1;
     this.#bytesInFlight += write.bytes;
-    return proposeToAll(this.#node.cluster, timed, this.optionsOf(call)).then(
+    return this.#propose(timed, call).then(
       (outcome) => {
         const result = isBlocked(outcome)
           ? this.#sendLater(write)

@@ -48,6 +48,20 @@ it("blocks another replica's writes until that replica has noticed", () => {
   expect(replica.values('SELECT a FROM t ORDER BY rowid')).toEqual(['b', 'a', 'd']);
 });
 
+it('blocks a write whose entry is later than its deadline, and those that follow it', () => {
+  const { replica, apply } = newLog();
+  // Format 3, the deadline 1000, and the script `INSERT INTO t VALUES (1)`.
+  const stored = Buffer.from(
+    `030000000000408f400102${'00'.repeat(16)}18000000494e5345525420494e544f20742056414c55455320283129`,
+    'hex',
+  );
+  const command = commandCodec.decode(stored);
+  expect(commandCodec.encode(command)).toEqual(stored);
+  expect([apply(1, command, 1_001), apply(1, plain('a'), 1_001)]).toEqual(['blocked', 'blocked']);
+  expect(apply(2, command, 1_000)).toBe('done');
+  expect(replica.values('SELECT a FROM t')).toEqual([1]);
+});
+
 it('applies a transaction only on the state on which it was rehearsed', () => {
   const { replica, apply } = newLog();
   const idOf = ({ seed, after }: CommandOf<'replay'>) => transactionId(seed, after);

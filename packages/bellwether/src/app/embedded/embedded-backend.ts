@@ -1,6 +1,6 @@
 import { realTime, type Given, type KeyMaterial } from '@bellwether/basics';
 import { Client, isClientError, type Transport, type TransportHandlers } from '@bellwether/client';
-import type { Lease } from '@bellwether/client/internal';
+import { type Lease, retry } from '@bellwether/client/internal';
 import {
   allVoters,
   checkRenewal,
@@ -9,6 +9,7 @@ import {
   ownDiskOutageOf,
   silenceOf,
   failuresTolerated,
+  LEASE_LIMITS,
   type GroupVoters,
   votersNeeded,
   managedNodeOf,
@@ -29,8 +30,10 @@ import { AppGroups, problemOf } from '../groups/app-groups.ts';
 import { GroupNode } from '../groups/group-node.ts';
 import type { ServerRoutes } from '../handler/server-routes.ts';
 import { ServedFile } from '../handler/served-file.ts';
-import { LEASE_MS, OUTAGE_MS } from '../../objects/limits.ts';
-import { patienceMsOf } from '../../objects/patience.ts';
+import { APPS_PATH, encodeName } from '../../objects/app-znodes.ts';
+import { listChildren } from '../../objects/data/calls.ts';
+import { holdTimesOf, type HoldTimes } from '../../objects/hold-times.ts';
+import { OUTAGE_MS } from '../../objects/limits.ts';
 import type { AppSettings } from '../options.ts';
 import { scriptsMarkOf } from '../scripts/mark.ts';
 import { Streams } from '../streams.ts';
@@ -58,7 +61,7 @@ export class EmbeddedBackend implements Backend {
   readonly #log: Logger;
   readonly #platform: Platform;
   readonly #node: ReplicaNode;
-  readonly #leaseMs: number;
+  readonly #times: HoldTimes;
   readonly #lease: SessionLease;
   readonly #scripts: ScriptGate;
   readonly #shortId: () => string;
@@ -89,7 +92,7 @@ export class EmbeddedBackend implements Backend {
     log: Logger,
     platform: Platform,
   ) {
-    const { name, dataDir, recoverAfterMs, sessionTimeoutMs } = settings;
+    const { name, dataDir, recoverAfterMs } = settings;
     this.replica = replica;
     this.#settings = settings;
     this.#log = log;
@@ -99,11 +102,9 @@ export class EmbeddedBackend implements Backend {
       dataDir === undefined
         ? undefined
         : new AppGroups(log, (error, source) => this.#report(error, source));
-    this.#leaseMs = settings.leaseMs ?? LEASE_MS;
-    this.#lease = new SessionLease(
-      { durationMs: this.#leaseMs, expiresOnSilence: Boolean(settings.strictLease) },
-      platform.processNowMs,
-    );
+    this.#times = holdTimesOf(settings);
+    const { leaseMs, silenceMs, sessionTimeoutMs, paceMs } = this.#times;
+    this.#lease = new SessionLease({ durationMs: leaseMs, silenceMs }, platform.processNowMs);
     this.streams = new Streams(replica.id, {
       settings,
       security: () => this.#node.security,
@@ -121,8 +122,7 @@ export class EmbeddedBackend implements Backend {
       },
       platform.processLimits,
     );
-    const cutOffMs = (): number =>
-      this.#mayHaveScripts ? sessionTimeoutMs : Math.min(this.#leaseMs, sessionTimeoutMs);
+    const cutOffMs = (): number => (this.#mayHaveScripts ? paceMs : Math.min(leaseMs, paceMs));
     let onAlone: (() => void) | undefined;
     this.whenAlone = new Promise((resolve) => (onAlone = resolve));
     this.#node = platform.createNode({
@@ -132,8 +132,8 @@ export class EmbeddedBackend implements Backend {
       product: 'app',
       recoverAfterMs,
       holdMs: {
-        connected: sessionTimeoutMs,
-        patient: patienceMsOf(settings, sessionTimeoutMs),
+        connected: paceMs,
+        patient: sessionTimeoutMs > paceMs ? sessionTimeoutMs : 0,
         get cutOff() {
           return cutOffMs();
         },
@@ -254,6 +254,11 @@ export class EmbeddedBackend implements Backend {
 
   onJoined(): void {
     this.#hasJoined = true;
+    if (this.#settings.dataDir === undefined) return;
+    // A closed client has nothing left to wait for.
+    const end = (): void =>
+      void retry(this.client, () => this.#endPredecessors()).catch(() => undefined);
+    realTime.setTimeout(end, this.#times.leaseMs * LEASE_LIMITS.driftFactor).unref();
   }
 
   createAtExit({ sessionId }: Client, path: string, data: string): void {
@@ -346,6 +351,14 @@ export class EmbeddedBackend implements Backend {
     return typeof coordinator?.getAcl(scriptsMarkOf(this.#settings.name), []) === 'object';
   }
 
+  /** After a restart of all voters, none knows their leases, so these would wait for the timeout. */
+  async #endPredecessors(): Promise<void> {
+    const members = `${APPS_PATH}/${encodeName(this.#settings.name)}/members`;
+    for (const id of await listChildren(this.client, members)) {
+      this.endEarlierSession(`${members}/${id}`);
+    }
+  }
+
   #sessionOf(path: string): Session | undefined {
     const znode = this.localTree(this.client)?.getData(path);
     if (typeof znode !== 'object') return undefined;
@@ -372,6 +385,7 @@ export class EmbeddedBackend implements Backend {
       runtime: {
         ...innerRuntime((handlers) => this.#dial(handlers)),
         lease,
+        paceMs: this.#times.paceMs,
         uuid: this.#platform.uuid,
         shortId: this.#shortId,
         isSessionAssured: () => this.#isAssured(client),
@@ -392,7 +406,9 @@ export class EmbeddedBackend implements Backend {
   }
 
   #connect(): Client {
-    const client = this.#newClient(this.#settings.sessionTimeoutMs, this.#lease);
+    const { sessionTimeoutMs, paceMs } = this.#times;
+    const isAlone = this.#settings.discovery === undefined;
+    const client = this.#newClient(isAlone ? paceMs : sessionTimeoutMs, this.#lease);
     // A session outlasts its server if this replica moves to another directory.
     const keepLease = (): void => this.#lease.keep(client, this.#server!.consensus);
     return client.on('connected', keepLease).on('reconnected', keepLease);
@@ -468,7 +484,10 @@ export class EmbeddedBackend implements Backend {
         if (isSuspended) this.#patient?.endHolds();
         server.consensus.setSuspended(isSuspended);
       },
-      endPatientHolds: () => this.#patient?.endHolds(),
+      endPatientHolds: () => {
+        if (this.#times.sessionTimeoutMs > this.#times.paceMs) this.#lease.endHolds();
+        this.#patient?.endHolds();
+      },
       saveState: (onDone) => {
         const { coordinator } = server.replica.service;
         this.#platform
@@ -508,7 +527,7 @@ export class EmbeddedBackend implements Backend {
       else this.#patient!.endHolds(sessionId);
       if (sessionId === this.#outdated.get(client)) continue;
       this.#outdated.set(client, sessionId);
-      realTime.setTimeout(() => server.closeSession(sessionId), this.#leaseMs).unref();
+      realTime.setTimeout(() => server.closeSession(sessionId), this.#times.leaseMs).unref();
     }
   }
 

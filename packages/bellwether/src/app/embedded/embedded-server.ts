@@ -29,6 +29,7 @@ import { encodeExpiry } from '../../zookeeper/sessions/expiry-command.ts';
 import { ZookeeperServer } from '../../zookeeper/zookeeper-server.ts';
 import type { AppGroups } from '../groups/app-groups.ts';
 import { ServerRoutes } from '../handler/server-routes.ts';
+import { holdTimesOf } from '../../objects/hold-times.ts';
 import type { AppSettings } from '../options.ts';
 import { backupFilesOf } from './backup-files.ts';
 import { firstStateOf } from './first-state.ts';
@@ -187,10 +188,11 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
   const log = forReplica(given.log);
   const config = configOf(setup, settings);
   const options = consensusOptionsOf(config, replicaTlsOf(settings.tls));
+  const { paceMs } = holdTimesOf(settings);
   const timing = {
     ...options.timing,
     // The leader's event loop renews all sessions, so it must not stay blocked for long.
-    blockMsMax: Math.ceil(settings.sessionTimeoutMs / 2),
+    blockMsMax: Math.ceil(paceMs / 2),
     restsWhenIdle: true,
     // The `lead` of a group relies on it.
     ...(setup.dataDir !== undefined && { doubtMsMin: holdMsOf(options) }),
@@ -213,7 +215,7 @@ function assemble(given: EmbeddedServerOptions, node: NodeFacts): AssembledNode<
     settings: config,
     // A script leaves a replica without a leader by itself.
     isOnlyServer: true,
-    contactAskMs: settings.sessionTimeoutMs / 5,
+    contactAskMs: paceMs / 5,
   };
   return new AssembledNode({
     ...consensus,

@@ -20,7 +20,7 @@ interface Renewal {
  */
 export class SessionLease implements Lease {
   readonly #durationMs: number;
-  readonly #expiresOnSilence: boolean | undefined;
+  readonly #silenceMs: number;
   readonly #nowMs: () => number;
   readonly #missed = new MissedTime(realTime);
   #failure = new AbortController();
@@ -29,9 +29,9 @@ export class SessionLease implements Lease {
   #settledMissedMs = 0;
 
   /** @param nowMs the clock that this thread shares with the consensus */
-  constructor(terms: Pick<LeaseRequest, 'durationMs' | 'expiresOnSilence'>, nowMs: () => number) {
+  constructor(terms: Pick<LeaseRequest, 'durationMs' | 'silenceMs'>, nowMs: () => number) {
     this.#durationMs = terms.durationMs;
-    this.#expiresOnSilence = terms.expiresOnSilence;
+    this.#silenceMs = terms.silenceMs;
     this.#nowMs = nowMs;
   }
 
@@ -60,7 +60,7 @@ export class SessionLease implements Lease {
     consensus.renewLease({
       key: Number(sessionId),
       durationMs: this.#durationMs,
-      expiresOnSilence: this.#expiresOnSilence,
+      silenceMs: this.#silenceMs,
       memory: hold.memory,
     });
   }
@@ -74,6 +74,14 @@ export class SessionLease implements Lease {
   fail(): void {
     this.end();
     this.#failure.abort();
+  }
+
+  /** For a cluster that may be replaced. New holds can begin after the next committed write. */
+  endHolds(): void {
+    const renewal = this.#renewal;
+    if (renewal?.confirmed === undefined || renewal.isEnded) return;
+    this.#failure.abort();
+    this.#begin(renewal.client, renewal.consensus);
   }
 
   #confirm(renewal: Renewal): void {

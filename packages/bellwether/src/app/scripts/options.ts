@@ -13,8 +13,6 @@ export interface ConnectToClusterOptions<Metadata = unknown> extends JoinOptions
 
 export type ScriptSettings<Metadata = unknown> = AppSettings<Metadata> & {
   readonly connectTimeoutMs: number | undefined;
-  /** The option `sessionTimeoutMs`, without its default. */
-  readonly ownTimeoutMs: number | undefined;
 };
 
 /** @throws ClusterError BAD_OPTIONS */
@@ -32,6 +30,5 @@ export function scriptSettingsOf<Metadata>(
     startWaitMs: undefined,
     failFast: given.failFast,
     connectTimeoutMs,
-    ownTimeoutMs: given.sessionTimeoutMs,
   };
 }

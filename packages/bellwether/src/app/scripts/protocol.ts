@@ -32,6 +32,7 @@ export interface Refusal {
 
 export interface Welcome {
   readonly version: number;
+  /** That of a script's first session. */
   readonly sessionTimeoutMs: number;
   readonly isDurable: boolean;
   /** True if the replica has no disk, and has not chosen memory. */

@@ -58,7 +58,7 @@ export class NodeCronRuns {
     if (isDone && cause !== 'own') return {};
     // It may have died unnoticed. If it is alive, it claims this tick itself.
     if (presence !== null && note === undefined)
-      return Math.abs(wallMs() - startedMs) > 2 * client.sessionTimeoutMs ? {} : undefined;
+      return Math.abs(wallMs() - startedMs) > 2 * client.paceMs ? {} : undefined;
     const aliveMs = note?.atMs ?? startedMs;
     // Nothing is stored while ticks are skipped, so a clock that was set back would prolong that.
     if (aliveMs - wallMs() >= crashGate.restartTimeoutMs) return {};

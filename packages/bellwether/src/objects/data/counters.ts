@@ -9,6 +9,7 @@ import { kindOf, NO_OPTIONS } from '@bellwether/basics';
 import { type Client, isClientError, type Transaction } from '@bellwether/client';
 import { ignoreError, isTransient } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
+import type { Fence } from '@bellwether/cluster/internal';
 import { unknownData } from '../app-format.ts';
 import type { AppContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
@@ -51,10 +52,20 @@ interface Appended {
 
 /** The additions of one event loop turn, which share a child. */
 interface Turn {
-  total: bigint;
+  readonly additions: Addition[];
   /** Resolves with the counter's value before the turn. */
   readonly before: Promise<bigint>;
 }
+
+interface Addition {
+  readonly amount: bigint;
+  readonly fence: Fence | undefined;
+  /** As of the latest send: the sum of the turn up to this one, or why this one is left out. */
+  outcome?: bigint | Error;
+}
+
+/** Returns what to append. It is called for each send, and throws if nothing may be sent. */
+type Amount = () => bigint | 'reset';
 
 const TERM = /^(?:=-?\d+|(?:-?\d+|reset)_\d{10})$/;
 const SEQUENCE_DIGITS = 10;
@@ -98,9 +109,12 @@ export class Counters {
   }
 
   async #add(path: string, amount: bigint): Promise<number> {
+    const addition: Addition = { amount, fence: this.#context.holds.fence };
     const turn = this.#turns.get(path) ?? this.#startTurn(path);
-    const offset = (turn.total += amount);
-    return Number((await turn.before) + offset);
+    turn.additions.push(addition);
+    const before = await turn.before;
+    if (typeof addition.outcome !== 'bigint') throw addition.outcome!;
+    return Number(before + addition.outcome);
   }
 
   #startTurn(path: string): Turn {
@@ -108,9 +122,9 @@ export class Counters {
       await (this.#turnEnd ??= nextTurn().then(() => (this.#turnEnd = undefined)));
       if (this.#renewals.has(path)) await this.#renewals.get(path);
       this.#turns.delete(path);
-      return inAnySession(() => this.#append(path, turn.total));
+      return inAnySession(() => this.#append(path, () => totalOf(turn.additions)));
     };
-    const turn = { total: 0n, before: send() };
+    const turn: Turn = { additions: [], before: send() };
     this.#turns.set(path, turn);
     this.#unfinished.add(turn.before);
     const forget = (): boolean => this.#unfinished.delete(turn.before);
@@ -119,11 +133,12 @@ export class Counters {
   }
 
   /** Returns the value before the addition. */
-  async #append(path: string, amount: bigint | 'reset'): Promise<bigint> {
+  async #append(path: string, amount: Amount): Promise<bigint> {
+    let sent: ReturnType<Amount> | undefined;
     const appended = await ignoreError(
       'noNode',
       this.#context.receipts.write({
-        send: (sign) => this.#send(path, amount, sign),
+        send: async (sign) => this.#send(path, (sent = amount()), sign),
         recover: (zxid) => this.#find(path, zxid).catch((cause: unknown) => ({ cause })),
       }),
     );
@@ -135,7 +150,7 @@ export class Counters {
     const terms = parseTerms(names);
     const own = terms.findLastIndex(({ name }) => name === ownName);
     if (own === -1) {
-      if (amount === 'reset') return 0n;
+      if (sent === 'reset') return 0n;
       const message = `the counter ${path} was changed, but its new value could not be read`;
       throw new ClusterError('OUTCOME_UNKNOWN', message, { indeterminate: true, cause });
     }
@@ -223,7 +238,13 @@ export class Counters {
   }
 
   async #reset(path: string): Promise<void> {
-    await inAnySession(() => this.#append(path, 'reset'));
+    const { fence } = this.#context.holds;
+    const reset: Amount = () => {
+      const refusal = fence?.refusal;
+      if (refusal !== undefined) throw refusal;
+      return 'reset';
+    };
+    await inAnySession(() => this.#append(path, reset));
     // The znode stays if another replica has added meanwhile.
     const free = async (): Promise<void> => {
       const terms = await this.#readTerms(path);
@@ -252,6 +273,14 @@ export class Counters {
     if (unknown !== undefined) throw unknownData(`${path}/${unknown}`, 'delete that znode');
     return parseTerms(names);
   }
+}
+
+/** Sums the additions that may still be made, and notes the outcome of each. */
+function totalOf(additions: readonly Addition[]): bigint {
+  let total = 0n;
+  for (const it of additions) it.outcome = it.fence?.refusal ?? (total += it.amount);
+  if (additions.every(({ outcome }) => typeof outcome !== 'bigint')) throw additions[0]!.outcome!;
+  return total;
 }
 
 function checkAmount(amount: unknown): void {

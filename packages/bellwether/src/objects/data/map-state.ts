@@ -1,11 +1,12 @@
 import type { AppContext } from '../context.ts';
+import type { Holds } from '../holds.ts';
 import type { Outages } from '../outages.ts';
 import { inAnySession } from './calls.ts';
 import type { ParsedValues } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
 import { MapCopy, type OnChange, take } from './map-copy.ts';
 import { type Entry, unexpired } from './map-entry.ts';
-import type { Write } from './map-transaction.ts';
+import type { WriteRequest } from './map-transaction.ts';
 import { MapWriter } from './map-writer.ts';
 import { Sweeper } from './sweeper.ts';
 
@@ -14,6 +15,7 @@ export class MapState {
   readonly copy: MapCopy;
   readonly writer: MapWriter;
   readonly sweeper: Sweeper;
+  readonly holds: Holds;
   readonly outages: Outages;
   readonly wallMs: () => number;
   /** By the function that the application passed. */
@@ -24,6 +26,7 @@ export class MapState {
 
   constructor(context: AppContext, name: string, parsed: ParsedValues) {
     this.#context = context;
+    this.holds = context.holds;
     this.outages = context.outages;
     this.wallMs = context.wallMs;
     this.copy = new MapCopy(context, name, parsed, (...change) => this.#onChange(...change));
@@ -54,10 +57,10 @@ export class MapState {
   }
 
   /** Applies one write to many keys, a batch at a time. */
-  async writeAll(keys: Set<string>, kind: Write['kind'], apply: Write['apply']): Promise<void> {
+  async writeAll(keys: Set<string>, write: WriteRequest): Promise<void> {
     while (keys.size > 0) {
       const batch = take(keys, DATA_LIMITS.batchKeysMax);
-      await Promise.all(batch.map((key) => this.writer.submit(key, kind, apply)));
+      await Promise.all(batch.map((key) => this.writer.submit(key, write)));
     }
   }
 
@@ -91,6 +94,6 @@ export class MapState {
       if (expiresAtMs <= nowMs) expired.add(key);
       else this.sweeper.schedule(expiresAtMs);
     }
-    await this.writeAll(expired, 'update', (current) => current);
+    await this.writeAll(expired, { kind: 'update', apply: (it) => it, fence: undefined });
   }
 }

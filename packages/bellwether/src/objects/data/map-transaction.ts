@@ -7,6 +7,7 @@
  * conditional write reads the guard before the key, and requires both versions to be unchanged.
  */
 import type { Client, Transaction } from '@bellwether/client';
+import type { Fence } from '@bellwether/cluster/internal';
 import { DATA_LIMITS } from './limits.ts';
 import { type Entry, unexpired, UTF8_BYTES_MAX } from './map-entry.ts';
 
@@ -16,10 +17,13 @@ export interface Write {
   readonly kind: 'set' | 'delete' | 'update';
   /** Returns the next entry, or `current` to change nothing. Runs once per attempt. */
   readonly apply: (current: Entry | undefined) => Entry | undefined;
+  readonly fence: Fence | undefined;
   /** Receives the entry that the write found. */
   readonly resolve: (found: Entry | undefined) => void;
   readonly reject: (error: unknown) => void;
 }
+
+export type WriteRequest = Pick<Write, 'kind' | 'apply' | 'fence'>;
 
 /** Consecutive writes of one key, which take effect together. */
 export interface KeyWrites {
@@ -34,6 +38,8 @@ export interface Change extends KeyWrites {
   readonly after: Entry | undefined;
   /** The version that the znode must have, or -1 for any. */
   readonly version: number;
+  /** Those of the writes that it includes. */
+  readonly fences: readonly Fence[];
   /** Reports each write's outcome to its caller. */
   readonly settle: () => void;
 }
@@ -64,10 +70,14 @@ export function planChange(
   wallMs: () => number,
 ): Change {
   let after = unexpired(before, wallMs);
+  const fences: Fence[] = [];
   const outcomes = job.writes.map((write) => {
     const found = after;
     try {
+      const refusal = write.fence?.refusal;
+      if (refusal !== undefined) throw refusal;
       after = write.apply(found);
+      if (write.fence !== undefined) fences.push(write.fence);
       return () => write.resolve(found);
     } catch (error) {
       return () => write.reject(error);
@@ -81,6 +91,7 @@ export function planChange(
     writes,
     before,
     after,
+    fences,
     settle,
     version: isConditional(job) ? version : ANY_VERSION,
   };

@@ -19,6 +19,7 @@ import {
   type KeyWrites,
   planChange,
   type Write,
+  type WriteRequest,
 } from './map-transaction.ts';
 import type { Receipts } from './receipts.ts';
 
@@ -70,14 +71,14 @@ export class MapWriter {
   }
 
   /** Resolves with the entry that the write found, once the local copy includes the write. */
-  submit(key: string, kind: Write['kind'], apply: Write['apply']): Promise<Entry | undefined> {
+  submit(key: string, { kind, apply, fence }: WriteRequest): Promise<Entry | undefined> {
     if (this.#pending >= DATA_LIMITS.pendingWritesMax) {
       const message = `${this.#copy.source} has ${this.#pending} unfinished writes: await some`;
       return Promise.reject(new ClusterError('OVERLOADED', message));
     }
     this.#pending++;
     return new Promise((resolve, reject) => {
-      const write = { kind, apply, resolve, reject };
+      const write = { kind, apply, fence, resolve, reject };
       const queue = this.#queued.get(key);
       if (queue === undefined) this.#queued.set(key, [write]);
       else queue.push(write);
@@ -147,7 +148,10 @@ export class MapWriter {
     }
     await this.#receipts.write({
       send: async (sign) => {
-        if (client.sessionNumber !== sessionNumber) throw new ClientError('sessionExpired');
+        const isFenced = changes.some(({ fences }) => fences.some((it) => it.refusal));
+        // Either way, the batch is planned again.
+        if (isFenced || client.sessionNumber !== sessionNumber)
+          throw new ClientError('sessionExpired');
         const transaction = buildTransaction(client, changes, this.#guardsPath, plan.guards);
         await this.#copy.written((sign?.(transaction) ?? transaction).commit(), changes);
       },

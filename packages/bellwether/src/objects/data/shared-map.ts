@@ -4,6 +4,7 @@ import { ClusterError } from '@bellwether/cluster';
 import { checkFunction, checkOptions } from '../arguments.ts';
 import { checkName } from '../object-path.ts';
 import { APP_CALL_OPTIONS, type AppCallOptions } from '../outages.ts';
+import { rethrowPaced } from '../refusals.ts';
 import { call } from './calls.ts';
 import type { EntryTable } from './entry-table.ts';
 import { DATA_LIMITS } from './limits.ts';
@@ -57,7 +58,7 @@ export interface MapChange<Value = unknown> {
  * ```ts
  * import { joinCluster } from 'bellwether';
  *
- * const app = await joinCluster();
+ * const app = await joinCluster({ dataDir: 'data' });
  * const seats = app.map<number>('seats');
  * seats.on('change', ({ key, value }) => console.log(key, value));
  * await seats.set('acme', 10);
@@ -135,7 +136,9 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
   async clear(options: AppCallOptions = NO_OPTIONS): Promise<void> {
     await call(this.#state, this.#source, 'write', options, async () => {
       await this.#state.sync();
-      await this.#state.writeAll(new Set(this.#entries.keys()), 'delete', () => undefined);
+      const { fence } = this.#state.holds;
+      const write = { kind: 'delete', apply: () => undefined, fence } as const;
+      await this.#state.writeAll(new Set(this.#entries.keys()), write);
     });
   }
 
@@ -235,12 +238,16 @@ export class SharedMap<Value = unknown> implements Iterable<[string, Value]> {
       if (current !== NOT_JSON) return apply(current);
       throw unknownData(this.#state.copy.pathOf(key), 'set or delete that key');
     };
+    const { fence } = this.#state.holds;
+    const write = { kind, apply: kind === 'update' ? checked : apply, fence };
+    const refusal = fence?.refusal;
+    if (refusal !== undefined) return rethrowPaced(refusal);
     return call(
       this.#state,
       this.#source,
       'write',
       options,
-      () => this.#state.writer.submit(key, kind, kind === 'update' ? checked : apply),
+      () => this.#state.writer.submit(key, write),
       WRITE_OPTIONS,
     );
   }

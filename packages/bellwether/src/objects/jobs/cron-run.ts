@@ -1,7 +1,9 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
 import { isStop } from '@bellwether/client/internal';
+import type { Hold } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { Heed } from '../heed.ts';
+import type { Held, Holds } from '../holds.ts';
 import { messageOf } from '../json.ts';
 import { CRON_CLEAN_UP_MS, JOB_ERROR_LENGTH_MAX } from '../limits.ts';
 import { settlesWithin } from '../within.ts';
@@ -21,13 +23,17 @@ export interface CronContext {
    * True if no other replica can have started a run of this job since this one began, and the job
    * has not moved on after a timeout.
    */
-  readonly isHeld: () => boolean;
+  readonly isHeld: boolean;
 }
 
 /** A cron job's work. An error is reported and recorded; the tick is not repeated. */
 export type CronFunction = (context: CronContext) => unknown;
 
-export interface RunOptions extends Omit<CronContext, 'signal'> {
+export interface RunOptions extends Omit<CronContext, 'signal' | 'isHeld'> {
+  readonly hold: Hold;
+  readonly holds: Holds;
+  /** False if the lock may have been taken away since the run. */
+  readonly isPresent: () => boolean;
   readonly timeoutMs: number;
   /** Each of these aborts the run. */
   readonly signals: readonly AbortSignal[];
@@ -42,7 +48,7 @@ export interface RunEnd extends Pick<StoredRun, 'outcome' | 'error'> {
 /** Calls `work` once. Resolves when it has returned, or has been abandoned after its timeout. */
 export async function performRun(
   work: CronFunction,
-  { timeoutMs, signals, onError, ...given }: RunOptions,
+  { timeoutMs, signals, onError, hold, holds, isPresent, ...given }: RunOptions,
 ): Promise<RunEnd> {
   // A signal per run, so that the listeners of past runs do not pile up on the hold's.
   const controller = new AbortController();
@@ -67,13 +73,28 @@ export async function performRun(
   const heed = new Heed();
   const context = {
     ...given,
-    isHeld: () => heed.isHeld(!isAbandoned && given.isHeld()),
+    get isHeld() {
+      return heed.isHeld(!isAbandoned && hold.isHeld && isPresent());
+    },
     get signal() {
       return heed.signal(signal);
     },
   };
-  const call = async (): Promise<unknown> => work(context);
-  await settlesWithin(call().catch(fail), timeoutMs + CRON_CLEAN_UP_MS);
+  let hasEndedWell = false;
+  const held: Held = {
+    get isHeld() {
+      return !hasEndedWell && context.isHeld;
+    },
+    get validForMs() {
+      return hasEndedWell || isAbandoned ? 0 : hold.validForMs;
+    },
+    get loss() {
+      return hasEndedWell ? undefined : new Error('the job has moved on from this run');
+    },
+  };
+  const call = async (): Promise<unknown> => holds.inJob(held, () => work(context));
+  const hasReturned = await settlesWithin(call().catch(fail), timeoutMs + CRON_CLEAN_UP_MS);
+  hasEndedWell = hasReturned && hold.isHeld;
   isAbandoned = hasTimedOut;
   clearTimer(timer);
   for (const remove of removers) remove();

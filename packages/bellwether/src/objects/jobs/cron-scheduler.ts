@@ -162,8 +162,8 @@ export class CronScheduler {
   async #takeOver(): Promise<CronState> {
     const { rules, declaredMs, wallMs } = this.#job;
     const { client, root } = this.#context;
-    // A hand-over takes at most about one session timeout.
-    const sinceMs = Math.max(declaredMs, wallMs() - 2 * client.sessionTimeoutMs);
+    // A hand-over between runs takes at most about the timeout of a short session.
+    const sinceMs = Math.max(declaredMs, wallMs() - 2 * client.paceMs);
     const stored = await this.#inherit();
     let state = takeOver(stored, rules, sinceMs);
     // This process has outlived a cluster, and with it the record of the job's claims.
@@ -297,7 +297,9 @@ export class CronScheduler {
       scheduledAt: new Date(run.scheduledMs),
       attempt: run.attempt,
       fencingToken,
-      isHeld: () => this.#hold.isHeld && isPresent(),
+      hold: this.#hold,
+      holds: this.#context.holds,
+      isPresent: () => isPresent(),
       timeoutMs,
       signals: [this.#hold.signal, this.#interrupt.signal],
       onError: (error) => this.#context.reportError(error, source),

@@ -4,7 +4,7 @@ import { retry } from '@bellwether/client/internal';
 import { ClusterError } from '@bellwether/cluster';
 import { cronControlPath, pauseCron, resumeCron, runCronNow } from './cron-control.ts';
 import { cronFigures, type CronTotals, roleFigures, roleRecordPath } from './job-figures.ts';
-import { checkFunction, checkOptions } from '../arguments.ts';
+import { checkWork, checkOptions } from '../arguments.ts';
 import type { ReplicaIdentity } from '../context.ts';
 import { CRON_CLEAN_UP_MS } from '../limits.ts';
 import type { AppCallOptions } from '../outages.ts';
@@ -146,7 +146,7 @@ export class CronJob {
   constructor(roles: Roles, declaration: CronDeclaration, wallMs = roles.context.wallMs) {
     const { name, expression, work, options } = declaration;
     const source = `cron "${name}"`;
-    checkFunction(work, source);
+    checkWork(work, source);
     checkOptions(options, OPTIONS, source, REMOVED);
     const { overtimeMs = 0 } = options.stopTimeoutMs === undefined ? roles.context : {};
     const defaults = { ...DEFAULTS, stopTimeoutMs: roles.context.drainTimeoutMs };
@@ -182,7 +182,7 @@ export class CronJob {
         return scheduler.run(stopping);
       },
       isBusy: () => scheduler?.isIdle === false,
-      patient: true,
+      client: roles.context.patience.client,
       wasIdle: (signal) => this.#wasIdle(signal),
       evict: (absentee) => evictIfIdle(roles.context.client, absentee),
     });

@@ -42,8 +42,8 @@ export interface RoleOptions {
   work(hold: Hold, stopping: AbortSignal): unknown;
   /** True while the role must not be moved only to even the load. */
   isBusy?(): boolean;
-  /** The lock belongs to the session for jobs. */
-  readonly patient: boolean;
+  /** Its session holds the lock. */
+  readonly client: Client;
   /** The earlier declaration of its name, which has been told to stop, and must end first. */
   readonly replaced: Role | undefined;
   readonly wasIdle?: TenureParts['wasIdle'];
@@ -81,7 +81,7 @@ export class Role {
     this.#placement = placement;
     this.#options = options;
     this.#replaced = replaced;
-    this.#client = options.patient ? context.patience.client : context.client;
+    this.#client = options.client;
     this.#lock = new Lock(this.#client, this.path, { id: JSON.stringify({ id, name }) });
     this.ended = this.#run();
   }

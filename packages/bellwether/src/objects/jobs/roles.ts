@@ -23,10 +23,6 @@ export class Roles {
     this.#kind = kind;
   }
 
-  get isAnyHeld(): boolean {
-    return [...this.#roles.values()].some((role) => role.isHeld);
-  }
-
   /** Starts to compete for a role. */
   add(options: Omit<RoleOptions, 'kind' | 'replaced'>): Role {
     const { name } = options;

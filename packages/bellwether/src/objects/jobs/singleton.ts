@@ -1,5 +1,5 @@
 import { NO_OPTIONS, withDefaults, type KnownOptions } from '@bellwether/basics';
-import { checkFunction, checkOptions } from '../arguments.ts';
+import { checkOptions, checkWork, REMOVED_PATIENT } from '../arguments.ts';
 import type { ReplicaIdentity } from '../context.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { roleFigures, roleRecordPath } from './job-figures.ts';
@@ -13,10 +13,10 @@ export interface SingletonContext {
   /** Higher than that of every earlier start. Let the protected resource refuse lower tokens. */
   readonly fencingToken: number;
   /**
-   * True if no other replica can be running the singleton at this moment. It reads the clock, so it
-   * is right even in a process that was frozen and has not seen the signal yet.
+   * True if no other replica can be running the singleton at this moment. Each access reads the
+   * clock, so it is right even in a process that was frozen and has not seen the signal yet.
    */
-  readonly isHeld: () => boolean;
+  readonly isHeld: boolean;
 }
 
 /**
@@ -37,23 +37,16 @@ export interface SingletonOptions {
    * delays `app.close()`. It keeps the singleton until that has finished. Default: 5,000.
    */
   readonly stopTimeoutMs?: number | undefined;
-  /**
-   * It outlasts 20 s of a blocked event loop or a network outage, like a cron run. In return, it
-   * moves up to `patienceMs` after its process was killed, instead of a second. Default: false.
-   */
-  readonly patient?: boolean | undefined;
 }
 const OPTIONS: KnownOptions<SingletonOptions> = {
   restartDelayMs: 'positive',
   restartDelayMaxMs: 'positive',
   stopTimeoutMs: 'positive',
-  patient: 'flag',
 };
 export const SINGLETON_DEFAULTS = {
   restartDelayMs: 250,
   restartDelayMaxMs: 30_000,
   stopTimeoutMs: 5_000,
-  patient: false,
 };
 
 /** The state of a singleton in the cluster. */
@@ -71,8 +64,6 @@ export interface SingletonStatus {
 
 /**
  * A function that runs on one replica at a time, from `app.singleton`.
- *
- * Most singletons need no option. Set `patient` if a restart costs more than a pause.
  *
  * @example
  * ```ts
@@ -95,15 +86,24 @@ export class Singleton {
 
   /** @internal Use `app.singleton`. */
   constructor(roles: Roles, name: string, work: SingletonFunction, options: SingletonOptions) {
-    checkFunction(work, `singleton "${name}"`);
-    checkOptions(options, OPTIONS, `singleton "${name}"`);
+    checkWork(work, `singleton "${name}"`);
+    checkOptions(options, OPTIONS, `singleton "${name}"`, REMOVED_PATIENT);
     this.name = name;
     this.#roles = roles;
     this.#role = roles.add({
       ...withDefaults(SINGLETON_DEFAULTS, options),
       name,
-      work: (hold, signal) =>
-        work({ signal, fencingToken: hold.fencingToken, isHeld: () => hold.isHeld }),
+      client: roles.context.patience.forLocks,
+      work(hold, signal) {
+        const context = {
+          signal,
+          fencingToken: hold.fencingToken,
+          get isHeld() {
+            return hold.isHeld;
+          },
+        };
+        return roles.context.holds.inJob(hold, () => work(context));
+      },
     });
   }
 
@@ -118,7 +118,7 @@ export class Singleton {
   }
 
   /** True if this replica has it, and no other can have it at this moment. */
-  isHeld(): boolean {
+  get isHeld(): boolean {
     return this.#role.isHeld;
   }
 

@@ -103,7 +103,9 @@ export class Tenure implements Work {
     if (id === undefined || hold.fencingToken - written.mzxid >= RESTORE_LEAP_MIN) return;
     const note = await retry(client, () => context.crashGate.noteFrom(client, id), signal);
     if (note === undefined && (await placement.isAlive(id, signal))) return;
-    const aliveMs = Math.max(written.mtime, context.wallMs() - 2 * client.sessionTimeoutMs);
+    // A process's first session ends at its pace, by its lease or by its timeout.
+    const unnoticedMs = client === context.client ? client.paceMs : client.sessionTimeoutMs;
+    const aliveMs = Math.max(written.mtime, context.wallMs() - 2 * unnoticedMs);
     await this.#onDeath(note, note?.atMs ?? aliveMs, signal);
   }
 

@@ -2,7 +2,6 @@
  * Ends one wait of each cycle among nested locks. While a process has nested waits that last, it
  * lists them in the ephemeral znode `<root>/candidates/waits/<replica id>`, and reads all such lists.
  */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { CALL_OPTIONS, type CallOptions, onceAborted, realTime } from '@bellwether/basics';
 import { isClientError, nameOf, parentOf } from '@bellwether/client';
 import { checkOptions, ignoreError, isTransient } from '@bellwether/client/internal';
@@ -31,11 +30,6 @@ interface OwnWait extends Omit<NestedWait, 'holds'> {
 export class Deadlocks {
   readonly #context: JobContext;
   readonly #folder: string;
-  /** The holds of `use` whose functions have led to the running code. */
-  readonly #enclosing = new AsyncLocalStorage<{
-    holds: readonly Hold[];
-    job: object | undefined;
-  }>();
   readonly #waits = new Map<string, OwnWait>();
   #count = 0;
   #isCheckDue = false;
@@ -48,19 +42,13 @@ export class Deadlocks {
     this.#folder = `${context.root}/candidates/waits`;
   }
 
-  /** Runs the function of a hold. */
-  within<T>(hold: Hold, work: (hold: Hold) => T): T {
-    const job = this.#context.crashGate.currentWork;
-    return this.#enclosing.run({ holds: [...this.#holds, hold], job }, work, hold);
-  }
-
   /** Runs a wait for a lock, which rejects with DEADLOCK if it is the newest of a cycle. */
   watch(
     { wants, leases }: Pick<NestedWait, 'wants' | 'leases'>,
     options: CallOptions,
     wait: (options: CallOptions) => Promise<Hold>,
   ): Promise<Hold> {
-    const holds = this.#holds;
+    const holds = this.#context.holds.locks;
     if (holds.length === 0) return wait(options);
     checkOptions(options, CALL_OPTIONS);
     const { signal, timeoutMs = Infinity } = options;
@@ -80,13 +68,6 @@ export class Deadlocks {
         this.#waits.delete(id);
         stopListening?.();
       });
-  }
-
-  /** A context outlives its hold, as in a timer, and a job that it has declared inherits it. */
-  get #holds(): readonly Hold[] {
-    const store = this.#enclosing.getStore();
-    if (store === undefined || store.job !== this.#context.crashGate.currentWork) return [];
-    return store.holds.filter((it) => it.isHeld);
   }
 
   #checkLater(): void {

@@ -3,7 +3,7 @@ import { ClientError, isClientError, parentOf } from '@bellwether/client';
 import { CREATE_PARENT, Hold, withDeadline, workWith } from '@bellwether/client/internal';
 import { Lock, type LockOptions, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
-import { checkFunction, checkOptions } from '../arguments.ts';
+import { checkOptions, checkWork, REMOVED_PATIENT } from '../arguments.ts';
 import type { JobContext } from '../context.ts';
 import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
@@ -19,7 +19,8 @@ import { SELF_WAIT_MS, type SelfWaitWatch } from './self-waits.ts';
 export interface AppLock {
   /**
    * Runs `work` while holding it, and always releases it. `work` must stop when the hold's signal
-   * aborts. Rejects with `lost` if the hold was lost before `work` ended. The options limit only
+   * aborts. Rejects with `lost` if the hold was lost before `work` ended, and so do its further
+   * writes to the application's databases, maps, counters and queues. The options limit only
    * the wait. If nested calls without a timeout wait for each other, one rejects with DEADLOCK.
    */
   use<T>(work: (hold: Hold) => Promise<T> | T, options?: AppCallOptions): Promise<T>;
@@ -29,23 +30,11 @@ export interface AppLock {
   tryAcquire(options?: AppCallOptions): Promise<Hold | undefined>;
 }
 
-/** The options of `app.lock` and `app.semaphore`. */
-export interface AppLockOptions {
-  /**
-   * A hold outlasts 20 s of a blocked event loop or a network outage. In return, it passes on up to
-   * `patienceMs` after its process was killed, instead of a second. Default: false.
-   */
-  readonly patient?: boolean | undefined;
-}
-
-/** Returns the context whose client these options ask for. */
-export function lockContextOf(
-  context: JobContext,
-  options: AppLockOptions,
-  source: string,
-): JobContext {
-  checkOptions(options, { patient: 'flag' }, source);
-  return options.patient ? { ...context, client: context.patience.client } : context;
+/** Returns the context whose client holds locks. It refuses any option. */
+export function lockContextOf(context: JobContext, options: unknown, source: string): JobContext {
+  if (typeof options === 'object') checkOptions(options, {}, source, REMOVED_PATIENT);
+  const client = context.patience.forLocks;
+  return client === context.client ? context : { ...context, client };
 }
 
 export function openLock(context: JobContext, activity: Activity, name: string): AppLock {
@@ -118,11 +107,11 @@ class TransientLock implements AppLock {
     work: (hold: Hold) => Promise<T> | T,
     options: AppCallOptions = NO_OPTIONS,
   ): Promise<T> {
-    checkFunction(work, 'use()');
+    checkWork(work, 'use()');
     const end = this.#activity.begin();
     try {
       const hold = await this.#wait(options, this.#acquire);
-      return await workWith(hold, () => this.#activity.deadlocks.within(hold, work));
+      return await workWith(hold, () => this.#context.holds.inLock(hold, work));
     } catch (error) {
       return rethrowPaced(error);
     } finally {
@@ -158,11 +147,9 @@ class TransientLock implements AppLock {
     if (!this.#acquired.has(hold) || this.#activity.isClosed) return;
     const { loss } = hold;
     if (loss === undefined || Hold.isNoticed(hold)) return;
-    const { client, patience } = this.#context;
-    const advice = client === patience.opened ? '' : '. To outlast short outages, set `patient`';
     this.#context.warn?.(
       `${loss.message}. The lock was lost before its release, and nothing watches its signal, ` +
-        `so the work may overlap with the next holder's${advice}`,
+        `so the work may overlap with the next holder's`,
     );
   }
 

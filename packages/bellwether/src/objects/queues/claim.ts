@@ -1,6 +1,7 @@
 import { ClientError } from '@bellwether/client';
 import { LazySignal } from '@bellwether/client/internal';
 import type { Work } from '../crashes/host-process.ts';
+import type { Held } from '../holds.ts';
 import type { Failure, Item } from './fates.ts';
 import type { RetryPolicy } from './options.ts';
 import type { Seat } from './seat.ts';
@@ -37,6 +38,7 @@ export class Claim implements Work {
   #completed: Promise<Recorded> | undefined;
   #isRunning = true;
   #isLost = false;
+  #hasEndedWell = false;
 
   constructor(parts: ClaimParts) {
     this.parts = parts;
@@ -64,6 +66,15 @@ export class Claim implements Work {
     return this.#ended === undefined && this.#isMarked && this.parts.seat.hold.isHeld;
   }
 
+  get validForMs(): number {
+    return this.isHeld ? this.parts.seat.hold.validForMs : 0;
+  }
+
+  /** For a claim that is not held: undefined if it was until its work had ended. */
+  get loss(): ClientError | undefined {
+    return this.#hasEndedWell ? undefined : this.lostError('it is no longer held');
+  }
+
   /** Set from the first call of `end`. */
   get ended(): Promise<Recorded> | undefined {
     return this.#ended;
@@ -88,6 +99,8 @@ export class Claim implements Work {
 
   /** Only the first ending counts. Never rejects. */
   end(ending: Ending): Promise<Recorded> {
+    const isCut = typeof ending !== 'string' && ['lost', 'stopped'].includes(ending.reason);
+    this.#hasEndedWell ||= !isCut && this.isHeld;
     this.#ended ??= this.parts.record(this, ending);
     return this.#ended;
   }
@@ -102,5 +115,28 @@ export class Claim implements Work {
   lostError(why: string, details: { readonly indeterminate?: boolean } = {}): ClientError {
     const { path } = this.parts;
     return new ClientError('lost', { ...details, path, message: `${path}: ${why}` });
+  }
+}
+
+/** Asks the run's own `isHeld`, so that work whose write was refused does not count as finished. */
+export class HeededClaim implements Held {
+  readonly #claim: Claim;
+  readonly #run: { readonly isHeld: boolean };
+
+  constructor(claim: Claim, run: { readonly isHeld: boolean }) {
+    this.#claim = claim;
+    this.#run = run;
+  }
+
+  get isHeld(): boolean {
+    return this.#run.isHeld;
+  }
+
+  get validForMs(): number {
+    return this.#claim.validForMs;
+  }
+
+  get loss(): Error | undefined {
+    return this.#claim.loss;
   }
 }

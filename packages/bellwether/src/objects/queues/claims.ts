@@ -191,7 +191,7 @@ export class Claims {
     const last = priorityOfRank(watch.index?.waiting.lastRank ?? 0);
     const fate = typeof ending === 'string' ? undefined : fateOf(scope, item, ending, policy, last);
     const entry = { op: 'delete', path: `entries/${item.name}`, isOptional: !fate } as const;
-    const move = fate ? [fate.step] : retireKey(scope, item.facts.key);
+    const move = fate ? [fate.step] : retireKey(scope, item.facts);
     // In this order, no watcher sees a run without its marker, or an item in no folder.
     const steps: Step[] = [
       { op: 'delete', path: `runs/${item.name}`, isOptional: true },

@@ -262,7 +262,9 @@ export class Consumer {
     if (names.length > 0) return this.#occupy(demand, () => claim(this.#fitting(names)));
     this.#wakeAt(Math.min(againMs, this.#suspects.againMs(index)));
     const isComing =
-      index.crashed.size > 0 || index.delayed.firstRank <= this.#scope.context.wallMs();
+      index.crashed.size > 0 ||
+      index.keys.replacements().length > 0 ||
+      index.delayed.firstRank <= this.#scope.context.wallMs();
     if (!isComing) demand.onEmpty?.();
   }
 

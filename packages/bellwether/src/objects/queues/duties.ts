@@ -2,7 +2,8 @@
 import { realTime } from '@bellwether/basics';
 import { isClientError } from '@bellwether/client';
 import { decodeName, decodeRecord } from '../app-znodes.ts';
-import { factsOf, keyOfDone, timeOf } from './layout.ts';
+import type { Place, Replacement } from './key-lines.ts';
+import { factsOf, keyOfDone, timedName, timeOf } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import { type Change, isConflict, type Step } from './queue-store.ts';
 import { append, discard, forgetKey, keyPath, unlessTaken } from './steps.ts';
@@ -36,6 +37,38 @@ export function promotion({ context, store }: QueueScope): Duty {
         return [{ steps: [entry, { op: 'delete', path: `delayed/${name}` }] }];
       });
       return store.applyOrThrow(changes);
+    },
+  };
+}
+
+/** Deletes the items that a later one replaces, and begins the delay of that one. */
+export function replacement(scope: QueueScope): Duty {
+  const { store } = scope;
+  let due: readonly Replacement[] = [];
+  const drop = ({ folder, name }: Place): Change => {
+    const steps: Step[] = [
+      ...retireKey(scope, factsOf(name)),
+      { op: 'delete', path: `${folder}/${name}` },
+    ];
+    return { steps: folder === 'entries' ? unlessTaken(name, steps) : steps };
+  };
+  return {
+    due: ({ keys }) => (due = keys.replacements().slice(0, movesAtOnceMax)).map((it) => it.name),
+    async perform() {
+      const drops = due.flatMap(({ earlier }) => earlier).slice(0, batchItemsMax);
+      const names = due.filter(({ earlier }) => earlier.length === 0).map((it) => it.name);
+      const znodes = await store.read(names.map((name) => `entries/${name}`));
+      const delays = znodes.flatMap((znode, at): Change[] => {
+        if (znode === undefined) return [];
+        const { name, facts, data } = itemOf(names[at]!, znode);
+        const path = `delayed/${timedName(facts.putMs + facts.waitMs!, facts)}`;
+        const move: Step[] = [
+          { op: 'create', path, data },
+          { op: 'delete', path: `entries/${name}` },
+        ];
+        return [{ steps: unlessTaken(name, move) }];
+      });
+      return store.applyOrThrow([...drops.map(drop), ...delays]);
     },
   };
 }
@@ -146,7 +179,7 @@ export async function retireOrphanedKeys(
   if (currentIndex() !== index) return;
   const inUse = known();
   const retire = (key: string): Change => ({
-    steps: [{ op: 'check', path: keyPath(key) }, ...retireKey(scope, key)],
+    steps: [{ op: 'check', path: keyPath(key) }, ...retireKey(scope, { key })],
   });
   await store.applyOrThrow(keys.filter((key) => !inUse.has(key)).map(retire));
 }

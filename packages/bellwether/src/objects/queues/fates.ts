@@ -61,9 +61,15 @@ export interface Fate {
 }
 
 /** What remains of a done item: its key, for a while. */
-export function retireKey({ context, settings }: QueueScope, key: string | undefined): Step[] {
-  if (key === undefined || settings.keepKeysMs <= 0) return forgetKey(key);
-  return [{ op: 'create', path: `done/${doneName(context.wallMs() + settings.keepKeysMs, key)}` }];
+export function retireKey(
+  { context, settings }: QueueScope,
+  { key, replaces }: Pick<ItemFacts, 'key' | 'replaces'>,
+): Step[] {
+  if (key === undefined || replaces !== undefined) return [];
+  if (settings.keepKeysMs <= 0) return forgetKey(key);
+  const path = `done/${doneName(context.wallMs() + settings.keepKeysMs, key)}`;
+  // Two items with one key may end in the same millisecond.
+  return [{ op: 'create', path, isOptional: true }];
 }
 
 /** @param lastPriority that of the last waiting item */

@@ -16,7 +16,7 @@ import { OUTBOXES } from '../layout.ts';
 import { settlesWithin } from '../within.ts';
 import { ITEM_FOLDERS } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
-import type { QueueItemOptions } from './options.ts';
+import { type QueueItemOptions, uniqueKeyOf } from './options.ts';
 import { type Producer, queueFull } from './producer.ts';
 import { isConflict, type Step } from './queue-store.ts';
 import type { QueueScope } from './scope.ts';
@@ -74,9 +74,10 @@ export class Inlet implements QueueInlet {
     rows: readonly OutboxRow[],
   ): Promise<boolean> {
     const { store } = this.#scope;
-    await this.#producer.open();
+    const allOptions = rows.map((row) => JSON.parse(row.options) as QueueItemOptions);
+    await this.#producer.open(allOptions);
     if (last === undefined) await store.client.ensurePath(store.pathOf(OUTBOXES));
-    const items = await this.#stepsOfFitting(rows);
+    const items = await this.#stepsOfFitting(rows, allOptions);
     const steps: Step[] = [
       last === undefined
         ? { op: 'create', path: folderOf(database) }
@@ -94,25 +95,28 @@ export class Inlet implements QueueInlet {
   }
 
   /** The steps of each of the first rows that fit the queue and one request. A duplicate has none. */
-  async #stepsOfFitting(rows: readonly OutboxRow[]): Promise<Step[][]> {
+  async #stepsOfFitting(
+    rows: readonly OutboxRow[],
+    allOptions: readonly QueueItemOptions[],
+  ): Promise<Step[][]> {
     const { store, settings } = this.#scope;
-    const allOptions = rows.map((row) => JSON.parse(row.options) as QueueItemOptions);
     const [known, size] = await Promise.all([
-      this.#knownKeys(allOptions.flatMap(({ key }) => key ?? [])),
+      this.#knownKeys(allOptions.flatMap((it) => uniqueKeyOf(it) ?? [])),
       store.count(ITEM_FOLDERS),
     ]);
     const fitting: Step[][] = [];
     let [added, bytes] = [0, 0];
     for (const [at, { value, putMs }] of rows.entries()) {
       const options = allOptions[at]!;
-      const isNew = options.key === undefined || !known.has(options.key);
+      const key = uniqueKeyOf(options);
+      const isNew = key === undefined || !known.has(key);
       if (isNew && size + ++added > settings.itemsMax) break;
       const steps = isNew
         ? this.#producer.stepsOf({ data: Buffer.from(value), options }, putMs)
         : [];
       bytes += store.bytesOf(steps);
       if (at > 0 && bytes > QUEUE_LIMITS.batchBytesMax) break;
-      if (options.key !== undefined) known.add(options.key);
+      if (key !== undefined) known.add(key);
       fitting.push(steps);
     }
     if (fitting.length === 0) throw queueFull(this.#scope, 1, size);

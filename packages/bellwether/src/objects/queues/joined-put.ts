@@ -28,7 +28,7 @@ interface AnyTransaction {
 }
 
 /** Throws at once where it can, because only that rolls a synchronous transaction back. */
-export function sendPut(transaction: unknown, put: JoinedPut, source: string): Promise<void> {
+export function sendPut(transaction: unknown, put: JoinedPut, source: string): Promise<undefined> {
   const refusal = (found: string, cause?: unknown): ClusterError =>
     new ClusterError(
       'BAD_OPTIONS',
@@ -38,7 +38,7 @@ export function sendPut(transaction: unknown, put: JoinedPut, source: string): P
     );
   const send = senderOf(Object(transaction) as AnyTransaction);
   if (send === undefined) throw refusal(kindOf(transaction));
-  if (put.items.length === 0) return Promise.resolve();
+  if (put.items.length === 0) return Promise.resolve(undefined);
   return Promise.resolve(send(JSON.stringify(put))).then(
     () => undefined,
     (error: unknown) => {

@@ -64,7 +64,7 @@ export class LateEnds {
     const [folder, name] = place;
     const steps: Step[] = [
       { op: 'delete', path: `runs/${name}`, isOptional: true },
-      ...retireKey(this.#scope, item.facts.key),
+      ...retireKey(this.#scope, item.facts),
       { op: 'delete', path: `${folder}/${name}` },
     ];
     const change = { steps: folder === 'entries' ? unlessTaken(name, steps) : steps };

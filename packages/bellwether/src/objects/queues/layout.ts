@@ -38,6 +38,8 @@ export type ItemFolder = (typeof ITEM_FOLDERS)[number];
 
 /** A child that exists while the queue is paused. */
 export const PAUSED = 'paused';
+/** A child that exists once an item was put with `replace`. Such an item has no znode in `keys`. */
+export const REPLACING = 'replacing';
 /** A child that holds `QueueTotals`. */
 export const TOTALS = 'totals';
 
@@ -50,6 +52,8 @@ export interface ItemFacts {
   /** Absent only in a put without a delay, whose sequence number becomes its id. */
   readonly id?: string | undefined;
   readonly key?: string | undefined;
+  /** 1 if it takes the place of the earlier items with its key. */
+  readonly replaces?: number | undefined;
   /** The put's own limit of attempts. */
   readonly attemptsMax?: number | undefined;
   /** The runs that have ended, and those of them that do not count against the limit. */
@@ -60,7 +64,7 @@ export interface ItemFacts {
   readonly crashes?: number | undefined;
   /** The time of the put. Present once the item has moved; until then it is the znode's ctime. */
   readonly putMs?: number | undefined;
-  /** In `delayed`: the length of the delay or back-off. */
+  /** In `delayed`: the length of the delay or back-off. In `entries`: a delay that is yet to begin. */
   readonly waitMs?: number | undefined;
   /** After a crash: when its process was last alive, and when the crash was noticed. */
   readonly startedMs?: number | undefined;
@@ -69,6 +73,7 @@ export interface ItemFacts {
 
 const TEXTS = { i: 'id', k: 'key' } as const;
 const NUMBERS = {
+  r: 'replaces',
   m: 'attemptsMax',
   a: 'attempts',
   e: 'excused',
@@ -143,6 +148,17 @@ export function factsOf(name: string): ItemFacts & { readonly id: string } {
   const facts = { priority: Number(priority ?? PRIORITY_MAX), id };
   return tag === undefined ? facts : Object.assign(facts, readTag(tag));
 }
+
+const KEY = /^(?:entry|\d{15})-\d{3}-(?:i[^.]*\.)?k([^.]*)/;
+
+/** The encoded key in an item's name. It is several times faster than `factsOf`. */
+export function keyTextOf(name: string): string | undefined {
+  const isEntry = name.startsWith('e');
+  return KEY.exec(isEntry ? name.slice(0, -SEQUENCE_DIGITS - 1) : name)?.[1];
+}
+
+/** True for an entry that is still as `put` has added it. */
+export const isNewEntry = (name: string): boolean => !/^entry-\d{3}-i/.test(name);
 
 /** Orders entries by priority, then by arrival. Names of other programs come last. */
 export function rankOfEntry(name: string): number {

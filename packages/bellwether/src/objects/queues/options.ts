@@ -48,12 +48,26 @@ export interface QueueItemOptions {
   readonly priority?: number | undefined;
   /** The item starts no sooner than this. Default: 0. */
   readonly delayMs?: number | undefined;
-  /** Up to 256 characters. The put has no effect if the queue knows this key. */
+  /**
+   * Up to 256 characters. Items with one key never run at the same time. Without `replace`, the put
+   * has no effect if the queue knows this key.
+   */
   readonly key?: string | undefined;
+  /**
+   * Always adds the item, in place of any with its `key` that waits. If one runs, this one starts
+   * after it. Default: false.
+   */
+  readonly replace?: boolean | undefined;
   /** Replaces the worker's `attempts` for this item. */
   readonly attempts?: number | undefined;
 }
-const ITEM_OPTIONS = { priority: true, delayMs: 'time', key: true, attempts: true } as const;
+const ITEM_OPTIONS = {
+  priority: true,
+  delayMs: 'time',
+  key: true,
+  replace: 'flag',
+  attempts: true,
+} as const;
 
 /** The options of `put`. Its `timeoutMs` limits the call, not the item's run. */
 export interface QueuePutOptions extends QueueItemOptions, PutOptions, AppCallOptions {}
@@ -65,6 +79,10 @@ export interface NewQueueItem<T> extends QueueItemOptions {
 }
 export const NEW_ITEM: KnownOptions<NewQueueItem<unknown>> = { value: true, ...ITEM_OPTIONS };
 
+/** The key that makes a put a duplicate if the queue knows it. */
+export const uniqueKeyOf = ({ key, replace }: QueueItemOptions): string | undefined =>
+  replace ? undefined : key;
+
 export function checkItemOptions(options: QueueItemOptions, source: string): void {
   const { priority = PRIORITY_DEFAULT, delayMs = 0, key, attempts } = options;
   if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX) {
@@ -73,6 +91,9 @@ export function checkItemOptions(options: QueueItemOptions, source: string): voi
   }
   if (delayMs > QUEUE_LIMITS.delayMsMax) {
     throw new ClusterError('BAD_OPTIONS', `${source}: delayMs is ${delayMs}, over 100 years`);
+  }
+  if (options.replace && key === undefined) {
+    throw new ClusterError('BAD_OPTIONS', `${source}: replace needs a key`);
   }
   if (key !== undefined) checkKey(key, source);
   checkCount(source, 'attempts', attempts);

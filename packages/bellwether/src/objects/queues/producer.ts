@@ -1,13 +1,13 @@
 import { onceAborted, realTime } from '@bellwether/basics';
 import { ClientError, isClientError } from '@bellwether/client';
 import { ClusterError } from '@bellwether/cluster';
-import { ITEM_FOLDERS, PRIORITY_DEFAULT, timedName } from './layout.ts';
+import { ITEM_FOLDERS, PRIORITY_DEFAULT, REPLACING, timedName } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import type { Change, Outcome, Step } from './queue-store.ts';
 import { append, keyPath } from './steps.ts';
 import { inAnySession } from '../data/calls.ts';
 import { messageOf } from '../json.ts';
-import type { QueueItemOptions } from './options.ts';
+import { type QueueItemOptions, uniqueKeyOf } from './options.ts';
 import type { QueueScope } from './scope.ts';
 
 /** This close to `itemsMax`, the queue is counted before every write. */
@@ -49,6 +49,8 @@ export class Producer {
   #allowance = { items: 0, untilMs: 0, itemsMax: 0 };
   /** The session in which the folders were last seen. A restore may remove them. */
   #openedIn: number | undefined;
+  /** Likewise for `REPLACING`. */
+  #markedIn: number | undefined;
   #isWriting = false;
   #latest: Promise<unknown> = Promise.resolve();
 
@@ -83,9 +85,10 @@ export class Producer {
   ): void {
     let [isSent, isSettled] = [false, false];
     let abandoned: Error | undefined;
+    const { fence } = this.#scope.context.holds;
     const veto = (): Outcome => {
       isSent = true;
-      return abandoned;
+      return abandoned ?? fence?.refusal;
     };
     const settle: Put['settle'] = (result) => {
       if (isSettled) return;
@@ -104,12 +107,15 @@ export class Producer {
     this.#queued.add(put);
   }
 
-  /** Makes sure that the queue's folders exist. */
-  async open(): Promise<void> {
+  /** Makes sure that the queue's znodes exist, as far as these items need them. */
+  async open(options: readonly QueueItemOptions[]): Promise<void> {
     const { store } = this.#scope;
     const { sessionNumber } = store.client;
     if (this.#openedIn !== sessionNumber) await store.open();
     this.#openedIn = sessionNumber;
+    if (this.#markedIn === sessionNumber || !options.some(({ replace }) => replace)) return;
+    await store.applyOrThrow([{ steps: [{ op: 'create', path: REPLACING }] }]);
+    this.#markedIn = sessionNumber;
   }
 
   /** @param putMs the start of the item's delay. Default: the present */
@@ -117,6 +123,10 @@ export class Producer {
     const { priority = PRIORITY_DEFAULT, delayMs = 0, key, attempts: attemptsMax } = options;
     const { replica, wallMs } = this.#scope.context;
     const facts = { priority, key, attemptsMax };
+    // Its sequence number orders it, so a consumer begins its delay.
+    const waitMs = delayMs > 0 ? Math.ceil(delayMs) : undefined;
+    if (options.replace)
+      return [append({ ...facts, replaces: 1, waitMs, putMs: waitMs && putMs }, data)];
     const withKey = (step: Step, hint?: Buffer): Step[] =>
       key === undefined ? [step] : [step, { op: 'create', path: keyPath(key), data: hint }];
     if (delayMs <= 0) return withKey(append(facts, data));
@@ -125,7 +135,7 @@ export class Producer {
     const name = timedName((putMs ?? wallMs()) + delayMs, {
       ...facts,
       id,
-      waitMs: Math.ceil(delayMs),
+      waitMs,
     });
     return withKey({ op: 'create', path: `delayed/${name}`, data }, Buffer.from(name));
   }
@@ -167,7 +177,7 @@ export class Producer {
   /** Rejects the puts for which the queue has no room, and returns the others. */
   async #admit(puts: readonly Put[]): Promise<readonly Put[]> {
     const { store, settings } = this.#scope;
-    await this.open();
+    await this.open(puts.flatMap(({ items }) => items.map(({ options }) => options)));
     const { itemsMax } = settings;
     const count = puts.reduce((sum, { items }) => sum + items.length, 0);
     const allowance = this.#allowance;
@@ -198,10 +208,10 @@ export class Producer {
 
   /** Those whose keys the queue does not know. */
   async #newChangesOf({ items, changes }: Put): Promise<Put['changes']> {
-    const keys = items.flatMap(({ options }) => options.key ?? []);
+    const keys = items.flatMap(({ options }) => uniqueKeyOf(options) ?? []);
     const znodes = await this.#scope.store.read(keys.map(keyPath));
     const known = new Set<unknown>(keys.filter((_, at) => znodes[at] !== undefined));
-    return changes.filter((_, at) => !known.has(items[at]!.options.key));
+    return changes.filter((_, at) => !known.has(uniqueKeyOf(items[at]!.options)));
   }
 
   /** Rejects the puts of which the memory quota might admit only a part. */

@@ -1,8 +1,16 @@
 import type { Client } from '@bellwether/client';
 import { encodeName } from '../app-znodes.ts';
-import type { Receipts } from '../data/receipts.ts';
+import type { AppContext } from '../context.ts';
 import { byCodeUnits, FirstItems } from '../../common/first-items.ts';
-import { decodeFailed, factsOf, type ItemFolder, PAUSED, timeOf } from './layout.ts';
+import {
+  decodeFailed,
+  factsOf,
+  type ItemFolder,
+  keyTextOf,
+  PAUSED,
+  REPLACING,
+  timeOf,
+} from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import { failureOf, type QueueFailure, type QueueStatus, StatusReader } from './queue-status.ts';
 import { type Change, chunksOf, QueueStore } from './queue-store.ts';
@@ -29,14 +37,23 @@ export type FailedSelection = readonly string[] | 'all';
 
 /** In the order in which items move, so that a search misses none. */
 const WAITING_FOLDERS = ['delayed', 'suspects', 'entries'] as const;
+/** An item with `replace` and a delay moves the other way first. */
+const REPLACING_FOLDERS = ['entries', ...WAITING_FOLDERS] as const;
 
 /** Inspects and repairs a queue, for the application, the dashboard and the metrics alike. */
 export class QueueAdmin {
   readonly #store: QueueStore;
   readonly #status: StatusReader;
+  readonly #holds: AppContext['holds'] | undefined;
 
-  constructor(client: Client, path: string, wallMs: () => number, receipts?: Receipts) {
-    this.#store = new QueueStore(client, path, receipts);
+  constructor(
+    client: Client,
+    path: string,
+    wallMs: () => number,
+    app?: Pick<AppContext, 'receipts' | 'holds'>,
+  ) {
+    this.#store = new QueueStore(client, path, app?.receipts);
+    this.#holds = app?.holds;
     this.#status = new StatusReader(this.#store, wallMs);
   }
 
@@ -73,20 +90,23 @@ export class QueueAdmin {
     return this.#discard('failed', await this.#select(selection));
   }
 
-  /** Removes the item with this key, unless it runs, is done or has failed. */
+  /** Removes the items with this key, except one that runs, is done or has failed. */
   async cancel(key: string): Promise<boolean> {
-    const [record] = await this.#store.readLatest([keyPath(key)]);
-    if (record === undefined) return false;
+    const [record, replacing] = await this.#store.readLatest([keyPath(key), REPLACING]);
+    if (record === undefined && replacing === undefined) return false;
     // The key of a delayed put names its item, which saves the search.
-    const hint = record.data.toString();
+    const hint = replacing ? '' : record!.data.toString();
     if (hint !== '' && (await this.#discard('delayed', [hint])) > 0) return true;
     const text = encodeName(key);
-    for (const folder of WAITING_FOLDERS) {
+    let count = 0;
+    for (const folder of replacing ? REPLACING_FOLDERS : WAITING_FOLDERS) {
       const names = await this.#store.list(folder);
-      const found = names.filter((name) => name.includes(text) && factsOf(name).key === key);
-      if ((await this.#discard(folder, found)) > 0) return true;
+      count += await this.#discard(
+        folder,
+        names.filter((name) => keyTextOf(name) === text),
+      );
     }
-    return false;
+    return count > 0;
   }
 
   async forgetKey(key: string): Promise<boolean> {
@@ -97,7 +117,7 @@ export class QueueAdmin {
   async clear(): Promise<number> {
     await this.#store.sync();
     let count = 0;
-    for (const folder of WAITING_FOLDERS) {
+    for (const folder of REPLACING_FOLDERS) {
       count += await this.#discard(folder, await this.#store.list(folder));
     }
     return count;
@@ -129,13 +149,15 @@ export class QueueAdmin {
   }
 
   async #apply(changes: readonly Change[]): Promise<number> {
-    return (await this.#store.applyOrThrow(changes)).filter(Boolean).length;
+    const fence = this.#holds?.fence;
+    const fenced = changes.map(({ steps }) => ({ steps, veto: () => fence?.refusal }));
+    return (await this.#store.applyOrThrow(fenced)).filter(Boolean).length;
   }
 }
 
 function retry(name: string, data: Buffer): Change {
-  const { priority, id, key, attemptsMax, putMs } = factsOf(name);
-  const facts = { priority, id, key, attemptsMax, putMs };
+  const { priority, id, key, replaces, attemptsMax, putMs } = factsOf(name);
+  const facts = { priority, id, key, replaces, attemptsMax, putMs };
   return {
     steps: [append(facts, decodeFailed(data).value), { op: 'delete', path: `failed/${name}` }],
   };

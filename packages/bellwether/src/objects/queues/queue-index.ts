@@ -1,5 +1,6 @@
 import { PAUSED, plainEntryName, rankOfEntry, timeOf } from './layout.ts';
 import { Delays } from './delays.ts';
+import { KeyLines } from './key-lines.ts';
 import { OrderedNames } from './ordered-names.ts';
 
 /** `''` stands for the queue's own children. */
@@ -31,10 +32,14 @@ export class QueueIndex {
   readonly suspects = new OrderedNames(timeOf);
   readonly failed = new OrderedNames(timeOf);
   readonly done = new OrderedNames(timeOf);
+  readonly keys = new KeyLines(this.started);
   isPaused = false;
 
   /** Repeating a change has no effect. */
   update(folder: string, name: string, change: 'add' | 'delete'): void {
+    if (folder === 'entries' || folder === 'delayed' || folder === 'suspects') {
+      this.keys.update(folder, name, change);
+    }
     switch (folder) {
       case 'entries':
         return void (this.#isMarked(name) ? this.started : this.waiting)[change](name);
@@ -65,5 +70,6 @@ export class QueueIndex {
     if (wasMarked === this.#isMarked(name)) return;
     const [from, to] = wasMarked ? [this.started, this.waiting] : [this.waiting, this.started];
     if (from.delete(name)) to.add(name);
+    this.keys.onStartedChanged();
   }
 }

@@ -20,7 +20,7 @@ export interface Step {
   readonly path: string;
   readonly data?: Uint8Array | undefined;
   readonly options?: ZnodeOptions | undefined;
-  /** The change goes ahead without this step if its znode is missing. */
+  /** The change goes ahead without this step if its znode is missing, or exists for a `create`. */
   readonly isOptional?: boolean;
 }
 
@@ -243,8 +243,10 @@ export class QueueStore {
 
   async #applyAlone(change: Change): Promise<Outcome> {
     const outcome = change.veto?.() ?? (await this.commit(change.steps, change.veto));
-    if (!(outcome instanceof TransactionError) || outcome.code !== 'noNode') return outcome;
-    if (change.steps[outcome.failedIndex]?.isOptional !== true) return outcome;
+    if (!(outcome instanceof TransactionError)) return outcome;
+    const step = change.steps[outcome.failedIndex];
+    const harmless = step?.op === 'create' ? 'nodeExists' : 'noNode';
+    if (step?.isOptional !== true || outcome.code !== harmless) return outcome;
     return this.#applyAlone({ ...change, steps: change.steps.toSpliced(outcome.failedIndex, 1) });
   }
 }

@@ -10,7 +10,7 @@ import { QUEUE_LIMITS } from './limits.ts';
 import { type FailedQueueItem, type FailedSelection, QueueAdmin } from './queue-admin.ts';
 import type { QueueStatus } from './queue-status.ts';
 import { decodeName } from '../app-znodes.ts';
-import { checkFunction, checkOptions } from '../arguments.ts';
+import { checkWork, checkOptions } from '../arguments.ts';
 import { call, inAnySession } from '../data/calls.ts';
 import { encodeWhole } from '../json.ts';
 import type { Activity } from '../locks/activity.ts';
@@ -72,7 +72,7 @@ export interface QueueOwner {
  * ```ts
  * import { joinCluster } from 'bellwether';
  *
- * const app = await joinCluster();
+ * const app = await joinCluster({ dataDir: 'data' });
  * const mail = app.queue('mail');
  * mail.work(({ value }) => console.log('sending', value), { concurrency: 10, attempts: 13 });
  * await mail.put({ to: 'ada@example.com' }, { key: 'welcome:ada' }); // once for this key
@@ -95,13 +95,8 @@ export class AppQueue<T = unknown> {
     this.#owner = owner;
     this.#producer = new Producer(scope);
     this.inlet = new Inlet(scope, this.#producer);
-    const { client, wallMs, receipts } = scope.context;
-    this.#admin = new QueueAdmin(client, scope.store.path, wallMs, receipts);
-  }
-
-  /** @internal */
-  get isConsuming(): boolean {
-    return this.#consumer?.isClosed === false;
+    const { client, wallMs } = scope.context;
+    this.#admin = new QueueAdmin(client, scope.store.path, wallMs, scope.context);
   }
 
   /** @internal */
@@ -118,10 +113,11 @@ export class AppQueue<T = unknown> {
    * Adds a value of up to 1 MB as JSON. Items start by priority, then in order of arrival. A
    * value whose contents JSON drops, such as a Set or an Error, is refused.
    *
-   * With a `key` that the queue knows, it resolves and adds nothing. `putMany` counts such items.
+   * Resolves with true, or with false if the queue knows the `key`, and it has added nothing.
    *
    * In the callback of a transaction, or with `transaction`, the item is added when that commits,
-   * and waits in the database while the queue is full. Invalid arguments then throw at once,
+   * and waits in the database while the queue is full. The result is then undefined, because the
+   * key is compared only after the commit. Invalid arguments then throw at once,
    * which rolls a synchronous function back.
    *
    * @throws ClusterError QUEUE_FULL, PROPOSAL_TOO_LARGE or BAD_OPTIONS; the client's errors
@@ -129,7 +125,7 @@ export class AppQueue<T = unknown> {
   put(
     value: T,
     options: QueuePutOptions & Given<QueueTransactionOptions> = NO_OPTIONS,
-  ): Promise<void> {
+  ): Promise<boolean | undefined> {
     const transaction = this.#transactionOf(options);
     if (transaction === undefined) return this.#putOne(value, options);
     checkRequest(options, JOINED_PUT_OPTIONS);
@@ -142,12 +138,12 @@ export class AppQueue<T = unknown> {
    * Adds up to 100,000 items, in order. If one is invalid, or they would exceed `itemsMax` or the
    * memory quota, it adds none. If it fails midway, as when another writer takes the room, it
    * rejects with a `PartialPutError`. After an `indeterminate` error, keys make a repetition safe.
-   * In the callback of a transaction, it joins that, and counts all items as added.
+   * In the callback of a transaction, it joins that, and its items count as `pending`.
    */
   putMany(
     items: readonly NewQueueItem<T>[],
     options?: AppCallOptions,
-  ): Promise<{ readonly added: number; readonly duplicates: number }>;
+  ): Promise<{ readonly added: number; readonly duplicates: number; readonly pending?: number }>;
   putMany(
     items: readonly NewQueueItem<T>[],
     options: JoinedCallOptions = NO_OPTIONS,
@@ -157,7 +153,7 @@ export class AppQueue<T = unknown> {
     const joined = this.#join(this.#encodeAll(items, options), transaction);
     return options.transaction
       ? joined
-      : joined.then(() => ({ added: items.length, duplicates: 0 }));
+      : joined.then(() => ({ added: 0, duplicates: 0, pending: items.length }));
   }
 
   /**
@@ -167,7 +163,7 @@ export class AppQueue<T = unknown> {
   work(work: QueueFunction<T>, options: QueueWorkOptions = NO_OPTIONS): QueueWorker {
     const scope = this.#scope;
     const { workers, isClosing } = this.#owner;
-    checkFunction(work, scope.source);
+    checkWork(work, scope.source);
     const settings = workSettingsOf(options, scope.context, scope.source);
     if (isClosing) throw new ClusterError('STOPPED', `${scope.source}: the app is closed`);
     for (const [earlier, standing] of this.#workers)
@@ -197,7 +193,7 @@ export class AppQueue<T = unknown> {
     work: (item: AppQueueItem<T>) => Promise<Result> | Result,
     options: CallOptions = NO_OPTIONS,
   ): Promise<Result> {
-    checkFunction(work, this.#scope.source);
+    checkWork(work, this.#scope.source);
     const item = (await this.#take('waits', options))!;
     return this.#owner.activity.track(item.use(this.#scope.context, work));
   }
@@ -266,8 +262,8 @@ export class AppQueue<T = unknown> {
   }
 
   /**
-   * Deletes the item with this key, and the key. False if it runs, is done or has failed. Unless
-   * the item still has its first delay, this lists the whole queue.
+   * Deletes the item with this key, and the key. False if it runs, is done or has failed. This lists
+   * the whole queue, unless the item still has its first delay and no put has used `replace`.
    */
   async cancel(key: string, options: AppCallOptions = NO_OPTIONS): Promise<boolean> {
     checkKey(key, this.#scope.source);
@@ -316,9 +312,9 @@ export class AppQueue<T = unknown> {
     });
   }
 
-  async #putOne(value: T, options: QueuePutOptions): Promise<void> {
+  async #putOne(value: T, options: QueuePutOptions): Promise<boolean> {
     checkRequest(options, JOINED_PUT_OPTIONS);
-    await this.#put([this.#encode(value, options, this.#scope.source)], options);
+    return (await this.#put([this.#encode(value, options, this.#scope.source)], options)) > 0;
   }
 
   async #putAll(items: readonly NewQueueItem<T>[], options: AppCallOptions) {
@@ -338,13 +334,15 @@ export class AppQueue<T = unknown> {
     return given.transaction;
   }
 
-  #join(encoded: readonly EncodedItem[], transaction: unknown): Promise<void> {
+  #join(encoded: readonly EncodedItem[], transaction: unknown): Promise<undefined> {
     const { context, store, source } = this.#scope;
     const putMs = Math.ceil(context.wallMs());
-    const items = encoded.map(({ data, options: { priority, delayMs, key, attempts } }) => {
-      const options = JSON.stringify({ priority, delayMs, key, attempts });
-      return { putMs, options, value: data.toString() };
-    });
+    const items = encoded.map(
+      ({ data, options: { priority, delayMs, key, replace, attempts } }) => {
+        const options = JSON.stringify({ priority, delayMs, key, replace, attempts });
+        return { putMs, options, value: data.toString() };
+      },
+    );
     const queue = decodeName(store.path.slice(store.path.lastIndexOf('/') + 1));
     return sendPut(transaction, { caller: context.replica.id, queue, items }, source);
   }
@@ -371,8 +369,8 @@ export class AppQueue<T = unknown> {
   }
 
   #consume(): Consumer {
-    if (!this.isConsuming) this.#consumer = new Consumer(this.#scope);
-    return this.#consumer!;
+    if (this.#consumer?.isClosed !== false) this.#consumer = new Consumer(this.#scope);
+    return this.#consumer;
   }
 
   async #take(

@@ -43,10 +43,6 @@ export class Queues implements QueueOwner {
     return this.#isClosing;
   }
 
-  get isAnyConsuming(): boolean {
-    return [...this.#open.values()].some(({ queue }) => queue.isConsuming);
-  }
-
   get<T>(name: string, options?: AppQueueOptions): AppQueue<T> {
     const { queue, settings } = this.#open.get(name) ?? this.#add(name);
     if (options !== undefined) {

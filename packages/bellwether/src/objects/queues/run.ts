@@ -2,7 +2,8 @@ import { clearTimer, setTimer, type Timer } from '@bellwether/basics';
 import { ClusterError } from '@bellwether/cluster';
 import { Heed } from '../heed.ts';
 import { QUEUE_LIMITS } from './limits.ts';
-import type { Claim } from './claim.ts';
+import type { Holds } from '../holds.ts';
+import { type Claim, HeededClaim } from './claim.ts';
 import { attemptsUsed, type Failure } from './fates.ts';
 import type { WorkSettings } from './options.ts';
 
@@ -29,8 +30,8 @@ export interface QueueRun<T = unknown> {
   readonly signal: AbortSignal;
   /** Higher than that of every earlier run of this item. */
   readonly fencingToken: number;
-  /** True if no other worker can have the item at this moment. It reads the clock. */
-  readonly isHeld: () => boolean;
+  /** True if no other worker can have the item at this moment. Each access reads the clock. */
+  readonly isHeld: boolean;
 }
 
 /**
@@ -75,11 +76,12 @@ export class Run {
     claim.onLoss = (error) => this.interrupt('lost', error);
   }
 
-  async perform(work: QueueFunction<never>): Promise<void> {
+  async perform(work: QueueFunction<never>, holds: Holds): Promise<void> {
     const claim = this.#claim;
     const heed = new Heed();
     try {
-      await work(contextOf(claim, this.#settings, heed));
+      const context = contextOf(claim, this.#settings, heed);
+      await holds.inJob(new HeededClaim(claim, context), () => work(context));
     } catch (error) {
       return this.#end(this.#interruption ?? this.#failureOf(error));
     }
@@ -147,7 +149,7 @@ function contextOf(claim: Claim, settings: WorkSettings, heed: Heed): QueueRun<n
     attempt: attempts + 1,
     isLastAttempt: attemptsUsed(item.facts) + 1 >= attemptsMax,
     fencingToken,
-    isHeld() {
+    get isHeld() {
       if (heed.isHeld(claim.isHeld)) return true;
       claim.lose('the session may have expired');
       return false;

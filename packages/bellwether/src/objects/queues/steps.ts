@@ -25,8 +25,9 @@ export function unlessTaken(name: string, steps: readonly Step[]): Step[] {
 
 /** Deletes an item that does not run, and its key. */
 export function discard(folder: ItemFolder, name: string): Step[] {
+  const { key, replaces } = factsOf(name);
   const steps: Step[] = [
-    ...forgetKey(factsOf(name).key),
+    ...forgetKey(replaces === undefined ? key : undefined),
     { op: 'delete', path: `${folder}/${name}` },
   ];
   return folder === 'entries' ? unlessTaken(name, steps) : steps;

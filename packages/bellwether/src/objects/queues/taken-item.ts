@@ -4,7 +4,7 @@ import { QueueItem, withDeadline, workWith } from '@bellwether/client/internal';
 import type { JobContext } from '../context.ts';
 import { Heed } from '../heed.ts';
 import { type Activity, untilGivenUp } from '../locks/activity.ts';
-import type { Claim, Recorded } from './claim.ts';
+import { type Claim, HeededClaim, type Recorded } from './claim.ts';
 import type { Failure } from './fates.ts';
 
 const RELEASED: Failure = { reason: 'released', error: 'its consumer released it' };
@@ -96,12 +96,15 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
 
   /** @internal Completes the item if `work` returns, and releases it otherwise. */
   use<Result>(
-    { crashGate }: JobContext,
+    { crashGate, holds }: JobContext,
     work: (item: AppQueueItem<T>) => Promise<Result> | Result,
   ): Promise<Result> {
     return workWith(this, async () => {
       try {
-        const result = await crashGate.runAs(this.#claim, () => work(this));
+        const held = new HeededClaim(this.#claim, this);
+        const result = await crashGate.runAs(this.#claim, () =>
+          holds.inJob(held, () => work(this)),
+        );
         if (this.#isDecided) return result;
         if (this.#heed.mayHaveQuit) throw this.loss ?? (this.signal.reason as Error);
         await this.complete();

@@ -10,6 +10,7 @@ import {
   promotion,
   recovery,
   renewSequence,
+  replacement,
   retireOrphanedKeys,
 } from './duties.ts';
 import type { QueueIndex } from './queue-index.ts';
@@ -36,6 +37,7 @@ export class Upkeep {
   readonly #parts: UpkeepParts;
   readonly #promotion: Duty;
   readonly #recovery: Duty;
+  readonly #replacement: Duty;
   readonly #expiries: readonly Duty[];
   readonly #running = new Set<Duty | string>();
   #orphanCheckAtMs = 0;
@@ -47,12 +49,14 @@ export class Upkeep {
     this.#parts = parts;
     this.#promotion = promotion(scope);
     this.#recovery = recovery(scope, tally);
+    this.#replacement = replacement(scope);
     this.#expiries = [failedExpiry(scope, tally), keyExpiry(scope)];
   }
 
   /** Call after each change. Returns when to call again, by the monotonic clock. */
   onChange(index: QueueIndex): number {
     if (index.crashed.size > 0) this.#start(this.#recovery);
+    if (index.keys.heldBack.size > 0) this.#start(this.#replacement);
     this.#watchSequence(index);
     const untilDueMs = index.delayed.firstRank - this.#parts.scope.context.wallMs();
     if (untilDueMs > 0) return realTime.nowMs() + untilDueMs;

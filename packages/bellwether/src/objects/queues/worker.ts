@@ -72,7 +72,8 @@ export class QueueWorker {
     this.#running++;
     this.#runs.add(run);
     void run.recorded.then(() => this.#runs.delete(run));
-    void run.perform((given) => scope.context.crashGate.runAs(claim, () => work(given)));
+    const { crashGate, holds } = scope.context;
+    void run.perform((given) => crashGate.runAs(claim, () => work(given)), holds);
   }
 
   async #stop(): Promise<void> {

@@ -57,7 +57,7 @@ it.for([
   { timeout: 180_000 },
   async ([fault, mode]) => {
     // No timeout can move the work within a wait of this test.
-    const more = { patienceMs: 60_000, drainTimeoutMs: 100 };
+    const more = { sessionTimeoutMs: 60_000, drainTimeoutMs: 100 };
     const { app, until, untilEnded, slotsOf, command, start } = await deploy(
       mode,
       'bystanders',

@@ -113,7 +113,9 @@ export async function expectContained(
   mode: Mode,
   victims: number,
 ): Promise<void> {
-  const { app, arm, until, slotsOf, replace } = await deploy(mode, kind, { patienceMs: 8_000 });
+  const { app, arm, until, slotsOf, replace } = await deploy(mode, kind, {
+    sessionTimeoutMs: 8_000,
+  });
   // With node-cron, all survivors report.
   const reports = kind === 'node-cron' ? 3 - victims : 1;
   await arm(fault);

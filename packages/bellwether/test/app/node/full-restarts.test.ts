@@ -40,7 +40,7 @@ describe.concurrent('a restart of all replicas', { timeout: 60_000 }, () => {
       false,
       true,
     ]);
-    expect(await script.lock('l').use(({ isHeld }) => isHeld)).toBe(true);
+    expect(await script.lock('l').use((it) => it.isHeld)).toBe(true);
     await script.close();
   });
 

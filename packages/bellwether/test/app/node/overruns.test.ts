@@ -41,15 +41,12 @@ it('an item whose function returns because of its signal is not done', async () 
 });
 
 it('an item that blocks the event loop is done if no other worker has taken it', async () => {
-  const lines: string[] = [];
-  const log = { info() {}, error() {}, warn: (line: string) => void lines.push(line) };
   await using server = await startTestServer();
   await using app = await joinCluster({
     servers: server.connectString,
     closeOnSignals: false,
-    log,
+    log: false,
     sessionTimeoutMs: 1_000,
-    patienceMs: 1_000,
   });
   const [queue, attempts] = [app.queue('q'), [] as number[]];
   await queue.put(1);
@@ -61,7 +58,6 @@ it('an item that blocks the event loop is done if no other worker has taken it',
   });
   await untilEmpty(queue);
   expect(attempts).toEqual([1]);
-  await expect.poll(() => lines.join(), PATIENT).toContain('the event loop was blocked');
 });
 
 it(

@@ -2,31 +2,32 @@ import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type App, joinCluster, type JoinOptions } from '../../../src/app/index.ts';
 import { startTestServer } from '../../../src/testing.ts';
+import { scratchDirectory } from '../../support/scratch.ts';
 import { itemsOf, numbers, PATIENT, untilStatus } from '../queues/support.ts';
 import { errorsOf, gate, untilAborted } from '../replicas.ts';
 import { linkedHosts } from './linked-replicas.ts';
 
-/** The first session is short, so that a short fault ends it. */
-const SHORT = { sessionTimeoutMs: 1_000, closeOnSignals: false, log: false } as const;
+const QUIET = { closeOnSignals: false, log: false } as const;
+const SHORT = { ...QUIET, sessionTimeoutMs: 1_000 };
 
 const block = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 async function join(options: JoinOptions = {}): Promise<App> {
-  const app = await joinCluster({ dataDir: ':memory:', ...SHORT, ...options });
+  const app = await joinCluster({ dataDir: ':memory:', ...QUIET, ...options });
   onTestFinished(() => app.close());
   return app;
 }
 
-/** A cron run, a queue item and a singleton, which last until `finish`. */
-function longWork(patient: boolean) {
+/** A cron run, a queue item and perhaps a singleton, which last until `finish`. */
+function longWork(count: 2 | 3) {
   const end = gate();
-  const runs: { readonly signal: AbortSignal; isHeld(): boolean }[] = [];
+  const runs: { readonly signal: AbortSignal; readonly isHeld: boolean }[] = [];
   const work = (run: (typeof runs)[number]) => {
     runs.push(run);
     return Promise.race([end.opened, untilAborted(run.signal)]);
   };
   const declare = (app: App) => {
-    app.singleton('s', work, { patient });
+    if (count === 3) app.singleton('s', work);
     app.queue('q').work(work);
     return app.cron('c', '@yearly', work);
   };
@@ -36,10 +37,10 @@ function longWork(patient: boolean) {
     async start(app: App) {
       const job = declare(app);
       await Promise.all([job.runNow(), app.queue('q').put(1)]);
-      await expect.poll(() => runs, PATIENT).toHaveLength(3);
+      await expect.poll(() => runs, PATIENT).toHaveLength(count);
       return async (): Promise<void> => {
         await app.counter('c').add();
-        expect(runs.map((it) => it.isHeld() && !it.signal.aborted)).toEqual([true, true, true]);
+        expect(runs.map((it) => it.isHeld && !it.signal.aborted)).toEqual(Array(count).fill(true));
         end.open();
         await untilStatus(app.queue('q'), { totals: { done: 1, failedRuns: 0 } });
         await expect
@@ -57,9 +58,9 @@ describe('a lone process', { timeout: 60_000 }, () => {
       const { app } =
         mode === 'with'
           ? await (await linkedHosts(1, test)).start(0, SHORT)
-          : { app: await join() };
+          : { app: await join(SHORT) };
       const [errors, states] = [errorsOf(app), [] as string[]];
-      const finish = await longWork(false).start(app);
+      const finish = await longWork(3).start(app);
       app.client.on('state', (state) => states.push(state));
       await app.lock('l').use(async () => {
         const writing = app.client.create('/in-flight');
@@ -72,16 +73,43 @@ describe('a lone process', { timeout: 60_000 }, () => {
   );
 });
 
-describe('work that is patient', { timeout: 60_000 }, () => {
+it.for(['replicas', 'servers'])(
+  'by default, a blocked event loop costs no hold with %s',
+  { timeout: 60_000 },
+  async (mode, test) => {
+    const startReplicas = async () => {
+      const hosts = await linkedHosts(3, test);
+      const [first] = await Promise.all([0, 1, 2].map((host) => hosts.start(host, QUIET)));
+      await expect.poll(() => first!.backend.failuresTolerated, PATIENT).toBe(1);
+      return first!.app;
+    };
+    const connect = async () => {
+      const server = await startTestServer();
+      onTestFinished(() => server.stop());
+      return join({ servers: server.connectString });
+    };
+    const app = await (mode === 'replicas' ? startReplicas() : connect());
+    const finish = await longWork(3).start(app);
+    await app.lock('l').use(async (hold) => {
+      const { client, forLocks } = app.context.patience;
+      for (const { sessionSafeUntilMs, runtime } of [client, forLocks])
+        expect(sessionSafeUntilMs - runtime.nowMs()).toBeGreaterThan(30_500);
+      block(6_000);
+      expect(hold.isHeld).toBe(true);
+      await finish();
+    });
+  },
+);
+
+describe('a job', { timeout: 60_000 }, () => {
   it("outlasts a partition that ends its replica's first session", async (test) => {
     const hosts = await linkedHosts(3, test);
-    const [a, b] = await Promise.all([0, 1, 2].map((host) => hosts.start(host, SHORT)));
-    const work = longWork(true);
+    const [a, b] = await Promise.all([0, 1, 2].map((host) => hosts.start(host, QUIET)));
+    const work = longWork(2);
     const finish = await work.start(a!.app);
     const idle = a!.app.cron('idle', '@yearly', () => undefined);
     await expect.poll(() => idle.status(), PATIENT).toMatchObject({ runsOn: a!.app.replica });
     const quick = await a!.app.lock('quick').acquire();
-    const slow = await a!.app.lock('slow', { patient: true }).acquire();
     hosts.cutOff(0);
     await expect.poll(() => b!.app.members.get(a!.app.replica.id), PATIENT).toBeUndefined();
     work.declare(b!.app);
@@ -92,20 +120,33 @@ describe('work that is patient', { timeout: 60_000 }, () => {
     await ran.opened;
     hosts.heal();
     await once(a!.app.client, 'connected');
-    expect([slow.isHeld, await b!.app.lock('slow').tryAcquire()]).toEqual([true, undefined]);
-    await slow.release();
     await finish();
   });
 
   it('moves as soon as its killed replica has restarted', async (test) => {
     const hosts = await linkedHosts(3, test);
-    const options = { patienceMs: 60_000, drainTimeoutMs: 1 };
+    const options = { sessionTimeoutMs: 60_000, drainTimeoutMs: 1 };
     const [a] = await Promise.all([0, 1, 2].map((host) => hosts.start(host, options)));
-    const work = longWork(true);
+    const work = longWork(2);
     await work.start(a!.app);
     await a!.kill();
     work.declare((await hosts.start(0, options)).app);
-    await expect.poll(() => work.runs, PATIENT).toHaveLength(6);
+    await expect.poll(() => work.runs, PATIENT).toHaveLength(4);
+  });
+
+  it('and a lock move soon after a restart of all replicas', async (test) => {
+    const hosts = await linkedHosts(3, test);
+    const directory = scratchDirectory();
+    const optionsOf = (host: number) => ({
+      sessionTimeoutMs: 60_000,
+      dataDir: `${directory}/${host}`,
+    });
+    const startAll = () => Promise.all([0, 1, 2].map((it) => hosts.start(it, optionsOf(it))));
+    const before = await startAll();
+    await before[0]!.app.lock('l').acquire();
+    await Promise.all(before.map((it) => it.kill()));
+    const [, other] = await startAll();
+    expect(await other!.app.lock('l').use(() => 'moved', { timeoutMs: 20_000 })).toBe('moved');
   });
 
   it('runs once with servers, although its functions block the event loop together', async () => {
@@ -115,7 +156,7 @@ describe('work that is patient', { timeout: 60_000 }, () => {
     const effects: number[] = [];
     await queue.putMany(itemsOf(numbers(11)));
     await queue.use(({ value, signal }) => {
-      block(1_500);
+      block(5_500);
       signal.throwIfAborted();
       effects.push(value);
     });

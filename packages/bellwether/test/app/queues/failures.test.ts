@@ -104,7 +104,7 @@ it('a run that outlasts its timeout frees its place, keeps its item, and may sti
   queue.work(work, { attempts: 2, backoffMs: 0, timeoutMs: 20 });
   const lastFailure = { reason: 'timeout' };
   await untilStatus(queue, { running: 1, failed: 1, totals: { done: 1 }, lastFailure });
-  expect(runs[0]!.isHeld()).toBe(true);
+  expect(runs[0]!.isHeld).toBe(true);
   returned.open();
   await untilStatus(queue, { running: 0, failed: 1, totals: { done: 2, failedRuns: 2 } });
   expect(runs.filter(({ value }) => value === 'deaf')).toHaveLength(1);

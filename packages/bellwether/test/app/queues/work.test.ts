@@ -156,12 +156,12 @@ describe('workers', () => {
     const app = await replicas.join('a');
     const seen: unknown[] = [];
     await app.queue('q').put(1);
-    app.queue('q').work(({ attempt, isHeld }) => {
-      if (attempt === 1) {
+    app.queue('q').work((run) => {
+      if (run.attempt === 1) {
         const frozen = vi.spyOn(app.client, 'sessionSafeUntilMs', 'get').mockReturnValue(-Infinity);
         setImmediate(() => frozen.mockRestore());
       }
-      seen.push(isHeld());
+      seen.push(run.isHeld);
     });
     await untilStatus(app.queue('q'), { totals: { done: 1 }, lastFailure: { reason: 'lost' } });
     expect(seen).toEqual([false, true]);

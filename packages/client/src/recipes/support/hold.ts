@@ -110,11 +110,11 @@ export class Hold {
     return hold.#stopping.isNoticed;
   }
 
-  /** @internal Like `release`, but waits no longer than a session without a connection lasts. */
+  /** @internal Like `release`, but waits no longer than a short session without a connection lasts. */
   static releaseInTime(hold: Hold): Promise<void> {
-    const { runtime, sessionTimeoutMs } = hold.#client;
+    const { runtime, paceMs } = hold.#client;
     return new Promise((resolve, reject) => {
-      const timer = runtime.setTimer(resolve, sessionTimeoutMs);
+      const timer = runtime.setTimer(resolve, paceMs);
       const released = hold.release().finally(() => runtime.clearTimer(timer));
       released.then(resolve, reject);
     });
@@ -133,7 +133,10 @@ export class Hold {
     return this.#stopping.signal;
   }
 
-  /** True if no other client can hold it at this moment. Checks the clock on every access. */
+  /**
+   * True if no other client can hold it at this moment. It checks the clock on every access, so read
+   * it from the hold each time.
+   */
   get isHeld(): boolean {
     return !this.#isOver && this.#safeMs > 0;
   }

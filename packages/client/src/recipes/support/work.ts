@@ -1,3 +1,4 @@
+import { checkHolder } from '@bellwether/basics';
 import { ClientError, isClientError } from '../../errors.ts';
 import { Hold } from './hold.ts';
 
@@ -19,6 +20,7 @@ export async function workWith<T, Thing extends Held>(
 ): Promise<T> {
   let outcome: PromiseSettledResult<T>;
   try {
+    checkHolder(work);
     outcome = { status: 'fulfilled', value: await work(held) };
   } catch (reason) {
     outcome = { status: 'rejected', reason };

@@ -25,7 +25,7 @@ interface Grant {
   readonly renewedMs: number;
   /** The silence after which the holder has stopped relying on it. */
   readonly waitMs: number;
-  /** True if the holder's connection has closed since, as after a crash, or silence suffices. */
+  /** True if the holder's connection has closed since, as after a crash, or it has long been silent. */
   isSuspected: boolean;
   unanswered: LeaseRenewal | undefined;
   query?: Query | undefined;
@@ -34,8 +34,8 @@ interface Grant {
 }
 
 /**
- * A voter's side of the members' leases. A closed connection only makes the leader ask, and a
- * leader with a strict lease asks without one. A lease expires when a majority of the voters has
+ * A voter's side of the members' leases. A closed connection or a long silence only makes the leader
+ * ask. A lease expires when a majority of the voters has
  * granted no renewal for its whole duration.
  */
 export class LeaseGrants {
@@ -50,6 +50,9 @@ export class LeaseGrants {
 
   /** Since when this node has led, and a holder with a witness has needed it for every renewal. */
   #neededSinceMs = Infinity;
+  /** Since when this node has led without a pause. Earlier silence may have been its own fault. */
+  #watchedSinceMs = 0;
+  #tickMs = 0;
 
   constructor(owner: LeasingNode, service: Pick<ServicePort, 'post'>, nowMs: () => number) {
     this.#owner = owner;
@@ -110,15 +113,18 @@ export class LeaseGrants {
     }
   }
 
-  tick({ expiresOnSilence }: { readonly expiresOnSilence: boolean }): void {
+  tick({ silenceMs }: { readonly silenceMs: number }): void {
     if (this.#grants.size === 0) return;
     const { role, term, membership } = this.#owner.core;
     if (this.#neededSinceMs < Infinity) this.#checkIfNeeded();
     this.#recent.observe(this.#owner.core, this.#nowMs);
     const nowMs = this.#nowMs();
+    const hasPaused = nowMs - this.#tickMs > LEASE_LIMITS.askAllMs;
+    if (role !== 'leader' || hasPaused) this.#watchedSinceMs = nowMs;
+    this.#tickMs = nowMs;
     for (const [key, grant] of this.#grants) {
       if (nowMs - grant.renewedMs > 2 * LEASE_LIMITS.durationMsMax) this.#grants.delete(key);
-      grant.isSuspected ||= expiresOnSilence;
+      grant.isSuspected ||= nowMs - Math.max(grant.renewedMs, this.#watchedSinceMs) >= silenceMs;
       // A holder without a witness does not expect one of two voters to decide alone.
       if (stampOf(membership) && !grant.hasWitness) grant.isSuspected = false;
       if (role !== 'leader' || !grant.isSuspected || grant.expiredIn === term) continue;

@@ -58,8 +58,8 @@ export class LeaseHolder {
     this.#nowMs = nowMs;
   }
 
-  get expiresOnSilence(): boolean {
-    return this.#lease?.expiresOnSilence === true;
+  get silenceMs(): number {
+    return this.#lease?.silenceMs ?? Infinity;
   }
 
   /** Ends the current lease, and begins to renew the requested one. */
@@ -126,10 +126,10 @@ export class LeaseHolder {
     if (sinceMs >= intervalMs) this.#renew(this.#lease);
   }
 
-  #renew({ durationMs, expiresOnSilence }: LeaseRequest): void {
+  #renew({ durationMs }: LeaseRequest): void {
     const { id, core, repairs } = this.#owner;
     // While its log cannot grow, this member can neither use its locks nor release them.
-    if (expiresOnSilence === true && repairs?.outage === 'diskFull') return;
+    if (repairs?.outage === 'diskFull') return;
     const membership = this.#membership!;
     // It identifies the round.
     const sentMs = Math.max(this.#nowMs(), (this.#rounds.at(-1)?.sentMs ?? 0) + 0.001);

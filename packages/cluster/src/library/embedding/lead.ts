@@ -1,4 +1,4 @@
-import { NO_OPTIONS, onceAborted } from '@bellwether/basics';
+import { checkHolder, NO_OPTIONS, onceAborted } from '@bellwether/basics';
 import { ClusterError } from '../../shared/errors.ts';
 import type { HeldTerm, LeaderTerm, LeaderTermKeeper } from './leader-term.ts';
 import type { CallOptions } from '../../service/call-timeout.ts';
@@ -18,6 +18,7 @@ interface Leading<Command, Result> {
  */
 export async function lead<Command, Result>(options: Leading<Command, Result>): Promise<void> {
   const { keeper, until } = options;
+  checkHolder(options.work);
   const release = keeper.want();
   try {
     while (!until.aborted) {

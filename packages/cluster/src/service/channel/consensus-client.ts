@@ -13,6 +13,7 @@ import {
   withFailover,
 } from '../../shared/failover/failover-history.ts';
 import type { Departure } from '../../shared/failover/failover.ts';
+import { LEASE_LIMITS } from '../../shared/leases/lease-rules.ts';
 import { LIMITS } from '../../shared/limits.ts';
 import type { OnEvent } from '../../shared/log-note.ts';
 import type { MembersChange } from '../../shared/membership/members.ts';
@@ -85,6 +86,7 @@ export class ConsensusClient implements Consensus {
   readonly #snapshot = new SnapshotSteps((message) => this.#post(message));
   readonly #rebuilds = new RebuildBudget();
   #status: NodeStatus | undefined;
+  #statusAtMs = 0;
   /** 0 while the consensus reports. */
   #silentMs = 0;
   #failovers = NO_FAILOVERS;
@@ -332,6 +334,12 @@ export class ConsensusClient implements Consensus {
     return this.#channel.every(intervalMs, action);
   }
 
+  /** The log's clock shows at least this time. */
+  get logTimeMsMin(): number {
+    const ageMs = realTime.nowMs() - this.#statusAtMs;
+    return (this.#status?.timeMs ?? 0) + ageMs / LEASE_LIMITS.driftFactor;
+  }
+
   /** Keeps `status` current while the process exits. Nothing is applied from then on. */
   pollAtExit(): void {
     this.#flushCommands();
@@ -481,6 +489,7 @@ export class ConsensusClient implements Consensus {
     const isOnly = [...voters, ...votersOutgoing, ...learners].every((id) => id === this.nodeId);
     this.#isAlone = role === 'leader' && isOnly && this.#openChanges.size === 0;
     this.#status = status;
+    this.#statusAtMs = realTime.nowMs();
     this.#witness?.keeper.tick();
     if (!this.#isStopping) this.#formerCluster?.onStatus(status);
     service.onStatus?.();

@@ -1,6 +1,7 @@
 /* How a script, which is not a replica, reaches an application and its groups. */
 import type { Socket } from 'node:net';
 import type { CallOptions } from '@bellwether/basics';
+import type { Fence } from '../../shared/fence.ts';
 
 /** Takes over the connections to a discovery port whose first line has the field `script`. */
 export interface ScriptHost {
@@ -39,12 +40,17 @@ export type CallHandler = (request: unknown, call: IncomingCall) => Promise<void
 export interface CallLink {
   /**
    * A read is repeated on another replica if the connection is lost. A write then rejects. A watch
-   * is a read that `close` does not wait for.
+   * is a read that `close` does not wait for. With a fence, the request gets its `validForMs` as of
+   * the moment at which it is sent.
    *
    * @throws ClusterError of the handler; UNREACHABLE, NO_GROUP, STOPPED, ABORTED, TIMED_OUT.
    *   Indeterminate: OUTCOME_UNKNOWN
    */
-  call(kind: 'read' | 'write' | 'watch', request: unknown, options: CallOptions): Promise<unknown>;
+  call(
+    kind: 'read' | 'write' | 'watch',
+    request: unknown,
+    options: CallOptions & { readonly fence?: Fence | undefined },
+  ): Promise<unknown>;
   /**
    * Makes a call that sends chunks. `use` is called again if the replica is lost meanwhile.
    *

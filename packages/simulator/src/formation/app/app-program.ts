@@ -3,13 +3,11 @@ import type { DeploymentSettings } from '../settings.ts';
 import type { SimulatedReplica } from '../simulated-replica.ts';
 import type { Program } from '../workload.ts';
 import { pause } from './pause.ts';
-import { type Held, isLost, type ObjectName, type Promises } from './promises.ts';
+import { type Held, heldOf, isLost, type ObjectName, type Promises } from './promises.ts';
 import { QueueProgram, type QueueProgramParts } from './queue-program.ts';
 import { simulatedPlatform } from './simulated-platform.ts';
 
 const NAME = 'simulated';
-const SESSION_TIMEOUT_MS = 5_000;
-const PATIENCE_MS = 30_000;
 const WRITE_INTERVAL_MS = 1_000;
 const RETRY_MS = 200;
 /** Longer than a replica takes to restart and get its vote back. */
@@ -21,7 +19,7 @@ export interface AppProgramParts extends QueueProgramParts {
   readonly promises: Promises;
   readonly settings: Pick<
     DeploymentSettings,
-    'hasQueues' | 'hasWitness' | 'sessionTimeoutMs' | 'patienceMs' | 'leaseMs' | 'strictLease'
+    'hasQueues' | 'hasWitness' | 'sessionTimeoutMs' | 'leaseMs'
   >;
   /** False once the queues are to run empty. */
   readonly isProducing: () => boolean;
@@ -69,15 +67,13 @@ export class AppProgram implements Program {
     const {
       hasQueues = true,
       hasWitness = false,
-      sessionTimeoutMs = SESSION_TIMEOUT_MS,
-      patienceMs = PATIENCE_MS,
+      sessionTimeoutMs,
       leaseMs,
-      strictLease,
     } = this.#parts.settings;
     const note = (line: string): void => replica.note(line.split(' {')[0]!);
     const log = loggerFor({ info: () => undefined, warn: note, error: note });
     const { signal } = this.#stopping;
-    const timing = { sessionTimeoutMs, patienceMs, leaseMs, strictLease };
+    const timing = { sessionTimeoutMs, leaseMs };
     const settings = { name: NAME, discovery: NAME, ...timing, signal };
     const identity = { id: this.#id, name: replica.name };
     const backend = await EmbeddedBackend.start(settings, identity, log, {
@@ -89,7 +85,7 @@ export class AppProgram implements Program {
       name: NAME,
       log,
       signal,
-      patienceMs,
+      ...timing,
       restartTimeoutMs: hasWitness ? WITNESS_RESTART_TIMEOUT_MS : RESTART_TIMEOUT_MS,
     });
     this.#backend = backend;
@@ -98,12 +94,12 @@ export class AppProgram implements Program {
     app.client.on('lost', () => this.#promises.onLost(replica, 'session'));
     app.singleton('mailer', (held) => {
       badJobs.onSingleton(process, held.signal);
-      return this.#hold('singleton', held, Infinity);
+      return this.#hold('singleton', heldOf(held), Infinity);
     });
     app.cron('report', '*/2 * * * * *', (run) => {
       this.#promises.onTick(replica, run.scheduledAt.getTime(), run.attempt);
       const harm = badJobs.run('crashing-cron', process, `${app.root}/crons/report`);
-      return Promise.all([harm, this.#hold('cron', run, 300)]);
+      return Promise.all([harm, this.#hold('cron', heldOf(run), 300)]);
     });
     void this.#repeat(() => this.#useLock(app));
     void this.#repeat(() => this.#write(app));
@@ -119,14 +115,11 @@ export class AppProgram implements Program {
   }
 
   #useLock(app: App): Promise<void> {
-    return app.lock('invoice').use(
-      (hold) => {
-        const { fencingToken, signal } = hold;
-        const held = { fencingToken, signal, isHeld: () => hold.isHeld };
-        return this.#hold('lock', held, 2_000 * Math.random());
-      },
-      { signal: this.#stopping.signal },
-    );
+    return app
+      .lock('invoice')
+      .use((hold) => this.#hold('lock', heldOf(hold), 2_000 * Math.random()), {
+        signal: this.#stopping.signal,
+      });
   }
 
   async #hold(object: ObjectName, held: Held, durationMs: number): Promise<void> {

@@ -12,6 +12,11 @@ export interface Held {
   readonly isHeld: () => boolean;
 }
 
+export function heldOf(hold: Omit<Held, 'isHeld'> & { readonly isHeld: boolean }): Held {
+  const { fencingToken, signal } = hold;
+  return { fencingToken, signal, isHeld: () => hold.isHeld };
+}
+
 interface Holder extends Held {
   readonly object: ObjectName;
   readonly replica: SimulatedReplica;

@@ -4,7 +4,7 @@ import type { BadJobs } from './bad-jobs.ts';
 import type { Bystander } from './bystander.ts';
 import { CLUSTER_CONCURRENCY, type Item, type ItemLedger, QUEUES } from './item-ledger.ts';
 import { pause } from './pause.ts';
-import type { Held } from './promises.ts';
+import { type Held, heldOf } from './promises.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 
 const WORK = { concurrency: 2, backoffMs: 200, timeoutMs: 2_000 };
@@ -35,11 +35,12 @@ export class QueueProgram {
     this.#parts = parts;
     for (const name of QUEUES) {
       const clusterConcurrency = name === 'limited' ? CLUSTER_CONCURRENCY : undefined;
-      app
-        .queue<Item>(name)
-        .work((job) => this.#run(job.value, job, job.attempt), { ...WORK, clusterConcurrency });
+      app.queue<Item>(name).work((job) => this.#run(job.value, heldOf(job), job.attempt), {
+        ...WORK,
+        clusterConcurrency,
+      });
     }
-    app.queue<Item>('long').work((job) => this.#run(job.value, job, job.attempt));
+    app.queue<Item>('long').work((job) => this.#run(job.value, heldOf(job), job.attempt));
   }
 
   /** Puts one item or several, and pauses. */
@@ -71,10 +72,8 @@ export class QueueProgram {
   /** Consumes one item without a worker. */
   async consume(signal: AbortSignal): Promise<void> {
     const queue = this.#app.queue<Item>('mixed');
-    const run = (taken: Awaited<ReturnType<typeof queue.take>>): Promise<void> => {
-      const { value, fencingToken } = taken;
-      return this.#run(value, { fencingToken, signal: taken.signal, isHeld: () => taken.isHeld });
-    };
+    const run = (taken: Awaited<ReturnType<typeof queue.take>>): Promise<void> =>
+      this.#run(taken.value, heldOf(taken));
     if (Math.random() < 0.5) return queue.use(run, { signal });
     const taken = await queue.take({ signal });
     await run(taken).then(

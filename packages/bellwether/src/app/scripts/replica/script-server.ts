@@ -6,6 +6,7 @@ import { type AppGroups, problemOf } from '../../groups/app-groups.ts';
 import { refusingHost } from '../../groups/group-host.ts';
 import type { AppSettings } from '../../options.ts';
 import { settlesWithin } from '../../../objects/within.ts';
+import { holdTimesOf } from '../../../objects/hold-times.ts';
 import { lacksDisk } from '../../options.ts';
 import type { Streams } from '../../streams.ts';
 import { SCRIPT_LIMITS } from '../limits.ts';
@@ -51,10 +52,10 @@ export class ScriptServer {
 
   accept(greeting: unknown, socket: Socket, answer: (welcome: Welcome) => void): void {
     if (socket.destroyed) return;
-    const { sessionTimeoutMs, dataDir } = this.#replica.settings;
+    const { dataDir } = this.#replica.settings;
     const welcome = {
       version: SCRIPT_VERSION,
-      sessionTimeoutMs,
+      sessionTimeoutMs: holdTimesOf(this.#replica.settings).paceMs,
       isDurable: dataDir !== undefined,
       lacksDisk: lacksDisk(this.#replica.settings),
     };

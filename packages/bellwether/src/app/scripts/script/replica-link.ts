@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
-import { type CallOptions, onceAborted, realTime } from '@bellwether/basics';
+import { onceAborted, realTime } from '@bellwether/basics';
 import {
   type CallLink,
   ClusterError,
+  type Fence,
   isClusterError,
   withTimeout,
 } from '@bellwether/cluster/internal';
@@ -24,7 +25,8 @@ const KINDS = {
 
 interface Call {
   readonly kind: Kind;
-  readonly body: Uint8Array;
+  /** Called for each send. It throws if the call must not be sent. */
+  readonly body: () => Uint8Array;
   readonly waiter: { resolve(value: unknown): void; reject(error: Error): void };
   losses: number;
   isForgotten: boolean;
@@ -52,9 +54,11 @@ export class ReplicaLink implements CallLink {
     if (first !== undefined) void this.#run(first);
   }
 
-  call(kind: Kind, request: unknown, options: CallOptions): Promise<unknown> {
+  call(...[kind, request, { fence, ...options }]: Parameters<CallLink['call']>): Promise<unknown> {
     return withTimeout<unknown>(KINDS[kind], options, (waiter) => {
-      const call = { kind, body: this.#admit(request), waiter, losses: 0, isForgotten: false };
+      const plain = this.#admit(request);
+      const body = () => (fence === undefined ? plain : fencedBody(request, fence));
+      const call = { kind, body, waiter, losses: 0, isForgotten: false };
       this.#waiting.add(call);
       if (this.#isRunning) this.#sendSoon();
       else void this.#run(undefined);
@@ -176,9 +180,14 @@ export class ReplicaLink implements CallLink {
       if (!this.#socket?.writable || this.#sent.size >= SCRIPT_LIMITS.runningCallsMax) return;
       this.#lastId = (this.#lastId + 1) >>> 0;
       this.#waiting.delete(call);
-      this.#sent.set(this.#lastId, call);
-      const type = call.kind === 'write' ? FRAME.write : FRAME.read;
-      writeFrame(this.#socket, type, this.#lastId, call.body);
+      try {
+        const type = call.kind === 'write' ? FRAME.write : FRAME.read;
+        writeFrame(this.#socket, type, this.#lastId, call.body());
+        this.#sent.set(this.#lastId, call);
+      } catch (error) {
+        call.waiter.reject(error as Error);
+        this.#checkIdle();
+      }
     }
   }
 
@@ -224,4 +233,9 @@ export class ReplicaLink implements CallLink {
       else throw frame.type === FRAME.failure ? errorIn(frame) : departureOf(accepted);
     }
   }
+}
+
+function fencedBody(request: unknown, { refusal, validForMs }: Fence): Uint8Array {
+  if (refusal !== undefined) throw refusal;
+  return bodyCodec.encode({ ...(request as object), validForMs });
 }

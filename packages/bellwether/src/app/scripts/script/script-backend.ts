@@ -27,10 +27,6 @@ export async function connectToReplicas(
   // The replicas pace their session reports by their own timeout. Without a disk, they also wait
   // no longer than that before they restart the cluster and hand out its locks again.
   const { sessionTimeoutMs: ofReplicas, isDurable } = first.welcome;
-  const sessionTimeoutMs = Math.max(ofReplicas, isDurable ? (settings.ownTimeoutMs ?? 0) : 0);
-  if (sessionTimeoutMs !== (settings.ownTimeoutMs ?? sessionTimeoutMs)) {
-    log.warn(`sessionTimeoutMs: this script uses that of the replicas, ${sessionTimeoutMs}`);
-  }
   const connect = (timeoutMs: number) =>
     sessionClient(replicas, first, {
       // A replica shares its event loop with the program, and leaving fails the writes in flight.
@@ -38,7 +34,7 @@ export async function connectToReplicas(
       ...settings.client,
       sessionTimeoutMs: timeoutMs,
     });
-  const client = connect(sessionTimeoutMs);
+  const client = connect(ofReplicas);
   try {
     await withDeadline(client.runtime, { signal, timeoutMs: connectTimeoutMs }, async (within) => {
       await client.connected({ signal: within });
