@@ -79,9 +79,9 @@ describe('the checks of the replicas proof', () => {
       'again: its replica "app1" died, was blocked or was cut off';
     const check = (message: string, afterMs: number) =>
       reportsRecentKill(message, new Map([['app1', 5_000]]), 5_000 + afterMs);
-    // The default patience, which a new leader may start again once.
-    expect([0, 30_000, 59_999].map((ms) => check(report, ms))).toEqual([true, true, true]);
-    expect(check(report, 60_000)).toBe(false);
+    // The default session timeout, which a new leader may start again once.
+    expect([0, 35_000, 69_999].map((ms) => check(report, ms))).toEqual([true, true, true]);
+    expect(check(report, 70_000)).toBe(false);
     expect(check(report.replace('app1', 'app2'), 0)).toBe(false);
     expect(check(report.replace('tickets', 'mixed'), 0)).toBe(false);
     expect(check(report.replace(/died.*/, 'was stopped'), 0)).toBe(false);

@@ -135,6 +135,6 @@ describe('the command format', () => {
       `0101${'00'.repeat(16)}010000000800000053454c454354203f01000000030100000061`,
     );
     expect(() => commandCodec.decode(bytes.subarray(0, -1))).toThrow('truncated');
-    expect(() => commandCodec.decode(bytes.fill(3, 0, 1))).toThrow('unknown format 3');
+    expect(() => commandCodec.decode(bytes.fill(4, 0, 1))).toThrow('unknown format 4');
   });
 });

@@ -120,7 +120,7 @@ export class LeaseGrants {
     this.#recent.observe(this.#owner.core, this.#nowMs);
     const nowMs = this.#nowMs();
     const hasPaused = nowMs - this.#tickMs > LEASE_LIMITS.askAllMs;
-    if (role !== 'leader' || hasPaused) this.#watchedSinceMs = nowMs;
+    if (hasPaused || role !== 'leader') this.#watchedSinceMs = nowMs;
     this.#tickMs = nowMs;
     for (const [key, grant] of this.#grants) {
       if (nowMs - grant.renewedMs > 2 * LEASE_LIMITS.durationMsMax) this.#grants.delete(key);
