@@ -8,14 +8,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 const SCRIPT = join(import.meta.dirname, '..', '..', '.ci', 'run');
 
 /** Runs `.ci/run` with shell functions in place of its programs. Each step seems to take an hour. */
-function runCi({ commit = 'f'.repeat(40), failing = 'nothing', exitCode = 1 }) {
+function runCi({ failing = 'nothing', exitCode = 1 }) {
   const directory = mkdtempSync(join(tmpdir(), 'bellwether-ci-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const [BASH_ENV, CALLS] = [join(directory, 'programs'), join(directory, 'calls')];
   writeFileSync(
     BASH_ENV,
-    `git() { echo ${commit}; }
-     dpkg() { false; }
+    `dpkg() { false; }
      node() { true; }
      timeout() {
        SECONDS=$((SECONDS + 3600))
@@ -36,12 +35,11 @@ function runCi({ commit = 'f'.repeat(40), failing = 'nothing', exitCode = 1 }) {
 const missing = whyNoLinux('the tools of CI') ?? (isInstalled('bash') ? undefined : 'no bash');
 
 describe.skipIf(missing !== undefined)(titled('.ci/run', missing), () => {
-  it.each(['0', 'f'])('omits nothing on a slow machine, at commit %s', (digit) => {
-    const { status, calls, slices } = runCi({ commit: digit.repeat(40) });
+  it('omits nothing on a slow machine', () => {
+    const { status, calls, slices } = runCi({});
     expect(status).toBe(0);
     expect(calls.match(/(?<=--shard=)\S+/g)).toEqual(['1/5', '2/5', '3/5', '4/5', '5/5']);
-    expect(slices.slice(0, 2)).toEqual(['simulator', 'replicas-upgrade']);
-    expect(new Set(slices).size).toBe(4);
+    expect(slices).toEqual(['simulator', 'replicas-upgrade']);
   });
 
   it('fails if a proof cannot run', () => {
