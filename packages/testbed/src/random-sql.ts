@@ -152,9 +152,9 @@ const PRIMARY_CODES: Record<number, string> = { 1: 'ERROR', 19: 'CONSTRAINT', 20
 
 /** Such as CONSTRAINT, from the error of a driver or an SqlError. */
 function primaryCodeOf(error: unknown): string {
-  const { code, errcode, cause } = error as { code?: string; errcode?: number; cause?: unknown };
+  const { code, errcode, message } = error as { code?: string; errcode?: number; message?: string };
   // The refusal of FAIL, whose rows `PlainSqlite` undoes too.
-  if (code === 'SQL_REFUSED' && cause !== undefined) return primaryCodeOf(cause);
+  if (code === 'SQL_REFUSED' && message?.includes('as FAIL does')) return 'CONSTRAINT';
   const name = errcode ? PRIMARY_CODES[errcode & 0xff] : /^SQLITE_([A-Z]+)/.exec(code ?? '')?.[1];
   if (name === undefined) throw error;
   return name;

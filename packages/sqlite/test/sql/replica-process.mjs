@@ -7,8 +7,8 @@ function caught(tx, statements) {
     try {
       const { changes, rows } = tx.run(sql, params);
       return { changes, rows: rows.map((row) => Object.values(row)) };
-    } catch ({ code }) {
-      return { code };
+    } catch ({ code, message }) {
+      return { code, message };
     }
   });
 }
@@ -16,7 +16,7 @@ function caught(tx, statements) {
 async function caughtInCallback(tx, statements) {
   const results = [];
   for (const statement of statements) {
-    results.push(await tx.execute(statement).catch(({ code }) => ({ code })));
+    results.push(await tx.execute(statement).catch(({ code, message }) => ({ code, message })));
   }
   return results;
 }

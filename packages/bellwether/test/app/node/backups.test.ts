@@ -78,9 +78,7 @@ const SAVED = { items: ['tea'], total: 7, flag: 'saved' };
 beforeAll(async () => {
   const plans = await layOutThree(root);
   const apps = await Promise.all(
-    plans.map((it) =>
-      joinCluster({ dataDir: ':memory:', ...it, log: false, closeOnSignals: false }),
-    ),
+    plans.map((it) => joinCluster({ ...it, log: false, closeOnSignals: false })),
   );
   const [without, one, other] = apps as [App, App, App];
   try {
