@@ -12,18 +12,12 @@ import { watchLoads } from './import/load-steps.ts';
 import { checkNoneLeftBehind, checkNotReplaced } from './import/standalone-directory.ts';
 import { MEMORY_LIMITS, NODE_LIMITS } from './limits.ts';
 import type { DatabaseCommand } from './machine/commands.ts';
+import type { DatabaseCluster } from './machine/database-cluster.ts';
 import { DatabaseMachine, type Query } from './machine/database-machine.ts';
 import { memoryBytesMax } from './memory.ts';
 import { bringUpToDate, type MigrateCommand } from './migrations.ts';
 import { Relay } from './outbox/relay.ts';
-import {
-  type DatabaseCluster,
-  ignore,
-  logTo,
-  type Node,
-  untimed,
-  type Replica,
-} from './replica.ts';
+import { ignore, logTo, type Node, untimed, type Replica } from './replica.ts';
 import type { Outcome } from './sql/writer.ts';
 import { Timing, type TimingOptions } from './timing.ts';
 import type { Transactions } from './types.ts';

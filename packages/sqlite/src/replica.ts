@@ -1,15 +1,13 @@
 import { clearTimer, onceAborted, setTimer } from '@bellwether/basics';
-import type { CallOptions, Cluster } from '@bellwether/cluster';
+import type { CallOptions } from '@bellwether/cluster';
 import { withSteps } from '@bellwether/cluster/internal';
 import type { DatabaseClock } from './clock.ts';
-import type { DatabaseCommand } from './machine/commands.ts';
-import type { DatabaseMachine, Query } from './machine/database-machine.ts';
+import type { DatabaseCluster } from './machine/database-cluster.ts';
+import type { DatabaseMachine } from './machine/database-machine.ts';
 import type { OpenState } from './machine/open-state.ts';
 import type { Outcome } from './sql/writer.ts';
 import type { Log } from './timing.ts';
 import type { WriteQueue } from './writes/write-queue.ts';
-
-export type DatabaseCluster = Cluster<DatabaseCommand, Outcome, Query>;
 
 /** A running node and its state machine. */
 export interface Node {

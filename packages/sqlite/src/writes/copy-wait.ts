@@ -1,6 +1,6 @@
 import type { CallOptions } from '@bellwether/cluster';
 import { withTimeout } from '@bellwether/cluster/internal';
-import type { DatabaseCluster } from '../replica.ts';
+import type { DatabaseCluster } from '../machine/database-cluster.ts';
 import type { Classified } from '../sql/classify.ts';
 import { classifyCommand, type Command } from '../sql/commands.ts';
 

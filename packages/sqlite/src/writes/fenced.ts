@@ -6,7 +6,7 @@
 import { realTime } from '@bellwether/basics';
 import { type CallOptions, ClusterError } from '@bellwether/cluster';
 import type { Fence } from '@bellwether/cluster/internal';
-import type { DatabaseCluster } from '../replica.ts';
+import type { DatabaseCluster } from '../machine/database-cluster.ts';
 import { type Command, DEADLINE_VERSION } from '../sql/commands.ts';
 import type { Outcome } from '../sql/writer.ts';
 import { proposeToAll } from './older-members.ts';

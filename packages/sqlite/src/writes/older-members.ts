@@ -3,7 +3,7 @@
  * version, the statement converts the number itself, so that the result is the same.
  */
 import type { CallOptions } from '@bellwether/cluster';
-import type { DatabaseCluster } from '../replica.ts';
+import type { DatabaseCluster } from '../machine/database-cluster.ts';
 import { SqlCache } from '../sql/cache.ts';
 import { classify } from '../sql/classify.ts';
 import { type BoundStatement, type Command, hasWholeReal } from '../sql/command-codec.ts';
