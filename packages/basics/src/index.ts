@@ -24,7 +24,7 @@ export {
   mayResolveLater,
   useSystemLookup,
 } from './name-servers.ts';
-export { closest, suggestion } from './nearest.ts';
+export { closest, editDistance, suggestion } from './nearest.ts';
 export { kindOf, problemInOptions, NO_OPTIONS, withDefaults } from './options.ts';
 export type { Given, KnownOptions, OptionRule } from './options.ts';
 export { checkHolder } from './held.ts';

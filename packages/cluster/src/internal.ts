@@ -26,7 +26,6 @@ export { WorkerChannel } from './service/channel/worker-channel.ts';
 export {
   DISCOVERY_OPTIONS,
   problemsInDiscovery,
-  problemsInLoneNode,
   replicaTlsOf,
   secretOptionsOf,
   secretsOf,

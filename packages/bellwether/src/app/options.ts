@@ -209,7 +209,8 @@ export function settingsOf<Metadata>(
     ...merged,
     ...(merged.dataDir === IN_MEMORY && { dataDir: undefined, isMemoryChosen: true }),
   } as AppSettings<Metadata>;
-  const problems = problemsIn(settings);
+  const lone = settings.servers === undefined ? problemsInLoneNode(settings, environment) : [];
+  const problems = [...lone, ...problemsIn(settings)];
   if (problems.length > 0) throw refusal(problems.join('; '));
   return settings;
 }
@@ -266,7 +267,6 @@ function problemsInEmbedded(settings: AppSettings): readonly string[] {
   const { durationMsMin, durationMsMax } = LEASE_LIMITS;
   const { recoverAfterMsMin } = FORMATION_LIMITS;
   const problems = [
-    ...problemsInLoneNode(settings),
     // Scripts ignore the witness, and so need no pod.
     ...problemsInDiscovery({ ...settings, witness: undefined }),
     ...problemsInWitnessValue(settings.witness),

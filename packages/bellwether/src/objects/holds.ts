@@ -15,31 +15,63 @@ export interface Held {
   readonly validForMs: number;
   /** Read once `isHeld` is false. Undefined after a proper end, which leaves later code unfenced. */
   readonly loss: Error | undefined;
+  /** A hold without a function covers its caller only until that gives it back, even if lost. */
+  readonly isGivenBack?: boolean;
 }
 
 class Link implements Fence {
-  readonly held: Held;
-  readonly lock: Hold | undefined;
+  /** Undefined while the caller of `acquire` or `take` waits. */
+  held: Held | undefined;
   readonly outer: Link | undefined;
+  /** Those of `use`, the outermost first. */
+  readonly locks: readonly Hold[];
+  /** Set for a hold without a function. */
+  readonly path: string | undefined;
   hasReturned = false;
 
-  constructor(held: Held, lock: Hold | undefined, outer: Link | undefined) {
+  constructor(outer: Link | undefined, parts: { held?: Held; lock?: Hold; path?: string }) {
+    const { held, lock, path } = parts;
+    const locks = outer?.locks ?? [];
     this.held = held;
-    this.lock = lock;
     this.outer = outer;
+    this.locks = lock === undefined ? locks : [...locks.filter((it) => it.isHeld), lock];
+    this.path = path;
   }
 
   get refusal(): Error | undefined {
-    const cause = this.held.isHeld ? undefined : this.held.loss;
-    if (cause === undefined) return this.outer?.refusal;
+    const cause = Link.#fold(this, undefined as Error | undefined, (found, held) =>
+      found === undefined && !held.isHeld ? held.loss : found,
+    );
+    if (cause === undefined) return undefined;
     const message = `the write was refused, because its lock or job has been lost (${cause.message})`;
     return new ClientError('lost', { message, cause });
   }
 
   get validForMs(): number {
-    const ownMs = this.held.validForMs;
-    const isOver = ownMs <= 0 && !this.held.isHeld && this.held.loss === undefined;
-    return Math.min(isOver ? Infinity : ownMs, this.outer?.validForMs ?? Infinity);
+    return Link.#fold(this, Infinity, (leastMs, held) => {
+      const ownMs = held.validForMs;
+      const isOver = ownMs <= 0 && !held.isHeld && held.loss === undefined;
+      return isOver ? leastMs : Math.min(leastMs, ownMs);
+    });
+  }
+
+  /**
+   * True if a new hold owes nothing to this one: it is finished and has only started the new one, as
+   * by a timer, or is being taken again, or is only being waited for beside it.
+   */
+  isDoneFor(path: string): boolean {
+    const { held } = this;
+    if (held === undefined) return true;
+    const isFinished = this.hasReturned || this.path === path || held.isGivenBack === true;
+    return isFinished && held.validForMs === 0;
+  }
+
+  static #fold<T>(first: Link, start: T, add: (sum: T, held: Held) => T): T {
+    let sum = start;
+    for (let link: Link | undefined = first; link; link = link.outer) {
+      if (link.held && link.held.isGivenBack !== true) sum = add(sum, link.held);
+    }
+    return sum;
   }
 }
 
@@ -53,23 +85,34 @@ export class Holds {
 
   /** The locks that the running code holds through `use`, the outermost first. */
   get locks(): readonly Hold[] {
-    const locks: Hold[] = [];
-    for (let link = this.#storage.getStore(); link; link = link.outer) {
-      if (link.lock?.isHeld === true) locks.unshift(link.lock);
-    }
-    return locks;
+    return this.#storage.getStore()?.locks.filter((it) => it.isHeld) ?? [];
   }
 
-  inLock<T>(hold: Hold, work: (hold: Hold) => Promise<T> | T): Promise<T> {
-    let outer = this.#storage.getStore();
-    // A new hold owes nothing to a finished one that has only started it, as by a timer.
-    while (outer?.hasReturned === true && outer.held.validForMs === 0) outer = outer.outer;
-    return this.#run(new Link(hold, hold, outer), () => work(hold));
+  /** @param path that of the lock */
+  inLock<T>(path: string, hold: Hold, work: (hold: Hold) => Promise<T> | T): Promise<T> {
+    return this.#run(new Link(this.#outerOf(path), { held: hold, lock: hold }), () => work(hold));
   }
 
   /** A job does not depend on the holds within which it was declared. */
   inJob<T>(held: Held, work: () => Promise<T> | T): Promise<T> {
-    return this.#run(new Link(held, undefined, undefined), work);
+    return this.#run(new Link(undefined, { held }), work);
+  }
+
+  /**
+   * Lets the caller continue within the hold that it is about to await. Call it synchronously.
+   *
+   * @returns the function that names the hold
+   */
+  continueIn(path: string): (taken: Held) => void {
+    const link = new Link(this.#outerOf(path), { path });
+    this.#storage.enterWith(link);
+    return (taken) => void (link.held = taken);
+  }
+
+  #outerOf(path: string): Link | undefined {
+    let outer = this.#storage.getStore();
+    while (outer?.isDoneFor(path) === true) outer = outer.outer;
+    return outer;
   }
 
   async #run<T>(link: Link, work: () => Promise<T> | T): Promise<T> {

@@ -7,8 +7,8 @@ import { Timer } from './timer.ts';
 
 /** A ping is sent after this share of the session timeout without a request. */
 const PING_AFTER = 1 / 3;
-/** With a lease, a hold begins only if a recent request proves that its session will last. */
-const PING_AFTER_WITH_LEASE = 1 / 12;
+/** For a client whose holds begin only if a recent request proves that its session will last. */
+const PING_AFTER_EAGERLY = 1 / 12;
 /** The connection is dead after this share without data; the rest is left for reconnecting. */
 const DEAD_AFTER = 2 / 3;
 /** Time allowed for reading data that arrived while this process was stalled. */
@@ -20,6 +20,7 @@ export class KeepAlive {
   readonly #onAnswered: (target: HostPort, roundTripMs: number) => void;
   #connection: Connection | undefined;
   #timeoutMs = 0;
+  #pingMs = 0;
   readonly #timer: Timer;
   #pingSentMs: number | undefined;
   #resumedMs = -Infinity;
@@ -36,7 +37,9 @@ export class KeepAlive {
     return this.#pingSentMs;
   }
 
-  start(connection: Connection, timeoutMs: number): void {
+  start(connection: Connection, timeoutMs: number, sessionTimeoutMs: number): void {
+    const isEager = this.#runtime.lease !== undefined || timeoutMs < sessionTimeoutMs;
+    this.#pingMs = timeoutMs * (isEager ? PING_AFTER_EAGERLY : PING_AFTER);
     this.#connection = connection;
     this.#timeoutMs = timeoutMs;
     this.#pingSentMs = undefined;
@@ -80,10 +83,6 @@ export class KeepAlive {
     if (idleMs >= pingMs) this.#ping(connection, nowMs);
     this.#schedule(Math.min(idleMs >= pingMs ? pingMs : pingMs - idleMs, deadMs - silenceMs));
   };
-
-  get #pingMs(): number {
-    return this.#timeoutMs * (this.#runtime.lease ? PING_AFTER_WITH_LEASE : PING_AFTER);
-  }
 
   #ping(connection: Connection, nowMs: number): void {
     this.#pingSentMs ??= nowMs;

@@ -28,6 +28,7 @@ import {
 import { HistoryCheck } from './history-check.ts';
 import { HostList } from './host-list.ts';
 import { Identities, type AuthInfo } from './identities.ts';
+import type { Runtime } from '../runtime.ts';
 import { KeepAlive } from './keep-alive.ts';
 import { LeaderlessCheck } from './leaderless-check.ts';
 import { ReadWriteSearch } from './read-write-search.ts';
@@ -239,7 +240,8 @@ export class Session {
 
   #onHandshake(connection: Connection, response: HandshakeResponse): void {
     if (response.timeoutMs <= 0) {
-      if (this.key !== NO_SESSION) return this.#lose(sessionExpired(this.key, this.timeoutMs));
+      if (this.key !== NO_SESSION)
+        return this.#lose(sessionExpired(this.key, this.timeoutMs, this.#options.runtime));
       return connection.close(new Error('the server refused a new session'));
     }
     if (response.readOnly && !this.#options.readOnly) {
@@ -261,7 +263,7 @@ export class Session {
       );
       this.key = response.key;
     }
-    this.#keepAlive.start(connection, this.paceMs);
+    this.#keepAlive.start(connection, this.paceMs, this.timeoutMs);
     const { sasl } = this.#options;
     const open = (): void => this.#open(connection, response);
     if (sasl === undefined) open();
@@ -415,9 +417,9 @@ function connectionLost({ target }: Connection, cause: Error, isRefusal: boolean
 }
 
 /** The error for a session that the servers do not know. */
-function sessionExpired(key: SessionKey, timeoutMs: number): ClientError {
+function sessionExpired(key: SessionKey, timeoutMs: number, { lease }: Runtime): ClientError {
   const message =
-    `session ${formatSessionId(key)} expired after ${timeoutMs} ms, or the ` +
+    `session ${formatSessionId(key)} expired after ${timeoutMs} ms${lease ? ' or with its lease' : ''}, or the ` +
     "servers' data was deleted; starting a new session";
   return new ClientError('sessionExpired', { message });
 }

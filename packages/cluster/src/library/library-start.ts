@@ -11,12 +11,11 @@ import { DiscoveredNode, type RunningNode } from '../service/formation/discovere
 import {
   DISCOVERY_OPTIONS,
   problemsInDiscovery,
-  problemsInLoneNode,
   replicaTlsOf,
   type DiscoveryOptions,
 } from '../service/formation/discovery-options.ts';
 import { forLocalReplica } from '../service/formation/local-application.ts';
-import { withVariables } from '../service/node-options.ts';
+import { problemsInLoneNode, withVariables } from '../service/node-options.ts';
 
 /** The options that discovery decides itself. */
 const DECIDED = [

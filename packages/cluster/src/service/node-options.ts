@@ -1,4 +1,5 @@
 /* The options that every node inside a program has, and their environment variables. */
+import { editDistance } from '@bellwether/basics';
 import { ClusterError } from '../shared/errors.ts';
 import { isZone, ZONE_RULE } from '../shared/membership/zones.ts';
 import type { DiscoveryOptions } from './formation/discovery-options.ts';
@@ -93,6 +94,30 @@ export function withVariables(
     ...readVariables(NODE_VARIABLES, given, environment),
     ...Object.fromEntries(own),
   };
+}
+
+const CLUSTER_ONLY = ['secret', 'tls', 'allowPlaintext', 'witness'] as const;
+const TYPOS_MAX = 2;
+
+/** Refuses to run alone if the settings suggest that `discovery` has been lost. */
+export function problemsInLoneNode(
+  options: DiscoveryOptions,
+  environment: Environment = process.env,
+): readonly string[] {
+  if (options.discovery !== undefined) return [];
+  const [variable] = NODE_VARIABLES.discovery!;
+  const isAlike = (name: string): boolean =>
+    environment[name] !== undefined && editDistance(name.toUpperCase(), variable) <= TYPOS_MAX;
+  const signs = [
+    ...CLUSTER_ONLY.filter((option) => Boolean(options[option])),
+    ...((options.expectedReplicas ?? 1) > 1 ? ['expectedReplicas'] : []),
+    ...Object.keys(environment).filter(isAlike),
+  ].join(' and ');
+  if (signs === '') return [];
+  return [
+    `discovery: is empty or missing, although the settings have ${signs}, so each replica would ` +
+      `run alone. Set it, or ${variable}. To run alone, remove ${signs}, also from the variables`,
+  ];
 }
 
 /** The `dataDir` with which an application chooses to have none. */

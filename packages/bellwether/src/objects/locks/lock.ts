@@ -5,6 +5,7 @@ import { Lock, type LockOptions, Semaphore } from '@bellwether/client/recipes';
 import { ClusterError } from '@bellwether/cluster';
 import { checkOptions, checkWork, REMOVED_PATIENT } from '../arguments.ts';
 import type { JobContext } from '../context.ts';
+import type { Held } from '../holds.ts';
 import { objectPath } from '../object-path.ts';
 import type { AppCallOptions } from '../outages.ts';
 import { rethrowPaced } from '../refusals.ts';
@@ -24,7 +25,7 @@ export interface AppLock {
    * the wait. If nested calls without a timeout wait for each other, one rejects with DEADLOCK.
    */
   use<T>(work: (hold: Hold) => Promise<T> | T, options?: AppCallOptions): Promise<T>;
-  /** Waits for a hold, which the caller must release. */
+  /** Waits for a hold, which the caller must release. Until then, it covers the caller's writes. */
   acquire(options?: AppCallOptions): Promise<Hold>;
   /** Resolves with undefined instead of waiting for another holder. */
   tryAcquire(options?: AppCallOptions): Promise<Hold | undefined>;
@@ -111,7 +112,7 @@ class TransientLock implements AppLock {
     const end = this.#activity.begin();
     try {
       const hold = await this.#wait(options, this.#acquire);
-      return await workWith(hold, () => this.#context.holds.inLock(hold, work));
+      return await workWith(hold, () => this.#context.holds.inLock(this.#parents[0], hold, work));
     } catch (error) {
       return rethrowPaced(error);
     } finally {
@@ -120,14 +121,11 @@ class TransientLock implements AppLock {
   }
 
   acquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold> {
-    return this.#wait(options, this.#acquire).then(this.#onAcquired, rethrowPaced);
+    return this.#withoutFunction(this.#wait(options, this.#acquire));
   }
 
   tryAcquire(options: AppCallOptions = NO_OPTIONS): Promise<Hold | undefined> {
-    return this.#wait(options, (given) => this.#recipe.tryAcquire(given)).then(
-      this.#onAcquired,
-      rethrowPaced,
-    );
+    return this.#withoutFunction(this.#wait(options, (given) => this.#recipe.tryAcquire(given)));
   }
 
   readonly #acquire = (options: CallOptions): Promise<Hold> =>
@@ -138,10 +136,15 @@ class TransientLock implements AppLock {
     );
 
   /** Unlike `use`, `release` does not reject after a loss, so the holder may never learn of it. */
-  readonly #onAcquired = <Taken extends Hold | undefined>(hold: Taken): Taken => {
-    if (hold !== undefined) this.#acquired.add(hold);
-    return hold;
-  };
+  #withoutFunction<Taken extends Hold | undefined>(taking: Promise<Taken>): Promise<Taken> {
+    const cover = this.#context.holds.continueIn(this.#parents[0]);
+    return taking.then((hold) => {
+      if (hold === undefined) return hold;
+      this.#acquired.add(hold);
+      cover(new AcquiredHold(hold));
+      return hold;
+    }, rethrowPaced);
+  }
 
   #reportLoss(hold: Hold): void {
     if (!this.#acquired.has(hold) || this.#activity.isClosed) return;
@@ -211,4 +214,28 @@ class TransientLock implements AppLock {
     this.#keeper.onMissing();
     this.#createParents();
   };
+}
+
+class AcquiredHold implements Held {
+  readonly #hold: Hold;
+
+  constructor(hold: Hold) {
+    this.#hold = hold;
+  }
+
+  get isHeld(): boolean {
+    return this.#hold.isHeld;
+  }
+
+  get validForMs(): number {
+    return this.#hold.validForMs;
+  }
+
+  get loss(): Error | undefined {
+    return this.#hold.loss;
+  }
+
+  get isGivenBack(): boolean {
+    return Hold.isGivenBack(this.#hold);
+  }
 }

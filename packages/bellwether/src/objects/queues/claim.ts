@@ -120,6 +120,8 @@ export class Claim implements Work {
 
 /** Asks the run's own `isHeld`, so that work whose write was refused does not count as finished. */
 export class HeededClaim implements Held {
+  /** For an item of `take`. */
+  isGivenBack = false;
   readonly #claim: Claim;
   readonly #run: { readonly isHeld: boolean };
 

@@ -263,7 +263,7 @@ export class Consumer {
     this.#wakeAt(Math.min(againMs, this.#suspects.againMs(index)));
     const isComing =
       index.crashed.size > 0 ||
-      index.keys.replacements().length > 0 ||
+      index.keys.replacements.size > 0 ||
       index.delayed.firstRank <= this.#scope.context.wallMs();
     if (!isComing) demand.onEmpty?.();
   }
@@ -319,6 +319,7 @@ export class Consumer {
     for (const claim of claims) {
       if (realTime.nowMs() - sinceMs > BLOCK_MS_MAX) {
         await pause(this.#scope.store.client, this.#closing.signal, BLOCK_MS_MAX / 10);
+        await prepareHold(this.#scope.store.client, this.#closing.signal);
         sinceMs = realTime.nowMs();
       }
       const isWanted = !this.isClosed && demand.room() > 0;

@@ -1,9 +1,9 @@
 /* What consumers do for the whole queue. Each change is safe if several make it at once. */
 import { realTime } from '@bellwether/basics';
-import { isClientError } from '@bellwether/client';
+import { type DataAndStat, isClientError } from '@bellwether/client';
 import { decodeName, decodeRecord } from '../app-znodes.ts';
-import type { Place, Replacement } from './key-lines.ts';
-import { factsOf, keyOfDone, timedName, timeOf } from './layout.ts';
+import type { LiveItem, Replacement } from './key-lines.ts';
+import { entryName, factsOf, keyOfDone, timedName, timeOf } from './layout.ts';
 import { QUEUE_LIMITS } from './limits.ts';
 import { type Change, isConflict, type Step } from './queue-store.ts';
 import { append, discard, forgetKey, keyPath, unlessTaken } from './steps.ts';
@@ -41,34 +41,44 @@ export function promotion({ context, store }: QueueScope): Duty {
   };
 }
 
-/** Deletes the items that a later one replaces, and begins the delay of that one. */
+/**
+ * Deletes the items that a later one replaces. That one then begins its delay, or gets the place of
+ * the first, so that a key which is put again and again does not wait for ever.
+ */
 export function replacement(scope: QueueScope): Duty {
   const { store } = scope;
-  let due: readonly Replacement[] = [];
-  const drop = ({ folder, name }: Place): Change => {
-    const steps: Step[] = [
-      ...retireKey(scope, factsOf(name)),
-      { op: 'delete', path: `${folder}/${name}` },
-    ];
-    return { steps: folder === 'entries' ? unlessTaken(name, steps) : steps };
+  let due: Replacement[] = [];
+  const dropping = ({ folder, name }: LiveItem, before: readonly Step[]): Step[] => {
+    const end: Step = { op: 'delete', path: `${folder}/${name}` };
+    const steps = [...before, ...retireKey(scope, factsOf(name)), end];
+    return folder === 'entries' ? unlessTaken(name, steps) : steps;
+  };
+  const moving = ({ latest, earlier: [first] }: Replacement, znode: DataAndStat): Change => {
+    const { name, facts, data } = itemOf(latest.name, znode);
+    const path = latest.awaitsDelay
+      ? `delayed/${timedName(facts.putMs + facts.waitMs!, facts)}`
+      : `entries/${entryName(facts, Math.min(first!.sequence, latest.sequence))}`;
+    const move = unlessTaken(name, [
+      { op: 'create', path, data },
+      { op: 'delete', path: `entries/${name}` },
+    ]);
+    return { steps: first === undefined ? move : dropping(first, move) };
   };
   return {
-    due: ({ keys }) => (due = keys.replacements().slice(0, movesAtOnceMax)).map((it) => it.name),
+    due({ keys }) {
+      due = [];
+      for (const it of keys.replacements.values()) if (due.push(it) === movesAtOnceMax) break;
+      return due.map(({ latest, earlier }) => `${latest.name} ${earlier.length}`);
+    },
     async perform() {
-      const drops = due.flatMap(({ earlier }) => earlier).slice(0, batchItemsMax);
-      const names = due.filter(({ earlier }) => earlier.length === 0).map((it) => it.name);
-      const znodes = await store.read(names.map((name) => `entries/${name}`));
-      const delays = znodes.flatMap((znode, at): Change[] => {
-        if (znode === undefined) return [];
-        const { name, facts, data } = itemOf(names[at]!, znode);
-        const path = `delayed/${timedName(facts.putMs + facts.waitMs!, facts)}`;
-        const move: Step[] = [
-          { op: 'create', path, data },
-          { op: 'delete', path: `entries/${name}` },
-        ];
-        return [{ steps: unlessTaken(name, move) }];
+      const drops = due.flatMap(({ latest, earlier }) => {
+        const check: Step = { op: 'check', path: `entries/${latest.name}` };
+        return earlier.slice(1, batchItemsMax).map((it) => ({ steps: dropping(it, [check]) }));
       });
-      return store.applyOrThrow([...drops.map(drop), ...delays]);
+      const moves = due.filter(({ earlier }) => earlier.length <= 1);
+      const znodes = await store.read(moves.map(({ latest }) => `entries/${latest.name}`));
+      const changes = znodes.flatMap((znode, at) => (znode ? [moving(moves[at]!, znode)] : []));
+      return store.applyOrThrow([...drops, ...changes]);
     },
   };
 }
@@ -164,10 +174,10 @@ export async function retireOrphanedKeys(
   currentIndex: () => QueueIndex | undefined,
 ): Promise<void> {
   const { store } = scope;
-  const keyed = ({ waiting, started, delayed, suspects, failed }: QueueIndex): string[] =>
+  const keyed = ({ waiting, heldBack, started, delayed, suspects, failed }: QueueIndex): string[] =>
     [waiting, delayed, suspects, failed]
       .flatMap((names) => names.unusual())
-      .concat([...started])
+      .concat([...heldBack, ...started])
       .filter((name) => /^entry-\d+-k|\.k/.test(name));
   const count = await store.count(['keys']);
   const index = currentIndex();

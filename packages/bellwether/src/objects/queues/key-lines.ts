@@ -7,50 +7,45 @@ import { factsOf, isNewEntry, keyTextOf, rankOfEntry, sequenceOfRank } from './l
 
 export type LiveFolder = 'entries' | 'delayed' | 'suspects';
 
-export interface Place {
+/** An item that is neither done nor failed. */
+export interface LiveItem {
   readonly folder: LiveFolder;
   readonly name: string;
+  /** Entries come first, in the order of their arrival. */
+  readonly sequence: number;
+  readonly isNew: boolean;
+  readonly hasRun: boolean;
+  /** True for a new entry that was put with `replace`. */
+  readonly replaces: boolean;
+  readonly awaitsDelay: boolean;
 }
 
-/** An entry that was put with `replace`, and the waiting items whose place it takes. */
+/** An entry that was put with `replace`, and the waiting items whose place it takes, in order. */
 export interface Replacement {
-  readonly name: string;
-  readonly earlier: readonly Place[];
+  readonly latest: LiveItem;
+  readonly earlier: readonly LiveItem[];
 }
 
-const sequenceOf = (name: string): number => sequenceOfRank(rankOfEntry(name));
-const isReplacing = (name: string): boolean => isNewEntry(name) && name.includes('.r1');
-const hasRun = ({ name }: Place): boolean => (factsOf(name).attempts ?? 0) > 0;
-const awaitsDelay = (name: string): boolean =>
-  isReplacing(name) && factsOf(name).waitMs !== undefined;
+export interface Entries {
+  /** Those that have a marker or a run. */
+  readonly started: ReadonlySet<string>;
+  /** Keeps an entry that has not started from being claimed, or allows that again. */
+  holdBack(name: string, isHeldBack: boolean): void;
+}
 
-/** The items of each key that are neither done nor failed. */
+/** The items of each key. A change costs time only for the items with its key. */
 export class KeyLines {
-  readonly #started: ReadonlySet<string>;
-  /** The only item of a key. For an entry, as most are, its name suffices. */
-  readonly #single = new Map<string, string | Place>();
-  /** The keys with several items, or with one whose delay is yet to begin. */
-  readonly #lines = new Map<string, Map<string, LiveFolder>>();
-  #heldBack: ReadonlySet<string> | undefined;
+  /** By key. */
+  readonly replacements = new Map<string, Replacement>();
+  readonly #entries: Entries;
+  /** The name of a key's only item, if that is an ordinary entry, as most are. */
+  readonly #single = new Map<string, string>();
+  /** The items of the other keys, by name. */
+  readonly #lines = new Map<string, Map<string, LiveItem>>();
+  readonly #changed = new Set<string>();
 
-  /** @param started the entries that have a marker or a run */
-  constructor(started: ReadonlySet<string>) {
-    this.#started = started;
-  }
-
-  /** The entries that must not be claimed. */
-  get heldBack(): ReadonlySet<string> {
-    return (this.#heldBack ??= new Set(
-      [...this.#lines.values()].flatMap((it) => this.#heldBackIn(it)),
-    ));
-  }
-
-  replacements(): Replacement[] {
-    return [...this.#lines.values()].flatMap((line) => this.#replacementsIn(placesOf(line)));
-  }
-
-  onStartedChanged(): void {
-    if (this.#lines.size > 0) this.#heldBack = undefined;
+  constructor(entries: Entries) {
+    this.#entries = entries;
   }
 
   /** Repeating a change has no effect. */
@@ -59,60 +54,60 @@ export class KeyLines {
     if (key === undefined) return;
     let line = this.#lines.get(key);
     if (line === undefined) {
-      const stored = this.#single.get(key);
-      const only: Place | undefined =
-        typeof stored === 'string' ? { folder: 'entries', name: stored } : stored;
-      const isOnly = only?.name === name && only.folder === folder;
-      if (change === 'delete') return void (isOnly && this.#single.delete(key));
-      if (isOnly) return;
-      line = new Map(only && [[only.name, only.folder]]);
-    }
-    if (change === 'add') line.set(name, folder);
-    else line.delete(name);
-    this.#store(key, line);
-  }
-
-  #store(key: string, line: Map<string, LiveFolder>): void {
-    const [name, folder] = line.entries().next().value ?? [];
-    if (line.size > 1 || (folder === 'entries' && awaitsDelay(name!))) {
+      const only = this.#single.get(key);
+      if (change === 'delete') return void (only === name && this.#single.delete(key));
+      // The tag `w` is that of a delay.
+      const isOrdinary = folder === 'entries' && !name.includes('.w');
+      if (isOrdinary && (only ?? name) === name) return void this.#single.set(key, name);
+      line = new Map(only === undefined ? [] : [[only, liveItemOf('entries', only)]]);
       this.#single.delete(key);
       this.#lines.set(key, line);
-      this.#heldBack = undefined;
-      return;
     }
-    if (this.#lines.delete(key)) this.#heldBack = undefined;
-    if (folder !== undefined)
-      this.#single.set(key, folder === 'entries' ? name! : { folder, name: name! });
+    if (change === 'add') line.set(name, liveItemOf(folder, name));
+    else line.delete(name);
+    this.#changed.add(key);
   }
 
-  #heldBackIn(line: ReadonlyMap<string, LiveFolder>): string[] {
-    const places = placesOf(line);
-    const entries = places.filter(({ folder }) => folder === 'entries');
-    const isUnsettled = this.#replacementsIn(places).length > 0;
-    const first =
-      places.find(({ name }) => this.#started.has(name)) ??
-      entries.find(hasRun) ??
-      places.find(hasRun) ??
-      entries[0];
-    return entries.filter((it) => isUnsettled || it !== first).map(({ name }) => name);
+  onStartedChanged(name: string): void {
+    const key = this.#lines.size === 0 ? undefined : keyTextOf(name);
+    if (key !== undefined && this.#lines.has(key)) this.#changed.add(key);
   }
 
-  #replacementsIn(places: readonly Place[]): Replacement[] {
-    const waiting = places.filter(({ name }) => !this.#started.has(name));
-    const latest = waiting.findLast(
-      ({ folder, name }) => folder === 'entries' && isReplacing(name),
-    );
-    if (latest === undefined) return [];
-    const isLater = ({ folder, name }: Place): boolean =>
-      folder === 'entries' && isNewEntry(name) && sequenceOf(name) >= sequenceOf(latest.name);
-    const earlier = waiting.filter((it) => !isLater(it));
-    return earlier.length > 0 || awaitsDelay(latest.name) ? [{ name: latest.name, earlier }] : [];
+  /** Brings the replacements and the held-back entries up to date. */
+  settle(): void {
+    if (this.#changed.size === 0) return;
+    for (const key of this.#changed) this.#settle(key, this.#lines.get(key)!);
+    this.#changed.clear();
+  }
+
+  #settle(key: string, line: ReadonlyMap<string, LiveItem>): void {
+    const { started } = this.#entries;
+    const items = [...line.values()].sort((one, other) => one.sequence - other.sequence);
+    const waiting = items.filter(({ name }) => !started.has(name));
+    const replacement = replacementAmong(waiting);
+    const isBusy = replacement !== undefined || waiting.length < items.length;
+    const next = isBusy ? undefined : (waiting.find(({ hasRun }) => hasRun) ?? waiting[0]);
+    for (const it of waiting) {
+      if (it.folder === 'entries') this.#entries.holdBack(it.name, it !== next);
+    }
+    if (replacement === undefined) this.replacements.delete(key);
+    else this.replacements.set(key, replacement);
+    if (items.length === 0) this.#lines.delete(key);
   }
 }
 
-/** Entries are in the order of their arrival. */
-function placesOf(line: ReadonlyMap<string, LiveFolder>): Place[] {
-  return Array.from(line, ([name, folder]) => ({ folder, name, sequence: sequenceOf(name) })).sort(
-    (one, other) => one.sequence - other.sequence,
-  );
+function liveItemOf(folder: LiveFolder, name: string): LiveItem {
+  const { attempts = 0, replaces: tag, waitMs } = factsOf(name);
+  const isNew = folder === 'entries' && isNewEntry(name);
+  const replaces = isNew && tag !== undefined;
+  const sequence = sequenceOfRank(rankOfEntry(name));
+  const awaitsDelay = replaces && waitMs !== undefined;
+  return { folder, name, sequence, isNew, hasRun: attempts > 0, replaces, awaitsDelay };
+}
+
+function replacementAmong(waiting: readonly LiveItem[]): Replacement | undefined {
+  const latest = waiting.findLast(({ replaces }) => replaces);
+  if (latest === undefined) return undefined;
+  const earlier = waiting.filter((it) => !it.isNew || it.sequence < latest.sequence);
+  return earlier.length > 0 || latest.awaitsDelay ? { latest, earlier } : undefined;
 }

@@ -37,7 +37,7 @@ export class LateEnds {
     const items = [...this.#pending.keys()];
     const moved = placesById(index, new Set(items.map(({ facts }) => facts.id)));
     const placesOf = ({ name, facts }: Item): Place[] =>
-      index.waiting.has(name) || index.crashed.has(name)
+      index.waiting.has(name) || index.heldBack.has(name) || index.crashed.has(name)
         ? [['entries', name]]
         : (moved.get(facts.id) ?? []);
     await Promise.all(items.map((item) => this.#complete(item, placesOf(item))));
@@ -87,7 +87,11 @@ export class LateEnds {
 function placesById(index: QueueIndex, ids: ReadonlySet<string>): Map<string, Place[]> {
   const places = new Map<string, Place[]>();
   for (const folder of ['entries', 'delayed', 'suspects', 'failed'] as const) {
-    for (const name of index[folder === 'entries' ? 'waiting' : folder].unusual()) {
+    const names =
+      folder === 'entries'
+        ? [...index.waiting.unusual(), ...index.heldBack]
+        : index[folder].unusual();
+    for (const name of names) {
       const { id } = factsOf(name);
       if (ids.has(id)) places.set(id, [...(places.get(id) ?? []), [folder, name]]);
     }

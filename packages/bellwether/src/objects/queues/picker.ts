@@ -54,9 +54,7 @@ export class Picker {
     const ownerOf = dealer([...index.workers].sort(), HAND_BATCHES * this.#batchLength);
     const [names, late, passed] = [[] as string[], [] as string[], new Map<number, number>()];
     let [againMs, priorityMax, lastRank] = [Infinity, Infinity, -1];
-    const { heldBack } = index.keys;
     for (const [name, rank] of index.waiting.from()) {
-      if (heldBack.has(name)) continue;
       if (names.length === count || names.length + passed.size === window) break;
       if (priorityOfRank(rank) > priorityMax) break;
       lastRank = rank;
@@ -97,10 +95,9 @@ export class Picker {
 
   first({ index, reserved, count }: PickRequest): Picked {
     const names: string[] = [];
-    const { heldBack } = index.keys;
     for (const [name] of index.waiting.from()) {
       if (names.length === count) break;
-      if (!reserved.has(name) && !heldBack.has(name)) names.push(name);
+      if (!reserved.has(name)) names.push(name);
     }
     return { names, againMs: Infinity };
   }

@@ -19,8 +19,9 @@ export const INDEXED_FOLDERS = [
 
 /** The names of a queue's znodes, arranged so that no step of a consumer depends on their number. */
 export class QueueIndex {
-  /** The entries without a marker or a run, and the other entries. */
+  /** The entries that may be claimed, those that wait for their key, and those with a marker or a run. */
   readonly waiting = new OrderedNames(rankOfEntry, plainEntryName);
+  readonly heldBack = new Set<string>();
   readonly started = new Set<string>();
   readonly taken = new Set<string>();
   readonly runs = new Set<string>();
@@ -32,7 +33,13 @@ export class QueueIndex {
   readonly suspects = new OrderedNames(timeOf);
   readonly failed = new OrderedNames(timeOf);
   readonly done = new OrderedNames(timeOf);
-  readonly keys = new KeyLines(this.started);
+  readonly keys = new KeyLines({
+    started: this.started,
+    holdBack: (name, isHeldBack) => {
+      const [from, to] = isHeldBack ? [this.waiting, this.heldBack] : [this.heldBack, this.waiting];
+      if (this.heldBack.has(name) !== isHeldBack && from.delete(name)) to.add(name);
+    },
+  });
   isPaused = false;
 
   /** Repeating a change has no effect. */
@@ -42,6 +49,7 @@ export class QueueIndex {
     }
     switch (folder) {
       case 'entries':
+        if (this.heldBack.has(name)) return void this.heldBack[change](name);
         return void (this.#isMarked(name) ? this.started : this.waiting)[change](name);
       case 'taken':
       case 'runs':
@@ -69,7 +77,7 @@ export class QueueIndex {
     else this.crashed.delete(name);
     if (wasMarked === this.#isMarked(name)) return;
     const [from, to] = wasMarked ? [this.started, this.waiting] : [this.waiting, this.started];
-    if (from.delete(name)) to.add(name);
-    this.keys.onStartedChanged();
+    if (from.delete(name) || this.heldBack.delete(name)) to.add(name);
+    this.keys.onStartedChanged(name);
   }
 }

@@ -31,6 +31,7 @@ export class QueueWatch {
 
   /** Undefined until `load` has succeeded, and after events may have been missed. */
   get index(): QueueIndex | undefined {
+    this.#index?.keys.settle();
     return this.#index;
   }
 

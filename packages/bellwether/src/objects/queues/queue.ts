@@ -199,15 +199,15 @@ export class AppQueue<T = unknown> {
   }
 
   /** Waits for an item, which the caller must complete or release. */
-  async take(options: CallOptions = NO_OPTIONS): Promise<AppQueueItem<T>> {
-    return (await this.#take('waits', options))!;
+  take(options: CallOptions = NO_OPTIONS): Promise<AppQueueItem<T>> {
+    return this.#withoutFunction(this.#take('waits', options)) as Promise<TakenItem<T>>;
   }
 
   /** Takes an item if one is free. */
   tryTake(options: AppCallOptions = NO_OPTIONS): Promise<AppQueueItem<T> | undefined> {
     const { context, source } = this.#scope;
-    return context.outages.cancelling(source, 'read', options, (given) =>
-      this.#take('tries', given),
+    return this.#withoutFunction(
+      context.outages.cancelling(source, 'read', options, (given) => this.#take('tries', given)),
     );
   }
 
@@ -366,6 +366,15 @@ export class AppQueue<T = unknown> {
       ? waitForChange(this.#scope.store.client, { signal, timeoutMs }, put)
       : put();
     return putting.catch(rethrowPaced);
+  }
+
+  #withoutFunction(taking: Promise<TakenItem<T> | undefined>): Promise<TakenItem<T> | undefined> {
+    const { context, store } = this.#scope;
+    const cover = context.holds.continueIn(store.path);
+    return taking.then((item) => {
+      if (item !== undefined) cover(item.held);
+      return item;
+    });
   }
 
   #consume(): Consumer {

@@ -18,6 +18,8 @@ export interface AppQueueItem<T> extends QueueItem {
 /** Presents a claim as an item of the client's recipe. */
 export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
   declare readonly value: T;
+  /** @internal Covers the caller of `take`. */
+  declare readonly held: HeededClaim;
   readonly #client: Client;
   readonly #claim: Claim;
   readonly #heed = new Heed();
@@ -34,6 +36,7 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
     // Parsed on first use, so that a consumer can still complete an item that is not JSON.
     let value: T | undefined;
     const get = (): T => (value ??= JSON.parse(item.data.toString()) as T);
+    Object.defineProperty(this, 'held', { value: new HeededClaim(claim, this) });
     Object.defineProperty(this, 'value', { get, enumerable: true });
     const held = {
       signal: claim.signal,
@@ -69,6 +72,7 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
   override async complete(options: CallOptions = NO_OPTIONS): Promise<void> {
     const claim = this.#claim;
     let isSent = false;
+    this.held.isGivenBack = true;
     const recorded = await withDeadline(this.#client.runtime, options, async () => {
       // A call that has timed out may be repeated.
       isSent = !this.#isReleased && (this.#isDecided || claim.isHeld || !this.#heed.mayHaveQuit);
@@ -88,6 +92,7 @@ export class TakenItem<T> extends QueueItem implements AppQueueItem<T> {
 
   override async release(options: CallOptions = NO_OPTIONS): Promise<void> {
     this.#isReleased ||= !this.#isDecided;
+    this.held.isGivenBack = true;
     const ended = this.#fail(RELEASED);
     await (options === NO_OPTIONS
       ? ended

@@ -56,7 +56,7 @@ export class Upkeep {
   /** Call after each change. Returns when to call again, by the monotonic clock. */
   onChange(index: QueueIndex): number {
     if (index.crashed.size > 0) this.#start(this.#recovery);
-    if (index.keys.heldBack.size > 0) this.#start(this.#replacement);
+    if (index.keys.replacements.size > 0) this.#start(this.#replacement);
     this.#watchSequence(index);
     const untilDueMs = index.delayed.firstRank - this.#parts.scope.context.wallMs();
     if (untilDueMs > 0) return realTime.nowMs() + untilDueMs;

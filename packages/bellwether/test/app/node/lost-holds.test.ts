@@ -103,6 +103,31 @@ describe('the writes of a lost hold', { timeout: 60_000 }, () => {
     expect(await bank.paid()).toEqual(EVERYTHING);
   });
 
+  it('are refused after acquire and take, until the caller gives the hold back', async () => {
+    const app = await start({});
+    const add = () =>
+      app
+        .counter('c')
+        .add()
+        .catch(({ code }) => code as string);
+    const [outer, inner] = [await app.lock('a').acquire(), await app.lock('b').tryAcquire()];
+    await inner!.release();
+    expect(await add()).toBe(1);
+    outer.lose('the test says so');
+    expect(await add()).toBe('lost');
+    const again = await app.lock('a').acquire();
+    expect(await add()).toBe(2);
+    again.lose('the test says so');
+    await again.release();
+    await app.queue('q').put(1);
+    const item = await app.queue('q').take();
+    await app.client.delete(`${app.root}/queues/q/taken/entry-100-0000000000`);
+    await untilAborted(item.signal);
+    expect(await add()).toBe('lost');
+    await item.release();
+    expect(await add()).toBe(3);
+  });
+
   it('do not take those of other callers with them, or those after a release', async () => {
     const app = await start({});
     const [isLost, isReleased] = [gate(), gate()];

@@ -80,8 +80,10 @@ it.each([
   { BELLWETHER_SECRET: 'x'.repeat(32) },
   { BELLWETHER_ALLOW_PLAINTEXT: 'true' },
   { BELLWETHER_WITNESS: 'kubernetes' },
+  { BELLWETHER_EXPECTED_REPLICAS: '3' },
+  { BELLWETHER_DISCOVERY: '' },
+  { BELLWEATHER_DISCOVERY: 'local' },
+  { bellwether_discovey: 'local' },
 ])('refuses to run alone with %j', (variables) => {
-  expect(() => settingsOf({}, { ...variables, BELLWETHER_DISCOVER: 'shop' })).toThrow(
-    'discovery: is empty or missing',
-  );
+  expect(() => settingsOf({}, variables)).toThrow('discovery: is empty or missing');
 });

@@ -90,14 +90,15 @@ it.for(['replicas', 'servers'])(
     };
     const app = await (mode === 'replicas' ? startReplicas() : connect());
     const finish = await longWork(3).start(app);
-    await app.lock('l').use(async (hold) => {
-      const { client, forLocks } = app.context.patience;
-      for (const { sessionSafeUntilMs, runtime } of [client, forLocks])
-        expect(sessionSafeUntilMs - runtime.nowMs()).toBeGreaterThan(30_500);
+    await app.lock('l').use((hold) => {
       block(6_000);
       expect(hold.isHeld).toBe(true);
-      await finish();
     });
+    // The next hold has all of its time again.
+    const { forLocks } = app.context.patience;
+    const leftMs = () => forLocks.sessionSafeUntilMs - forLocks.runtime.nowMs();
+    expect(await app.lock('l').use(leftMs)).toBeGreaterThan(30_500);
+    await finish();
   },
 );
 

@@ -64,6 +64,20 @@ describe('replace', { timeout: 30_000 }, () => {
     expect([await queue.cancel(LATEST.key), await queue.size()]).toEqual([true, 0]);
   });
 
+  it('keeps the place of the item that it replaces', async () => {
+    const queue = (await replicas.join('a')).queue('q');
+    await queue.putMany([
+      { value: 'old', ...LATEST },
+      { value: 'other' },
+      { value: 'new', ...LATEST },
+    ]);
+    await queue.pause();
+    await queue.tryTake();
+    await untilStatus(queue, { waiting: 2 });
+    await queue.resume();
+    expect(await drain(queue)).toEqual(['new', 'other']);
+  });
+
   it('leaves one item for a consumer that comes later', async () => {
     const queue = (await replicas.join('a')).queue('q');
     await queue.putMany(numbers(500).map((value) => ({ value, ...LATEST })));

@@ -51,6 +51,7 @@ export class Hold {
   readonly #stopping = new LazySignal();
   readonly #stopListening: () => void;
   #isOver = false;
+  #isGivenBack = false;
   #timer: unknown;
   /** Set with the notice. The hold then ends at this time, even if it is renewed meanwhile. */
   #endMs = Infinity;
@@ -110,6 +111,11 @@ export class Hold {
     return hold.#stopping.isNoticed;
   }
 
+  /** @internal True once `release` has been called, also after a loss. */
+  static isGivenBack(hold: Hold): boolean {
+    return hold.#isGivenBack;
+  }
+
   /** @internal Like `release`, but waits no longer than a short session without a connection lasts. */
   static releaseInTime(hold: Hold): Promise<void> {
     const { runtime, paceMs } = hold.#client;
@@ -162,6 +168,7 @@ export class Hold {
    * across reconnects and after an abort or timeout. Safe to call more than once.
    */
   release(options: WaitOptions = NO_OPTIONS): Promise<void> {
+    this.#isGivenBack = true;
     const released = this.#end('it was released', 'there');
     const wait = (): Promise<void> => released.then(() => undefined);
     if (options === NO_OPTIONS) return wait();

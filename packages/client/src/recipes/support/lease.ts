@@ -18,14 +18,18 @@ export function leasePeriodOf({ runtime: { lease } }: Client): LeasePeriod {
 
 const hasLease = (client: Client): boolean => leasePeriodOf(client).leftMs() > 2 * LEASE_NOTICE_MS;
 
-/** After a blocked event loop, writes extend the session's safe time only with a delay. */
-function hasMargin({ runtime, sessionSafeUntilMs, sessionTimeoutMs }: Client): boolean {
-  return sessionSafeUntilMs - runtime.nowMs() >= sessionTimeoutMs * MARGIN_SHARE;
+/**
+ * After a blocked event loop, writes extend the session's safe time only with a delay. A session that
+ * is longer than its pace must have all of the difference left, for the next block.
+ */
+function hasMargin({ runtime, sessionSafeUntilMs, sessionTimeoutMs, paceMs }: Client): boolean {
+  return sessionSafeUntilMs - runtime.nowMs() >= sessionTimeoutMs - paceMs * (1 - MARGIN_SHARE);
 }
 
-/** False if the client uses a lease, and a hold that begins now would soon be lost. */
+/** False if the client is that of an application, and a hold that begins now could soon be lost. */
 export const canHold = (client: Client): boolean =>
-  client.runtime.lease === undefined || (hasLease(client) && hasMargin(client));
+  (client.runtime.lease === undefined && client.paceMs === client.sessionTimeoutMs) ||
+  (hasLease(client) && hasMargin(client));
 
 /** The preparation in progress, which all holds of a client share. */
 const preparations = new WeakMap<Client, Promise<void>>();

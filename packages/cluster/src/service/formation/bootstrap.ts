@@ -88,7 +88,8 @@ export function deniedText({ address }: Sighting): string {
     `the replica at ${addressText(address)} and this one have no secret in common, or one has a ` +
     "certificate that is expired or not trusted, or not yet valid by the other's clock. To rotate a " +
     'secret, first deploy both the old and the new one. If that replica has none, first deploy with ' +
-    'BELLWETHER_ALLOW_PLAINTEXT=migrating. If the address belongs to another application, choose ' +
+    "BELLWETHER_ALLOW_PLAINTEXT=migrating. Under 'local' without one, both need the same HOME, which has the secret. " +
+    'If the address belongs to another application, choose ' +
     'another `port`, or set `expectedReplicas`'
   );
 }

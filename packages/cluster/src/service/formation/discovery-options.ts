@@ -79,8 +79,6 @@ export const DISCOVERY_OPTIONS: KnownOptions<DiscoveryOptions> = {
   signal: 'signal',
 };
 
-const CLUSTER_ONLY = ['secret', 'tls', 'allowPlaintext', 'witness'] as const;
-
 export function secretsOf(secret: DiscoveryOptions['secret']): readonly string[] | undefined {
   return typeof secret === 'string' ? [secret] : secret;
 }
@@ -106,18 +104,6 @@ export function problemsInSecurity({
   if (secret === undefined) return tls === undefined ? [] : problemsInTls(tls);
   if (tls !== undefined) return ['use either secret or tls, not both'];
   return problemsInSecrets(secretsOf(secret));
-}
-
-/** Settings that only a cluster needs show that `discovery` has been lost, as by a misspelling. */
-export function problemsInLoneNode(options: DiscoveryOptions): readonly string[] {
-  const given = CLUSTER_ONLY.filter((option) => Boolean(options[option]));
-  if (options.discovery !== undefined || given.length === 0) return [];
-  const names = given.join(' and ');
-  return [
-    `discovery: is empty or missing, although the settings have ${names}, so each replica would ` +
-      `run alone. Set it, or BELLWETHER_DISCOVERY. To run alone, remove ${names}, also from the ` +
-      'BELLWETHER_ variables',
-  ];
 }
 
 /** Returns one message for each invalid value. */
