@@ -160,5 +160,5 @@ it('warns of a lost hold only if its holder has no other way to learn of it', as
   expect(signal.aborted).toBe(true);
   await expect
     .poll(() => replicas.lines.filter((line) => line.includes('lost before')), PATIENT)
-    .toEqual([expect.stringMatching(/locks\/ignored.*an outage.*`patient`/)]);
+    .toEqual([expect.stringMatching(/locks\/ignored.*an outage.*may overlap/)]);
 });

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { titled, whyNoFileModes } from '@bellwether/testbed';
+import { titled, whyNoFileModes, whyNoSymlinks } from '@bellwether/testbed';
 import { describe, expect, it } from 'vitest';
 import { localSecret, withLocalSecret } from '../../src/service/formation/local-secret.ts';
 import { temporaryDirectory } from '../support.ts';
@@ -10,7 +10,7 @@ const FIXTURE = readFileSync(
   new URL('../testdata/local-secret-version-1/secret.json', import.meta.url),
 );
 const OTHER_USER = 54_321;
-const noModes = whyNoFileModes();
+const noModes = whyNoFileModes() ?? whyNoSymlinks();
 const notRoot = process.geteuid?.() === 0 ? undefined : 'not root';
 
 const newPlace = (): string => join(temporaryDirectory(), 'state', 'local');

@@ -320,7 +320,7 @@ describe('a script that loses its replica', SLOW, () => {
         limit.consume('k').then(({ hits }) => hits),
         queue.put(++rounds),
       ]);
-      expect(results).toEqual([rounds, rounds, rounds, undefined]);
+      expect(results).toEqual([rounds, rounds, rounds, true]);
     };
     await during((id) => shop.kill(id), writeAll);
     expect(await queue.size()).toBe(rounds);

@@ -27,7 +27,7 @@ const routes = {
   started: () => app.ready(),
   get: () => app.map('m').get('k'),
   set: () => app.map('m').set('k', 1),
-  put: () => app.queue('q').put(1),
+  put: async () => void (await app.queue('q').put(1)),
   hold: async () => void (await app.lock('l').acquire()),
   free: () => app.lock('l').use(() => true),
   insert: async () => void (await db.run('INSERT INTO t VALUES (1)')),
