@@ -22,6 +22,7 @@ const answers = {
   write: (written) => cluster.propose(written),
   writeInTerm: (written) => term.propose(written),
   leaseRead: () => cluster.read(undefined, { consistency: 'lease' }),
+  transfer: (target) => cluster.transferLeadership(target),
   isHeld: () => term.isHeld,
 };
 

@@ -76,7 +76,7 @@ async function cuttableProxy(port: number) {
 async function fixture() {
   const directory = temporaryDirectory();
   const ports = await findFreePorts(3);
-  // Node 1 never leads, and node 3 is preferred to node 2.
+  // Node 1 never leads.
   const peers = ports.map((port, i) => ({ id: i + 1, host: '127.0.0.1', port, priority: i }));
   const proxies = await Promise.all(ports.slice(0, 2).map(cuttableProxy));
   const { until, changed } = new Signal();
@@ -89,7 +89,9 @@ async function fixture() {
   start(1);
   const leader = start(3);
   const other = start(2);
-  await until(() => leader.ledTerm > other.ledTerm && other.isStarted);
+  await until(() => leader.ledTerm + other.ledTerm > 0 && other.isStarted);
+  // Either may have won the first election.
+  while (other.ledTerm > leader.ledTerm) await other.ask('transfer', 3);
   return {
     leader,
     other,

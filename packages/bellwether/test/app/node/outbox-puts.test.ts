@@ -101,7 +101,7 @@ describe.each(['replica', 'script'] as const)('a put of a %s', { timeout: 30_000
     });
     expect(await queue.size()).toBe(1);
     ended.open();
-    expect([await late, await after]).toEqual(['refused', undefined]);
+    expect([await late, await after]).toEqual(['refused', true]);
     expect(await takeAll(queue)).toEqual(['kept', 'after the commit']);
   });
 
