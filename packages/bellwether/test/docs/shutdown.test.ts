@@ -29,6 +29,7 @@ describe.concurrent(`the program of ${PAGE}`, { timeout: 60_000 }, () => {
       const source = `${GIVEN} const handle = ${handle};\n${program}\nsetImmediate(console.log);`;
       const child = spawn(process.execPath, ['--input-type=module', '--eval', source], {
         cwd: ROOT,
+        env: { ...process.env, BELLWETHER_DATA_DIR: ':memory:' },
       });
       test.onTestFinished(() => void child.kill('SIGKILL'));
       await once(child.stdout, 'data');

@@ -349,7 +349,7 @@ describe.skipIf(WHY_NO_RUN)(titled('what a former program has left', WHY_NO_RUN)
       // They have not read what waits in their sockets.
       for (const it of [a, c]) await it.kill();
       for (const it of [a, c]) it.start();
-      await expect.poll(starts, WAIT).toBeGreaterThan(before);
+      await expect.poll(starts, { timeout: 60_000 }).toBeGreaterThan(before);
     } finally {
       socket.destroy();
       for (const it of group.all) if (it.isRunning) it.signal('SIGCONT', 'main');

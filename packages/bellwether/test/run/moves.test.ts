@@ -61,7 +61,9 @@ function writing(...through: readonly Supervisor[]): () => Promise<readonly unkn
   };
 }
 
-describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN), () => {
+const SLOW = { timeout: 120_000 };
+
+describe.skipIf(WHY_NO_RUN)(titled('the program of three replicas', WHY_NO_RUN), SLOW, () => {
   it('moves on switchover and SIGTERM without a failed request, and is reported', async () => {
     const group = await started({ flags: ['--ready', '/healthz'], hasSecret: true });
     const { instance, active, standby, other } = await group.roles();

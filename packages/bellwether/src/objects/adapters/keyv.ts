@@ -38,7 +38,7 @@ export interface KeyvStore {
  * import { joinCluster, keyvStore } from 'bellwether';
  * import { Keyv } from 'keyv';
  *
- * const app = await joinCluster();
+ * const app = await joinCluster({ dataDir: ':memory:' });
  * const cache = new Keyv({ store: keyvStore(app.map('cache')) });
  * ```
  */
