@@ -7,6 +7,7 @@ it('confirms a session once for all holds that wait for it, even if the first gi
   const session = {
     runtime: { nowMs: () => 0, lease: { period: { leftMs: () => Infinity } } },
     sessionTimeoutMs: 5_000,
+    paceMs: 5_000,
     sessionSafeUntilMs: 0,
     confirmSession: vi.fn(async () => {
       await new Promise<void>((resolve) => (answer = resolve));
