@@ -172,17 +172,19 @@ export const ROLLOUTS: readonly Step[] = [
 ];
 
 /** Each release has a singleton of its own, so settling shows that both work while mixed. */
-function changeRelease(name: string, release: Release): Step {
+function changeRelease(name: string, release: Release, isReversible = false): Step {
   return {
     name,
     isPossible: (it) => deploy.isPossible(it),
     async run(deployment) {
       deployment.releases.switchTo(release);
-      for (const service of deployment.services) {
+      // A database uses a new version once all members have it, which ends the way back.
+      const kept = isReversible && deployment.settings.hasDisks ? 1 : 0;
+      for (const service of deployment.services.slice(kept)) {
         await roll(deployment, [service]);
         await untilSettled(deployment);
       }
-      const stale = deployment.replicas.find((replica) => replica.release !== release);
+      const stale = deployment.replicas.filter((replica) => replica.release !== release)[kept];
       if (stale !== undefined) throw new Error(`${stale.name} runs the ${stale.release} release`);
     },
   };
@@ -190,7 +192,7 @@ function changeRelease(name: string, release: Release): Step {
 
 const upgrade = changeRelease('upgrade', 'tested');
 export const RELEASE_CHANGES: readonly Step[] = [
-  upgrade,
+  changeRelease('upgrade', 'tested', true),
   changeRelease('rollback', 'earlier'),
   {
     ...upgrade,
