@@ -3,12 +3,14 @@
  * member's metadata, which disappears with it. The history is one entry of a map. Unknown fields
  * are ignored.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Hold } from '@bellwether/client/recipes';
 import type { App, AppMember, SharedMap } from '../app/index.ts';
 import type { DataStanding } from './data/fitness.ts';
 import type { Candidate, Obstacle, Standing } from './decisions/standing.ts';
 
 export const FORMAT = 1;
-export const LOCK = 'program';
+const LOCK = 'program';
 export const RECORD = 'program';
 
 /** Present if the replica has `--data`. */
@@ -72,6 +74,13 @@ export interface Replica extends Candidate {
 export type RunApp = App<Metadata | undefined>;
 
 export const recordsOf = (app: RunApp): SharedMap<ProgramRecord> => app.map('bellwether-run');
+
+/**
+ * Takes the program's lock in a context of its own, so that it does not fence the caller. A
+ * supervisor records what has happened after a loss too, and each change checks the tenure.
+ */
+export const acquireLock = (app: RunApp, signal: AbortSignal): Promise<Hold> =>
+  AsyncLocalStorage.snapshot()(() => app.lock(LOCK).acquire({ signal }));
 
 /** The members that are supervisors, oldest first. */
 export const replicasOf = (app: RunApp): readonly Replica[] =>

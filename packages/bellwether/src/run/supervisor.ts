@@ -15,7 +15,7 @@ import type { RunSettings } from './settings.ts';
 import {
   FORMAT,
   holderAmong,
-  LOCK,
+  acquireLock,
   type Metadata,
   placeOf,
   type ProgramRecord,
@@ -296,7 +296,7 @@ export class Supervisor {
       try {
         // Meanwhile, a standby that has the latest data steps in.
         await data?.untilCurrent(signal);
-        const hold = await app.lock(LOCK).acquire({ signal });
+        const hold = await acquireLock(app, signal);
         this.#isWanted = false;
         this.#restartReason = undefined;
         this.#tenure = new Tenure(hold, { ...this.#parts, onEvent: this.#onEvent });

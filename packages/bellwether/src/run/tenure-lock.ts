@@ -3,7 +3,7 @@ import type { Hold } from '@bellwether/client/recipes';
 import { PROCESS_LIMITS } from './limits.ts';
 import {
   afterStart,
-  LOCK,
+  acquireLock,
   type ProgramRecord,
   RECORD,
   recordsOf,
@@ -79,7 +79,7 @@ export class TenureLock {
     let hold = this.hold;
     const attempt = async (): Promise<boolean> => {
       await hold.release({ signal });
-      hold = await this.#app.lock(LOCK).acquire({ signal });
+      hold = await acquireLock(this.#app, signal);
       const tenure = hold.fencingToken;
       this.#numbers.push(tenure);
       const change = (old?: ProgramRecord) => (this.owns(old) ? { ...old!, tenure } : old);

@@ -115,12 +115,14 @@ describe('a job', { timeout: 60_000 }, () => {
     await expect.poll(() => b!.app.members.get(a!.app.replica.id), PATIENT).toBeUndefined();
     work.declare(b!.app);
     await b!.app.lock('quick').use(() => expect(quick.isHeld).toBe(false));
+    const released = quick.release();
     // A cron job between its runs does not wait.
     const ran = gate();
     await b!.app.cron('idle', '@yearly', () => ran.open()).runNow();
     await ran.opened;
     hosts.heal();
     await once(a!.app.client, 'connected');
+    await released;
     await finish();
   });
 

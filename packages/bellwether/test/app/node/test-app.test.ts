@@ -34,6 +34,7 @@ describe.concurrent('a test application', { timeout: 120_000 }, () => {
 
     await shop.kill(first);
     await lost;
+    await hold.release();
     await expect(first.db.run(ORDER)).rejects.toMatchObject({ code: 'STOPPED' });
     const second = await shop.leader();
     await second.app.lock('till').use(() => second.db.run(ORDER));
