@@ -10,7 +10,8 @@ import type { Database, DatabaseOptions, Transactions } from './types.ts';
 /**
  * Starts a replica of a database, imports `importFrom` into a new one, and applies new migrations.
  * With `app`, it shares the application's node. Otherwise it reads the variables of `joinCluster`,
- * and without `BELLWETHER_DISCOVERY` is a single node without a network. With the `app` of `connectToCluster`, it starts no replica, and runs its SQL on one.
+ * and without `BELLWETHER_DISCOVERY` is a single node without a network. With the `app` of
+ * `connectToCluster`, it starts no replica, and runs its SQL on one.
  *
  * Most programs set only `migrations`, and either `app` with a `name`, or `dataDir`.
  *
