@@ -25,7 +25,7 @@ const BLOCKS = [
   { name: 'the holder, the leader', holder: 0, blocked: 0 },
   { name: 'the leader, not the holder', holder: 1, blocked: 0 },
 ] as const;
-const BLOCK_MS = 2_000;
+const BLOCK_MS = 6_000;
 /** A fault comes after one to two times this, so that it meets the timers in any phase. */
 const SETTLE_MS = 1_000;
 /** Time for which the replicas are still observed after a hand-over or a block. */
@@ -106,7 +106,13 @@ function block({ holder, blocked }: (typeof BLOCKS)[number]) {
 }
 
 export async function measureBlocks(rounds: number): Promise<string> {
-  const rows = [['event loop blocked for 2 s on', 'lost or moved', 'longest write elsewhere, ms']];
+  const rows = [
+    [
+      `event loop blocked for ${BLOCK_MS / 1_000} s on`,
+      'lost or moved',
+      'longest write elsewhere, ms',
+    ],
+  ];
   for (const each of BLOCKS) {
     const events: string[] = [];
     let longestMs = 0;
