@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { realTime } from '@bellwether/basics';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { classify } from '../../src/sql/classify.ts';
 import { statementCommand } from '../../src/sql/commands.ts';
 import { Postponed } from '../../src/sql/failures.ts';
@@ -156,6 +157,10 @@ describe('on large tables', () => {
 
   it('a statement that touches few rows stays on the event loop, with its usual result', () => {
     const [plain, watched] = [filled(rows), briefly(filled(rows))];
+    // Time passes with the ticks alone, so a busy machine stops no statement.
+    let nowMs = realTime.nowMs();
+    const clock = vi.spyOn(realTime, 'nowMs').mockImplementation(() => (nowMs += 0.1));
+    onTestFinished(() => clock.mockRestore());
     expect(FEW_ROWS.filter((sql) => !watched.writer.executor.canWatch(classify(sql)))).toEqual([]);
     for (const sql of FEW_ROWS) {
       const statement = classify(sql);
